@@ -71,3 +71,5 @@ check keeps_to_its_own: F = 0, ADOPT = false expect violates agreement in 8 step
 check breaks_its_promise: F = 0, PROMISE = false expect violates agreement in 8 steps
 check forgets_its_promise: F = 0, DISK = false, faults.crash = 1 expect violates agreement in 10 steps
 check remembers_its_promise: F = 0, faults.crash = 1 expect holds
+
+check all: F = every, PROPOSERS = every, faults.crash = 1 expect holds

@@ -59,3 +59,5 @@ check crash: TERMS = 1, faults.crash = 1, only = {one_leader, split_vote} expect
 # Who has led a term, or voted in it, votes for somebody else.
 check forgets_its_vote: TERMS = 1, VOTE_ON_DISK = false, faults.crash = 1 expect violates one_leader in 8 steps
 check forgets_its_term: TERMS = 1, TERM_ON_DISK = false, faults.crash = 1 expect violates one_leader in 8 steps
+
+check all: N = every, faults.crash = 1 expect holds

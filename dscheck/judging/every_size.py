@@ -2,19 +2,19 @@
 
 import json
 import time
-from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import combinations_with_replacement
 from pathlib import Path
 
 from dscheck.answers.verdict import CheckResult, Outcome
 from dscheck.diagnostics import SpecError
 from dscheck.engines.engine import answer
-from dscheck.engines.every_size.learning import Clause, NotProved, Obligations, learned
+from dscheck.engines.every_size.guessing.learning import NotProved, learned
 from dscheck.engines.every_size.logic import Unsaid
-from dscheck.engines.every_size.samples import sampled
-from dscheck.engines.every_size.vocabulary import Vocabulary
+from dscheck.engines.every_size.obligations import Clause
+from dscheck.engines.every_size.translation import translated
 from dscheck.explore.finding import Exploration, SearchEnd
 from dscheck.explore.guard import LimitReached, guarded
 from dscheck.judging.check_results import not_asked, result_of
@@ -23,7 +23,6 @@ from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.lower import lower
 from dscheck.model.lowering.lowering import Lowering
-from dscheck.model.lowering.statements import own_writes
 from dscheck.model.overrides import Override
 from dscheck.model.plans import Plan
 from dscheck.model.settings import Configuration, configure
@@ -92,7 +91,7 @@ class _Check:
                 )
                 reason = f"{place} cannot be said of every size: {unsaid}"
             except NotProved as why:
-                reason = f"no proof: {why}. If that cannot happen, say why in one more `invariant`: it is used too"
+                reason = f"no proof: {why}"
             except LimitReached as limit:
                 reason = f"no proof within the limit ({limit.end}); one more `invariant` may shorten the way"
             if proof is None and not is_doubted:
@@ -132,8 +131,12 @@ class _Check:
             SpecError: a setting makes no sense in one.
         """
         found = []
-        for more in range(AFTER[0] + 1):
-            sizes = (Override((name,), syntax.Number(least + more), None) for name, least in self._least.items())
+        for more in (
+            each for steps in range(AFTER[0] + 1) for each in combinations_with_replacement(self._least, steps)
+        ):
+            sizes = (
+                Override((name,), syntax.Number(least + more.count(name)), None) for name, least in self._least.items()
+            )
             settings, wrong = configure(self._checked, (*sizes, *self._plan.overrides))
             if settings is None:
                 raise SpecError(self._checked.source, tuple(wrong))
@@ -142,8 +145,12 @@ class _Check:
         return found
 
     def _searched(self, processes: int, states: int) -> tuple[Configuration, System, Exploration]:
-        """The first instance with a violation, or else with so many processes."""
-        options, instances = self._options, self._settings()
+        """The first instance with a violation, or else the last with up to so many processes in a set."""
+        options, (first, *others) = self._options, self._settings()
+        instances = [
+            first,
+            *(each for each in others if max(Lowering(self._checked, each).sizes.values(), default=0) <= processes),
+        ]
         while True:
             settings = instances.pop(0)
             system = lower(self._checked, settings)
@@ -156,45 +163,21 @@ class _Check:
                 raise KeyboardInterrupt
             if found.violations or found.statistics.complete or not self._shown:
                 self._shown.append((system, found))
-            is_last = not instances or found.end is SearchEnd.TIMEOUT
-            if is_last or found.violations or max(system.processes.values(), default=0) >= processes:
+            if found.violations or not instances or found.end is SearchEnd.TIMEOUT:
                 return settings, system, found
 
     def _proof(self, settings: Configuration, system: System) -> Sequence[Clause]:
-        checked, limits = self._checked, self._options.limits.after(time.monotonic() - self._begun)
-        given = {name: each.value for name, each in checked.constants.items()}
-        given |= {each.name: each.value for each in self._plan.overrides if each.name in given}
-        written: dict[str, set[str]] = defaultdict(set)
-        for rule in system.rules:
-            written[f"{rule.process} {rule.name}"] |= own_writes(rule.body, rule.process or "")
+        limits, saved = self._options.limits.after(time.monotonic() - self._begun), self._saved()
         with guarded(replace(limits, timeout=LONGEST if limits.timeout is None else limits.timeout)):
-            words = Vocabulary(Lowering(checked, settings), self._least, given)
-            self._refuse_open_budgets(words)
-            obligations, saved = Obligations(words, written), self._saved()
+            obligations = translated(Lowering(self._checked, settings), system, self._plan.overrides, self._least)
             if self._plan.name in saved:
                 if obligations.confirms(saved[self._plan.name]):
                     return saved[self._plan.name]
                 self._notes.append(f"{self._certificate.name} no longer proves it; --certify writes it anew")
-            crash, recover = (
-                dict.fromkeys(filter(may, checked.processes)) for may in (settings.may_crash, settings.may_recover)
-            )
-            wide = replace(settings, order="unordered", early=True, crash=crash, recover=recover)
-            proof = learned(obligations, sampled(words, lower(checked, wide)))
-            if not obligations.confirms(proof):
-                raise NotProved("z3 does not confirm the clauses when it is asked about all at once")
+            proof = learned(obligations)
         if self._options.certify:
             self._save(saved | {self._plan.name: proof})
         return proof
-
-    def _refuse_open_budgets(self, words: Vocabulary) -> None:
-        """A fault that one instance lacks must be missing in all."""
-        blocks = (each.options for each in (self._checked.network, self._checked.faults) if each is not None)
-        amounts = [each.amount for options in blocks for each in options if each.amount is not None]
-        for amount in (*amounts, *(each.value for each in self._plan.overrides if len(each.key) > 1)):
-            if words.is_open(amount) and words.lowering.constant(amount) == 0:
-                raise Unsaid(
-                    amount.span, "give it a number: a proof allows any number of the faults that may happen at all"
-                )
 
     def _saved(self) -> dict[str, Sequence[Clause]]:
         """The clauses of the certificate, by check. Nothing in it is believed, so one that is broken is as none."""

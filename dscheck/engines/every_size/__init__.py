@@ -1,8 +1,7 @@
 """Is a protocol safe for every number of processes? Small instances suggest clauses, and z3 proves them inductive.
 
-spec → `vocabulary` → `expressions`, `steps`: formulas over open sorts
-        ↓                      ↓
-      `atoms`, `samples` → `learning` ← `solving`
+spec → `vocabulary` → `values`, `counting`, `expressions` → `writing`, `network`, `statements` → `steps`
+                    → `atoms`, of which clauses are made  → `obligations`, which `solving` decides
 
-Only the upper line and `solving` have to be right; the lower one only suggests.
+These have to be right. What is in `guessing` only suggests.
 """

@@ -1,148 +1,203 @@
-"""Of which simple facts are clauses made? Each is said three ways: for people, for z3, and of arrays of states."""
+"""Of which simple facts are clauses made? Each is said for people and as a formula."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from itertools import combinations, permutations, product
-from typing import Any, NamedTuple
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import combinations, groupby, permutations, product
+from typing import NamedTuple
 
-from dscheck.engines.every_size.logic import BOOL, INT, STAMP, Term, both, call, either, exists, forall, less, no, same
-from dscheck.engines.every_size.vocabulary import Symbol, Vocabulary
+from dscheck.engines.every_size.expressions import Reading
+from dscheck.engines.every_size.logic import (
+    BOOL,
+    INT,
+    STAMP,
+    Term,
+    both,
+    call,
+    either,
+    exists,
+    for_a_quorum,
+    less,
+    no,
+    same,
+)
+from dscheck.engines.every_size.network import under_way
+from dscheck.engines.every_size.vocabulary import HEAD, TWICE, Symbol, Vocabulary
 from dscheck.model import domains
 from dscheck.model.values import show
 
+_INDICES, _NAME = "₀₁₂₃₄₅", re.compile(r"\w+[₁₂₃]")
 MOST_NAMES = 3  # processes of one set that a clause speaks of
-Names = Mapping[tuple[str, str], str]  # what z3 calls the symbols in some state
-# By symbol its table, by name its values, by sort of quorums their members; the states as "".
-Arrays = Mapping[Any, Any]
+# Symbols for which quorums are asked, each with those that decide whether a process can still join; by their texts.
+Counted = Mapping[str, Sequence[str]]
 
 
 class Phrase(NamedTuple):
-    """A term or a truth value, over the `names`; `denied` is its text when it is false."""
+    """A truth value over some `names`, with its text when it is `denied`; or a term, and whether it is `there`."""
 
     text: str
     names: frozenset[Term]
-    formula: Callable[[Names], str]
-    array: Callable[[Arrays], Any]
+    bare: str
     denied: str = ""
+    there: str = "true"
+    whichever: Sequence[Term] = ()
+
+    @property
+    def formula(self) -> str:
+        """The `bare` one, for some values of the names that are told as `_`."""
+        return exists(self.whichever, self.bare)
 
 
-_TRUE = Phrase("", frozenset(), lambda _: "true", lambda _: True)
-
-
-def names_of(words: Vocabulary, many: int) -> list[Term]:
-    """The variables of clauses: so many of each process set, and a stamp where messages or sets hold some."""
-    found = [Term(f"{sort[3:-1]}.{each + 1}", sort) for sort in words.sizes for each in range(many)]
+def names_of(words: Vocabulary, more: int) -> list[Term]:
+    """The variables of clauses: of each process set as many as one symbol relates and some `more`; perhaps a stamp."""
+    related = Counter(words.sizes.keys())
+    for symbol in words.symbols.values():
+        related |= Counter(map(words.sort, (*symbol.arguments, symbol.result)))
+    found = [name_of(sort, each + 1) for sort in words.sizes for each in range(min(MOST_NAMES, related[sort] + more))]
     stamps = any(domains.Stamp() in each.arguments for each in words.symbols.values())
     return found + [Term("stamp.1", STAMP)] * stamps
 
 
+def name_of(sort: str, index: int) -> Term:
+    """A variable for a process; number 0 is for the members of a quorum."""
+    return Term(f"|{sort[3:-1]}.{index}|", sort)
+
+
 def name_text(name: Term) -> str:
     """`Node₁`: no name of a spec looks like that."""
-    word, _, index = name.text.partition(".")
-    return word + "₀₁₂₃"[int(index)]
+    word, _, index = name.text.strip("|").partition(".")
+    return word + _INDICES[int(index)]
 
 
-def atoms_of(words: Vocabulary, names: Sequence[Term]) -> list[Phrase]:
-    """Every symbol at the names, values compared with each other, and what a quorum satisfies."""
-    found: list[Phrase] = []
-    terms = [(name.sort, _named(name), _TRUE) for name in names]
+def renamed(clause: Sequence[str]) -> tuple[str, ...]:
+    """With the first names of each set, in the same order."""
+    used = sorted({*_NAME.findall(" ".join(clause))})
+    new = {
+        each: each[:-1] + _INDICES[at + 1]
+        for _, some in groupby(used, lambda each: each[:-1])
+        for at, each in enumerate(some)
+    }
+    return tuple(_NAME.sub(lambda name: new[name[0]], each) for each in clause)
+
+
+def atoms_of(words: Vocabulary, names: Sequence[Term], counted: Counted) -> list[Phrase]:
+    """Every symbol at the names, values compared, and what a quorum satisfies of that which is `counted`."""
+    found = list(_simple(words, names))
+    for quorums, (sort, _) in words.quorums.items():
+        found += _of_quorums(words, quorums, name_of(sort, 0), names, counted)
+    return found
+
+
+def _simple(words: Vocabulary, names: Sequence[Term]) -> Iterator[Phrase]:
+    terms: list[tuple[str, Symbol | None, Phrase]] = [(name.sort, None, _named(name)) for name in names]
+    terms += [(end.sort, None, Phrase(end.text[1:-1], frozenset(), end.text)) for end in words.ends]
     for symbol in words.symbols.values():
-        if symbol.is_up and not words.lowering.configuration.may_crash(symbol.name[3:]):
-            continue
-        for arguments in product(*(_arguments(words, each, names) for each in symbol.arguments)):
-            applied, sort = _applied(symbol, arguments), words.sort(symbol.result)
-            optional = words.symbols.get((symbol.name, "present")) if symbol.part == "value" else None
-            present = _TRUE if optional is None else _applied(optional, arguments)
-            if sort == BOOL and optional is None:
-                found.append(applied)
-            elif sort in {BOOL, INT}:
-                values = _arguments(words, symbol.result, ())
-                found += [_compared("==", sort, (applied, present), (each, _TRUE)) for each in values]
+        sort = words.sort(symbol.result)
+        for arguments in product(*(_arguments(words, symbol, at, names) for at in range(len(symbol.arguments)))):
+            term = _applied(words, symbol, arguments)
+            if symbol.key[0] in words.channels:
+                yield from _orders(words, symbol, arguments, term)
+            elif sort == BOOL and not symbol.guards:
+                yield term
+            elif sort == BOOL:
+                yield Phrase(term.text, term.names, both(term.there, term.formula), f"not ({term.text})")
+            elif sort == INT:
+                values = _literals(words, symbol.result)
+                yield from (_compared("==", sort, term, each) for each in values)
                 if isinstance(symbol.result, domains.Int):
-                    found += [_compared("<", sort, (applied, present), (each, _TRUE)) for each in values[2:-1]]
-            elif symbol.part != "head":
-                terms.append((sort, applied, present))
-    for (sort, *one), (other_sort, *other) in combinations(terms, 2):
-        if sort == other_sort:
-            found.append(_compared("==", sort, other, one))
-            signs = () if sort not in words.ordered else ("<", "<=") if sort == STAMP else ("<",)
-            found += [_compared(sign, sort, *pair) for sign in signs for pair in permutations((one, other))]
-    return found + list(_of_quorums(words, names, found))
+                    yield from (_compared("<", sort, term, each) for each in values[2 : None if symbol.guards else -1])
+            elif symbol.key[1] != HEAD:
+                terms.append((sort, symbol, term))
+    for (sort, source, one), (other_sort, other_source, other) in combinations(terms, 2):
+        # Variables that hold processes are compared by way of a name, unless they are the same at two owners.
+        if sort == other_sort and (sort == STAMP or source in {None, other_source}):
+            yield _compared("==", sort, other, one)
+            is_asked = any(other_source.text in each for each in words.compared) if other_source else other.names
+            if sort == STAMP or (sort in words.ordered and source is None and one.names and is_asked):
+                signs = ("<",) if one.there == other.there == "true" else ("<", "<=")
+                yield from (_compared(sign, sort, *pair) for sign in signs for pair in permutations((one, other)))
 
 
 def _named(name: Term) -> Phrase:
-    return Phrase(name_text(name), frozenset({name}), lambda _: name.text, lambda arrays: arrays[name])
+    return Phrase(name_text(name), frozenset({name}), name.text)
 
 
-def _arguments(words: Vocabulary, domain: domains.Domain, names: Sequence[Term]) -> list[Phrase]:
-    """The names of an open sort, or else all values; an array has a value by its place among them."""
+def _literals(words: Vocabulary, domain: domains.Domain) -> list[Phrase]:
+    return [
+        Phrase(
+            domain.process if isinstance(domain, domains.Id) else show(each, domain),
+            frozenset(),
+            words.literal(each).text,
+        )
+        for each in domains.members(domain)
+    ]
 
-    def literal(place: int, value: domains.Value) -> Phrase:
-        text = domain.process if isinstance(domain, domains.Id) else show(value, domain)
-        return Phrase(text, frozenset(), lambda _: words.literal(value).text, lambda _: place)
 
-    if words.values(domain) is None:
-        return [_named(each) for each in names if each.sort == words.sort(domain)]
-    return [literal(*each) for each in enumerate(domains.members(domain))]
+def _arguments(words: Vocabulary, symbol: Symbol, at: int, names: Sequence[Term]) -> list[Phrase]:
+    """All values, or the names of an open sort; in a message also `_` for whichever."""
+    domain = symbol.arguments[at]
+    if words.values(domain) is not None:
+        return _literals(words, domain)
+    whichever = [Phrase("_", frozenset(), "")] * (symbol.owners == 2 <= at)
+    if whichever and symbol.key[1].startswith(TWICE):
+        return whichever
+    return whichever + [_named(each) for each in names if each.sort == words.sort(domain)]
 
 
-def _applied(symbol: Symbol, arguments: Sequence[Phrase]) -> Phrase:
-    told, twice = [each.text for each in arguments], " twice" * (symbol.part == "twice")
-    name = ".".join([*told[: symbol.owners], symbol.name.rpartition(".")[2]])
-    if symbol.owners == 2:
-        fields = f"({', '.join(told[2:])})" * (len(told) > 2)
-        text = f"{symbol.name.split()[0]}{fields} from {told[0]} to {told[1]} is{{}} under way{twice}"
-    elif symbol.part in {"once", "twice"}:
-        text = f"{told[-1]}{{}} in {name}{twice}"
-    else:
-        text = f"up({told[0]})" if symbol.is_up else name
-    texts = (text.format(""), text.format(" not") if "{}" in text else f"not {text}")
-    texts = (f"{name} != none", f"{name} == none") if symbol.part == "present" else texts
+def _applied(words: Vocabulary, symbol: Symbol, arguments: Sequence[Phrase]) -> Phrase:
+    free = [
+        None if each.bare else words.fresh(words.sort(of)) for each, of in zip(arguments, symbol.arguments, strict=True)
+    ]
+    terms = [name.text if name else each.bare for each, name in zip(arguments, free, strict=True)]
+    text, denied = (each.format(*(argument.text for argument in arguments)) for each in symbol.told)
+    there = both(*(call(each.text, *terms[: len(each.arguments)]) for each in symbol.guards))
     return Phrase(
-        texts[0],
+        text,
         frozenset().union(*(each.names for each in arguments)),
-        lambda now: call(now[symbol.name, symbol.part], *(each.formula(now) for each in arguments)),
-        lambda arrays: arrays[symbol][arrays[""], *(each.array(arrays) for each in arguments)],
-        texts[1],
+        call(symbol.text, *terms),
+        denied,
+        there,
+        [each for each in free if each],
     )
 
 
-def _compared(sign: str, sort: str, left: Sequence[Phrase], right: Sequence[Phrase]) -> Phrase:
-    """Of two terms, each with whether it is there: false if one is `none`."""
-    (one, has_one), (other, has_other) = left, right
+def _orders(words: Vocabulary, symbol: Symbol, arguments: Sequence[Phrase], flag: Phrase) -> Iterator[Phrase]:
+    (channel, kinds), reading = symbol.key, Reading(words)
+    sender, receiver = (
+        Term(each.formula, words.sort(of)) for each, of in zip(arguments, symbol.arguments, strict=True)
+    )
+    there = both(*(reading.some(under_way(reading, kind, channel, sender, receiver)) for kind in kinds.split()))
+    for text, true in ((flag.text, flag.formula), (flag.denied, no(flag.formula))):
+        yield Phrase(text, flag.names, both(there, true), text.replace(" is ", " is not "))
 
-    def formula(now: Names) -> str:
-        a, b = Term(one.formula(now), sort), Term(other.formula(now), sort)
-        true = same(a.text, b.text) if sign == "==" else less(a, b) if sign == "<" else no(less(b, a))
-        return both(has_one.formula(now), has_other.formula(now), true)
 
-    def array(arrays: Arrays) -> Any:
-        a, b = one.array(arrays), other.array(arrays)
-        return (
-            has_one.array(arrays)
-            & has_other.array(arrays)
-            & (a == b if sign == "==" else a < b if sign == "<" else a <= b)
+def _compared(sign: str, sort: str, one: Phrase, other: Phrase) -> Phrase:
+    """False if one of the terms is not there."""
+    a, b, text = Term(one.formula, sort), Term(other.formula, sort), f"{one.text} {sign} {other.text}"
+    true = same(a.text, b.text) if sign == "==" else less(a, b) if sign == "<" else no(less(b, a))
+    denied = text.replace("==", "!=") if sign == "==" else f"not ({text})"
+    return Phrase(text, one.names | other.names, both(one.there, other.there, true), denied)
+
+
+def _of_quorums(
+    words: Vocabulary, quorums: str, who: Term, names: Sequence[Term], counted: Counted
+) -> Iterator[Phrase]:
+    """That all its members satisfy an atom; or that each is counted already, or is in a state where it still may be."""
+
+    def of_all(text: str, about: frozenset[Term], formula: str) -> Phrase:
+        text = f"{'quorum' if len(words.quorums) == 1 else quorums[1:-1]} of {name_text(who)}: {text})"
+        return Phrase(
+            f"(for a {text}", about - {who}, for_a_quorum(Term("quorum", quorums), who, formula), f"(for no {text}"
         )
 
-    text = f"{one.text} {sign} {other.text}"
-    return Phrase(
-        text, one.names | other.names, formula, array, text.replace("==", "!=") if sign == "==" else f"not ({text})"
-    )
-
-
-def _of_quorums(words: Vocabulary, names: Sequence[Term], atoms: Sequence[Phrase]) -> Iterator[Phrase]:
-    def of_all(quorums: str, who: Term, atom: Phrase) -> Phrase:
-        def formula(now: Names) -> str:
-            outside = no(call(f"|in {quorums[1:]}", who.text, "quorum"))
-            return exists([Term("quorum", quorums)], forall([who], either(outside, atom.formula(now))))
-
-        def array(arrays: Arrays) -> Any:
-            counts = ((sum(atom.array({**arrays, who: each}) + 0 for each in one), len(one)) for one in arrays[quorums])
-            return sum((count == size) + 0 for count, size in counts) > 0
-
-        kind = "quorum" if len(words.quorums) == 1 else quorums[1:-1]
-        text = f"{kind} of {name_text(who)[:-1]}₀: {atom.text.replace(name_text(who), name_text(who)[:-1] + '₀')})"
-        return Phrase(f"(for a {text}", atom.names - {who}, formula, array, f"(for no {text}")
-
-    for quorums, (sort, _) in words.quorums.items():
-        who = next(each for each in names if each.sort == sort)
-        yield from (of_all(quorums, who, atom) for atom in atoms if who in atom.names)
+    atoms = [each for each in _simple(words, [who, *names]) if who in each.names and len(each.names) <= 2]
+    for atom in atoms:
+        read = [each for each in counted if each in atom.formula]
+        if read:
+            yield of_all(atom.text, atom.names, atom.formula)
+        if any(each in text and text.startswith("(not ") for each in read for text in words.counted):
+            yield of_all(atom.denied, atom.names, no(atom.formula))
+        for other in atoms:
+            if other.names <= atom.names and any(each in other.formula for symbol in read for each in counted[symbol]):
+                for text, true in ((other.text, other.formula), (other.denied, no(other.formula))):
+                    yield of_all(f"{atom.text} or {text}", atom.names, either(atom.formula, true))

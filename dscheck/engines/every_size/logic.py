@@ -1,11 +1,12 @@
-"""What is a value where process sets have no size? Terms of SMT-LIB, as text, and tests of membership."""
+"""How are formulas about sets without a size written? As terms and lines of SMT-LIB, in text."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 
 from dscheck.record import record
 from dscheck.source import Span
 
 BOOL, INT, STAMP = "Bool", "Int", "|the stamps|"
+HEAVY = ":weight 1"  # marks a quantifier whose instances speak of new processes; `solving` sets how heavy
 
 
 class Unsaid(Exception):
@@ -25,45 +26,51 @@ class Term:
 
 
 @record
-class Maybe:
-    """An optional value; `value` is None in the literal `none`."""
+class Definition:
+    """A function that is known."""
 
-    present: str
-    value: Term | None
-
-
-@record
-class Members:
-    """A set: a test, and its `sort` or, if they can be listed, `candidates` among which all members are."""
-
-    has: Callable[[Term], str]
-    sort: str
-    candidates: tuple[Term, ...] | None = None
+    result: Term
+    parameters: tuple[Term, ...]
+    body: str
 
 
 @record
-class Queue:
-    """A list of processes without its order: who is in it, who more than once, and some member as its head."""
+class Choice:
+    """A function that is not known.
 
-    once: Members
-    twice: Members
-    head: Term
+    A proof knows no more of it than that. Random runs give it one of so many `numbers` from 0, or a value of its sort,
+    which makes the `hint` true in the place of `name`.
+    """
 
-
-@record
-class Size:
-    """A number that depends on open constants, and as `c` on how many members the set `counted` has."""
-
-    text: str
-    counted: Members | None = None
+    result: Term
+    parameters: tuple[Term, ...]
+    name: Term
+    hint: str
+    numbers: int = 0
 
 
-Value = Term | Maybe | Members | Queue | Size | tuple["Value", ...]
+Line = Definition | Choice | str  # the last: a formula that is true
+
+
+def as_text(line: Line) -> str:
+    """The command of SMT-LIB."""
+    match line:
+        case Definition(result, parameters, body):
+            return call("define-fun", result.text, binders(parameters), result.sort, body)
+        case Choice(result, parameters):
+            return call("declare-fun", result.text, f"({' '.join(each.sort for each in parameters)})", result.sort)
+    return call("assert", line)
 
 
 def call(function: str, *arguments: str) -> str:
-    """`function` applied."""
-    return f"({function} {' '.join(arguments)})" if arguments else function
+    """`function` applied; it may have its first arguments already."""
+    opened = function[:-1] if function[0] == "(" else f"({function}"
+    return f"{opened} {' '.join(arguments)})" if arguments else function
+
+
+def applied(function: str, arguments: Iterable[Term]) -> str:
+    """Likewise."""
+    return call(function, *(each.text for each in arguments))
 
 
 def _joined(sign: str, neutral: str, parts: Iterable[str]) -> str:
@@ -90,12 +97,16 @@ def no(part: str) -> str:
 
 def same(one: str, other: str) -> str:
     """They are equal."""
-    return "true" if one == other else call("=", one, other)
+    if one == other or (one + other).isdecimal():
+        return str(one == other).lower()
+    return {"true": one, "false": no(one)}.get(other) or call("=", one, other)
 
 
 def chosen(test: str, then: str, otherwise: str) -> str:
     """One of two terms."""
-    return {"true": then, "false": otherwise}.get(test) or call("ite", test, then, otherwise)
+    return {"true": then, "false": otherwise}.get("true" if then == otherwise else test) or call(
+        "ite", test, then, otherwise
+    )
 
 
 def less(one: Term, other: Term) -> str:
@@ -115,12 +126,22 @@ def binders(names: Iterable[Term]) -> str:
     return f"({' '.join(call(each.text, each.sort) for each in names)})"
 
 
-def exists(names: Iterable[Term], body: str) -> str:
+def exists(names: Iterable[Term], body: str, *, heavy: bool = False) -> str:
     """It is true for some values of the names; no sort is empty."""
     bound = binders(names)
-    return body if bound == "()" or body in {"true", "false"} else call("exists", bound, body)
+    return (
+        body
+        if bound == "()" or body in {"true", "false"}
+        else call("exists", bound, call("!", body, HEAVY) if heavy else body)
+    )
 
 
-def forall(names: Iterable[Term], body: str) -> str:
+def forall(names: Iterable[Term], body: str, *, heavy: bool = False) -> str:
     """It is true for all."""
-    return no(exists(names, no(body)))
+    return no(exists(names, no(body), heavy=heavy))
+
+
+def for_a_quorum(quorum: Term, who: Term, body: str) -> str:
+    """It is true of all members of some quorum. Every one is `named`: that only tells z3 which to look at."""
+    inside = either(no(call(f"|in {quorum.sort[1:]}", who.text, quorum.text)), body)
+    return exists([quorum], both(call(f"|named {quorum.sort[1:]}", quorum.text), forall([who], inside)), heavy=True)

@@ -1,44 +1,55 @@
-"""How is z3 asked about open sorts? Each question by itself, with a counted effort: no answer depends on luck."""
+"""How is z3 asked about open sorts? Each question by itself, with a counted effort: no answer depends on the clock.
 
-from collections.abc import Sequence
-from functools import lru_cache
-from typing import Any, NamedTuple
+Quorums that meet and variables that hold processes make new terms without end, and z3 gets lost in them. A weight on
+such quantifiers bounds how deep it goes, and many short attempts find more than one long one.
+"""
 
-_EFFORTS = (2_000_000, 6_000_000, 20_000_000)  # in z3's units, some millions to a second; each with another seed
+from collections.abc import Iterator
+from itertools import product
+from typing import NamedTuple
+
+from dscheck.engines.every_size.logic import HEAVY
+
 _LONGEST = 20_000  # milliseconds, should z3 not count some of its work
 
 
-class Answer(NamedTuple):
-    """Either the assumptions that exclude it, or z3's model of it; neither if z3 does not know."""
+class Attempt(NamedTuple):
+    """One way to ask; it makes no difference to what is true.
 
-    core: frozenset[int] | None
-    model: Any = None
-
-
-def solve(text: str, assumptions: Sequence[str] = ()) -> Answer:
-    """Can all that `text` asserts be true together with the assumptions?
-
-    Raises:
-        KeyboardInterrupt: the user stopped it.
+    Attributes:
+        effort: in z3's units, about two million to a second.
+        weight: z3 follows a chain of heavy quantifiers up to a sum of 20.
+        ranked: whether orders are told as those of numbers, and not by their laws.
+        seed: of z3's choices.
     """
-    import z3
 
-    text += "".join(f"(declare-const on{at} Bool)(assert (=> on{at} {each}))" for at, each in enumerate(assumptions))
-    for seed, effort in enumerate(_EFFORTS):
-        solver = z3.SimpleSolver(ctx=z3.Context())
-        solver.set(rlimit=effort, timeout=_LONGEST, random_seed=seed, ctrl_c=False)
-        solver.from_string(text)
-        found = solver.check(*(z3.Bool(f"on{at}", solver.ctx) for at in range(len(assumptions))))
-        if found == z3.unsat:
-            return Answer(frozenset(int(each.decl().name()[2:]) for each in solver.unsat_core()))
-        if found == z3.sat:
-            return Answer(None, solver.model())
-    return Answer(None)
+    effort: int
+    weight: int = 7
+    ranked: bool = False
+    seed: int = 0
 
 
-@lru_cache(maxsize=1024)
-def is_valid(numbers: tuple[str, ...], claim: str) -> bool:
-    """Is it proved for all integers of these names?"""
-    return (
-        solve("".join(f"(declare-const {each} Int)" for each in numbers) + f"(assert (not {claim}))").core is not None
-    )
+def attempts(*efforts: int) -> Iterator[Attempt]:
+    """Some for each effort."""
+    ways = product(efforts, (7, 4, 10), (False, True))
+    return (Attempt(*way, seed) for seed, way in enumerate(ways))
+
+
+class Solving:
+    """Questions of one thread."""
+
+    def __init__(self) -> None:
+        import z3
+
+        self._context, self._known = z3.Context(), dict[tuple[str, Attempt], bool | None]()
+
+    def is_impossible(self, text: str, attempt: Attempt) -> bool | None:
+        """Does what `text` asserts contradict itself? None if z3 does not know."""
+        import z3
+
+        if (text, attempt) not in self._known:
+            solver = z3.SimpleSolver(ctx=self._context)
+            solver.set(rlimit=attempt.effort, timeout=_LONGEST, random_seed=attempt.seed, ctrl_c=False)
+            solver.from_string(text.replace(HEAVY, f":weight {attempt.weight}"))
+            self._known[text, attempt] = {"unsat": True, "sat": False}.get(str(solver.check()))
+        return self._known[text, attempt]

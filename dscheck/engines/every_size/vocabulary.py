@@ -1,8 +1,9 @@
 """In which symbols is a state of any size told? Variables are functions of processes; sets and messages, relations."""
 
-from collections.abc import Iterator, Mapping
-from itertools import count
-from typing import Literal
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from itertools import product
+from math import prod
 
 from dscheck.engines.every_size.logic import (
     BOOL,
@@ -13,15 +14,13 @@ from dscheck.engines.every_size.logic import (
     both,
     call,
     either,
-    exists,
-    forall,
-    less,
     no,
     number,
     same,
 )
-from dscheck.engines.every_size.solving import is_valid
+from dscheck.engines.every_size.solving import Attempt, Solving
 from dscheck.language import syntax
+from dscheck.language.checked import ProcessInfo
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
 from dscheck.model.intervals import cardinality
@@ -30,7 +29,11 @@ from dscheck.record import record
 from dscheck.source import Span
 
 MOST_VALUES = 16  # of a range or an enumeration
-Part = Literal["value", "present", "once", "twice", "head"]
+MOST_SHAPES = 256  # of a member of a set or a message, its processes and stamps aside
+MANY = 5  # processes of a set; that it has no more is known only if they are fewer
+TWICE, HEAD = "twice", "head"
+Key = tuple[str, str]
+Domains = tuple[domains.Domain, ...]
 
 
 @record
@@ -38,28 +41,54 @@ class Symbol:
     """A function of the state.
 
     Attributes:
-        name: of a variable as the transition system has it, or `Vote Node->Chair` for messages.
-        part: which fact about that.
+        key: a variable as the transition system names it, or `Vote Node->Chair` for messages; and the way into its
+            value: `?` whether it is there, `!` what it is then, `.field`, `[]` at a key, `:shape` its members.
         owners: how many of the `arguments` say whose it is: none, the process, or sender and receiver.
-        arguments: then the member of a set, or the fields of a message.
+        arguments: then the keys of maps, and the parts of a member.
         result: what it gives.
+        told: for people, with `{}` for each argument; then its denial.
+        guards: it means nothing unless these are true of its first arguments.
     """
 
-    name: str
-    part: Part
+    key: Key
     owners: int
-    arguments: tuple[domains.Domain, ...]
+    arguments: Domains
     result: domains.Domain
-
-    @property
-    def is_up(self) -> bool:
-        """Does it tell which processes are up? A message may have that name too."""
-        return self.owners == 1 and self.name.startswith("up ")
+    told: tuple[str, str]
+    guards: tuple["Symbol", ...] = ()
 
     @property
     def text(self) -> str:
         """What z3 calls it before a step."""
-        return f"|{self.part} of {self.name}|"
+        return f"|{' '.join(self.key)}|"
+
+    @property
+    def after(self) -> str:
+        """And after it."""
+        return f"|{' '.join(self.key)}'|"
+
+
+def shapes(domain: domains.Domain) -> dict[str, Domains]:
+    """The forms of its values, such as `none` and `Vote({}, {})`, each with the domains of its open places."""
+    match domain:
+        case domains.Optional(inner):
+            return {"none": ()} | shapes(inner)
+        case domains.Record(name):
+            ways = map(dict.items, map(shapes, domain.items))
+            return {
+                shape_of(name, [text for text, _ in each]): tuple(part for _, parts in each for part in parts)
+                for each in product(*ways)
+            }
+    return {"{}": (domain,)}
+
+
+def shape_of(name: str, fields: Sequence[str]) -> str:
+    """That of a record or message."""
+    return f"{name}({', '.join(fields)})" if fields else name
+
+
+def _numbered(text: str, first: int) -> str:
+    return text.format(*(f"{{{first + each}}}" for each in range(text.count("{}"))))
 
 
 class Vocabulary:
@@ -67,9 +96,17 @@ class Vocabulary:
 
     Attributes:
         lowering: the spec and its settings; open constants have the values of some instance there.
-        open: the constants that are not known, each as a term.
-        symbols: by name and part.
+        open: the constants that are not known.
+        sizes: of each sort of processes, as a term.
+        few: of each, which sizes up to `MANY` a proof has to cover.
+        variables: the domain of each; messages of one kind between two process sets are one, a set.
+        channels: by `Node->Chair`, the kinds of messages; only where an arrival takes them away.
+        symbols: by their keys.
         quorums: for each sort of quorums the process set, and which numbers `c` of members make one.
+        counted: the conditions for which a quorum was asked.
+        compared: the terms whose order was asked.
+        ends: the first and last processes that are spoken of.
+        bound: the names that were made for quantifiers.
     """
 
     def __init__(self, lowering: Lowering, least: Mapping[str, int], given: Mapping[str, syntax.Expression]) -> None:
@@ -82,72 +119,118 @@ class Vocabulary:
         self.open = set(least)
         while more := {name for name, value in given.items() if name not in self.open and self.is_open(value)}:
             self.open |= more
-        self.symbols: dict[tuple[str, str], Symbol] = {}
+        self.variables: dict[str, domains.Domain] = {}
+        self.channels: dict[str, list[str]] = {}
+        self.symbols: dict[Key, Symbol] = {}
         self.quorums: dict[str, tuple[str, str]] = {}
+        self.counted: list[str] = []
+        self.compared: list[str] = []
+        self.ends: dict[Term, str] = {}
+        self.bound: dict[str, Term] = {}
         self._words: dict[str, int] = {}
-        self._numbers = count()
+        self._solving = Solving()
         checked = lowering.checked
         self.sizes = {
             f"|a {name}|": self.arithmetic(info.declaration.size)
             for name, info in checked.processes.items()
             if info.declaration.size is not None
         }
+        self.few = {sort: self._few(size) for sort, size in self.sizes.items()}
         for name, variable in checked.shared.items():
-            self._variable(name, (), variable)
-        for process, info in checked.processes.items():
-            own = (lowering.id_domain(process),)
-            if not self.always(f"(>= {self.sizes.get(f'|a {process}|', 1)} 1)"):
-                raise Unsaid(info.declaration.name.span, "let its range begin where the set has a process")
-            for name, variable in info.variables.items():
-                self._variable(f"{process}.{name}", own, variable)
-            for name in (*(f"{process}.{timer}" for timer in info.timers), f"up {process}"):
-                self._add(name, "value", own, (), domains.Bool())
-            if process in lowering.live_clocks:
-                self._add(
-                    f"{process}.clock",
-                    "value",
-                    own,
-                    (),
-                    self._plain(lowering.live_clocks[process], info.declaration.name.span),
+            self._variable(name, (), name, variable.type)
+        for info in checked.processes.values():
+            self._process(info)
+        for message in checked.messages.values():
+            self._message(message)
+
+    def _process(self, info: ProcessInfo) -> None:
+        own, span = (self.lowering.id_domain(info.name),), info.declaration.name.span
+        if not self.always(f"(>= {self.sizes.get(f'|a {info.name}|', 1)} 1)"):
+            raise Unsaid(span, "let its range begin where the set has a process")
+        for name, variable in info.variables.items():
+            self._variable(f"{info.name}.{name}", own, f"{{}}.{name}", variable.type)
+        for timer in info.timers:
+            self._declare(f"{info.name}.{timer}", own, f"running({{}}.{timer})", domains.Bool(), span)
+        if self.lowering.configuration.may_crash(info.name):
+            self._declare(f"up {info.name}", own, "up({})", domains.Bool(), span)
+        if clock := self.lowering.live_clocks.get(info.name):
+            self._declare(f"{info.name}.clock", own, "{}.clock", clock, span)
+
+    def _message(self, message: syntax.Message) -> None:
+        lowering, kind = self.lowering, message.name.name
+        fields = domains.Record(
+            kind, tuple((each.name.name, self.domain(each.type)) for each in message.fields if each.type)
+        )
+        self._member(fields, message.span)
+        for pair in sorted(lowering.checked.senders[kind]):
+            ends, channel = tuple(map(lowering.id_domain, pair)), "->".join(pair)
+            self.variables[f"{kind} {channel}"] = domains.Set(fields)
+            self._relations((f"{kind} {channel}", ""), ends, fields, "<> from {0} to {1} is~ under way")
+            if kind in lowering.checked.signed:
+                self.variables[f"signed {kind} {pair[0]}"] = domains.Set(fields)
+                self._relations((f"signed {kind} {pair[0]}", ""), ends[:1], fields, "{0} has~ signed <>")
+            if lowering.stays(kind) or lowering.configuration.duplicate:
+                continue
+            self._relations((f"{kind} {channel}", TWICE), ends, fields, "<> from {0} to {1} is~ under way twice")
+            for other in self.channels.setdefault(channel, []) if lowering.configuration.order == "fifo" else ():
+                told = f"{other} is ahead of {kind} from {{}} to {{}}", f"{kind} is ahead of {other} from {{}} to {{}}"
+                self.symbols[channel, f"{other} {kind}"] = Symbol(
+                    (channel, f"{other} {kind}"), 2, ends, domains.Bool(), told
                 )
-        for kind, message in checked.messages.items():
-            fields = tuple(self._plain(self.domain(each.type), each.span) for each in message.fields if each.type)
-            for pair in sorted(checked.senders[kind]):
-                ends = tuple(map(lowering.id_domain, pair))
-                self._add(f"{kind} {'->'.join(pair)}", "once", ends, fields, domains.Bool())
-                if not (lowering.stays(kind) or lowering.configuration.duplicate):
-                    self._add(f"{kind} {'->'.join(pair)}", "twice", ends, fields, domains.Bool())
+            self.channels.setdefault(channel, []).append(kind)
 
-    def _variable(self, name: str, own: tuple[domains.Domain, ...], variable: syntax.Variable) -> None:
-        written, span = variable.type, variable.type.span
-        match self.domain(written.element) if isinstance(written, syntax.ListType) else None:
-            case domains.Id() as ids if isinstance(written, syntax.ListType) and self.sort(ids) != INT:
-                if written.capacity and not self.always(
-                    f"(>= {self.arithmetic(written.capacity)} {self.sizes[self.sort(ids)]})"
-                ):
-                    raise Unsaid(span, "give it room for all processes")
-                self._add(name, "once", own, (ids,), domains.Bool())
-                self._add(name, "twice", own, (ids,), domains.Bool())
-                self._add(name, "head", own, (), ids)
-                return
-        match self.domain(written):
-            case domains.Optional(inner):
-                self._add(name, "present", own, (), domains.Bool())
-                self._add(name, "value", own, (), self._plain(inner, span))
-            case domains.Set(element):
-                self._add(name, "once", own, (self._plain(element, span),), domains.Bool())
-            case of:
-                self._add(name, "value", own, (), self._plain(of, span))
+    def _variable(self, name: str, own: Domains, told: str, written: syntax.Type) -> None:
+        if not isinstance(written, syntax.ListType):
+            self._declare(name, own, told, self.domain(written), written.span)
+            return
+        ids = self.domain(written.element)
+        if self.sort(ids) not in self.sizes:
+            raise Unsaid(written.span, "use a map, or a list that is a queue of processes")
+        if written.capacity and not self.always(
+            f"(>= {self.arithmetic(written.capacity)} {self.sizes[self.sort(ids)]})"
+        ):
+            raise Unsaid(written.span, "give it room for all processes")
+        self.variables[name] = domains.List(ids, None)
+        for path in ("", TWICE):
+            self._relations((name, path), own, ids, f"<>~ in {told.format('{0}')} {path}".rstrip())
+        self.symbols[name, HEAD] = Symbol((name, HEAD), len(own), own, ids, ("", ""))
 
-    def _add(
-        self,
-        name: str,
-        part: Part,
-        own: tuple[domains.Domain, ...],
-        more: tuple[domains.Domain, ...],
-        result: domains.Domain,
-    ) -> None:
-        self.symbols[name, part] = Symbol(name, part, len(own), (*own, *more), result)
+    def _declare(self, name: str, own: Domains, told: str, whole: domains.Domain, span: Span) -> None:
+        def part(path: str, at: Domains, text: str, domain: domains.Domain, guards: tuple[Symbol, ...]) -> None:
+            match domain:
+                case domains.Optional(inner):
+                    texts = f"{text} != none", f"{text} == none"
+                    there = Symbol((name, f"{path}?"), len(own), at, domains.Bool(), texts, guards)
+                    self.symbols[there.key] = there
+                    part(f"{path}!", at, text, inner, (*guards, there))
+                case domains.Record(_, fields):
+                    for field, of in fields:
+                        part(f"{path}.{field}", at, f"{text}.{field}", of, guards)
+                case domains.Set(element):
+                    self._member(element, span)
+                    for each in self._relations((name, path), at, element, f"<>~ in {_numbered(text, 0)}"):
+                        self.symbols[each.key] = replace(each, owners=len(own), guards=guards)
+                case domains.Map(key, value):
+                    part(path, at, text, domains.Set(self._plain(key, span)), guards)
+                    part(f"{path}[]", (*at, key), f"{text}[{{}}]", value, (*guards, self.symbols[name, path + ":{}"]))
+                case _:
+                    texts = text, f"not {text}"
+                    self.symbols[name, path] = Symbol(
+                        (name, path), len(own), at, self._plain(domain, span), texts, guards
+                    )
+
+        self.variables[name] = whole
+        part("", own, told, whole, ())
+
+    def _relations(self, key: Key, at: Domains, element: domains.Domain, told: str) -> list[Symbol]:
+        """One for each shape of the members, which is `<>` in their text; `~` is where to deny it."""
+        found = []
+        for shape, parts in shapes(element).items():
+            text = told.replace("<>", _numbered(shape, len(at)))
+            texts = text.replace("~", ""), text.replace("~", " not")
+            found.append(Symbol((key[0], f"{key[1]}:{shape}"), len(at), (*at, *parts), domains.Bool(), texts))
+        self.symbols |= {each.key: each for each in found}
+        return found
 
     def domain(self, written: syntax.Type) -> domains.Domain:
         """Of a type that is the same for every size.
@@ -157,14 +240,34 @@ class Vocabulary:
         """
         if self.is_open(written):
             raise Unsaid(written.span, "its range grows with the processes; keep a set of them, and ask for its `len`")
+        records = self.lowering.checked.records
+        for each in walk(written):
+            for field in (
+                records[each.name].fields if isinstance(each, syntax.NamedType) and each.name in records else ()
+            ):
+                assert field.type is not None
+                self.domain(field.type)
         return self.lowering.domain(written)
+
+    def _member(self, domain: domains.Domain, span: Span) -> int:
+        """How many cases a quantifier over such values has."""
+        match domain:
+            case domains.Optional(inner):
+                cases = 1 + self._member(inner, span)
+            case domains.Record():
+                cases = prod(self._member(each, span) for each in domain.items)
+            case domains.Set() | domains.Map() | domains.List():
+                raise Unsaid(span, "let no message and no set hold a collection: send or keep its members one by one")
+            case _:
+                cases = len(self.values(self._plain(domain, span)) or "1")
+        if cases > MOST_SHAPES:
+            raise Unsaid(span, f"give its fields smaller ranges, of up to {MOST_SHAPES} values together")
+        return cases
 
     def _plain(self, domain: domains.Domain, span: Span) -> domains.Domain:
         small = isinstance(domain, domains.Bool | domains.Int | domains.Enum) and cardinality(domain) <= MOST_VALUES
         if not (small or isinstance(domain, domains.Id | domains.Stamp)):
-            raise Unsaid(
-                span, f"use processes, stamps, words and ranges of up to {MOST_VALUES}; in variables also sets of them"
-            )
+            raise Unsaid(span, f"build it of processes, Lamport stamps, words and ranges of up to {MOST_VALUES}")
         return domain
 
     def sort(self, domain: domains.Domain) -> str:
@@ -184,11 +287,19 @@ class Vocabulary:
     def within(self, term: Term, domain: domains.Domain) -> str:
         """Is it a value of the domain?"""
         values = self.values(domain)
-        return "true" if values is None else either(*(same(term.text, each.text) for each in values))
+        return (
+            "true" if values is None or term.sort == BOOL else either(*(same(term.text, each.text) for each in values))
+        )
+
+    def parameters(self, symbol: Symbol) -> tuple[Term, ...]:
+        """Names for its arguments."""
+        return tuple(Term(f"a{at}", self.sort(each)) for at, each in enumerate(symbol.arguments))
 
     def fresh(self, sort: str) -> Term:
         """A name that nothing else has."""
-        return Term(f"x{next(self._numbers)}", sort)
+        name = f"x{len(self.bound)}"
+        self.bound[name] = Term(name, sort)
+        return self.bound[name]
 
     # --- numbers that depend on the size ------------------------------------------------------------------------------
 
@@ -217,7 +328,16 @@ class Vocabulary:
         """Is it so for all values of the open constants, and all numbers `c` and `d` of members of a sort?"""
         ranges = [f"(<= 0 {each} {self.sizes.get(sort, each)})" for each in "cd"]
         ranges += [f"(>= |const {name}| {number(least).text})" for name, least in self._least.items()]
-        return is_valid(("c", "d", *(f"|const {name}|" for name in self._least)), call("=>", both(*ranges), claim))
+        names = "".join(
+            f"(declare-const {each} Int)" for each in ("c", "d", *(f"|const {name}|" for name in self._least))
+        )
+        return bool(self._solving.is_impossible(names + call("assert", both(*ranges, no(claim))), Attempt(2_000_000)))
+
+    def _few(self, size: str) -> range:
+        least = max(each for each in (1, 2, 3) if each == 1 or self.always(f"(>= {size} {each})"))
+        return range(
+            least, min(each for each in range(1, MANY + 1) if each == MANY or self.always(f"(<= {size} {each})")) + 1
+        )
 
     def quorum_sort(self, sort: str, enough: str) -> str | None:
         """The sort of those sets that have `enough` members; None unless more will do too, all do, and any two meet."""
@@ -238,31 +358,11 @@ class Vocabulary:
         self.quorums[name] = sort, enough
         return name
 
-    # --- what is true of every state ----------------------------------------------------------------------------------
-
     @property
     def ordered(self) -> list[str]:
         """The open sorts that have an order."""
         processes = self.lowering.checked.processes
         stamps = any(STAMP in map(self.sort, (*each.arguments, each.result)) for each in self.symbols.values())
-        return [sort for sort in self.sizes if processes[sort[3:-1]].ordered] + [STAMP] * stamps
-
-    def preamble(self) -> Iterator[str]:
-        """Declarations and axioms; to be asked when all steps are translated, which may need sorts of quorums."""
-        yield from (f"(declare-sort {sort} 0)" for sort in (*self.sizes, STAMP, *self.quorums))
-        for sort in self.ordered:
-            a, b, c = (Term(each, sort) for each in "abc")
-            yield f"(declare-fun |less {sort[1:]} ({sort} {sort}) Bool)"
-            yield call("assert", forall([a], no(less(a, a))))
-            yield call("assert", forall([a, b], either(less(a, b), less(b, a), "(= a b)")))
-            yield call("assert", forall([a, b, c], either(no(less(a, b)), no(less(b, c)), less(a, c))))
-        for quorum, (sort, _) in self.quorums.items():
-            yield f"(declare-fun |in {quorum[1:]} ({sort} {quorum}) Bool)"
-            common = exists([Term("c", sort)], both(*(call(f"|in {quorum[1:]}", "c", each) for each in "ab")))
-            yield call("assert", forall([Term("a", quorum), Term("b", quorum)], common))
-        for symbol in self.symbols.values():
-            names = [Term(f"a{at}", self.sort(each)) for at, each in enumerate(symbol.arguments)]
-            yield f"(declare-fun {symbol.text} ({' '.join(each.sort for each in names)}) {self.sort(symbol.result)})"
-            if self.sort(symbol.result) == INT:  # to leave a range is a failure, and none is proved to happen
-                value = Term(call(symbol.text, *(each.text for each in names)), INT)
-                yield call("assert", forall(names, self.within(value, symbol.result)))
+        return [sort for sort in self.sizes if processes[sort[3:-1]].ordered or processes[sort[3:-1]].ring] + [
+            STAMP
+        ] * stamps
