@@ -10,6 +10,7 @@ from dscheck.diagnostics import SpecError
 from dscheck.language import syntax
 from dscheck.language.assumptions import check_assumptions
 from dscheck.language.bodies import check_bodies, check_properties, check_uncalled
+from dscheck.language.certificates import check_certificates
 from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.configuration import check_checks, check_options
 from dscheck.language.declarations import collect
@@ -99,6 +100,7 @@ def analyse(source: SourceFile, spec: syntax.Spec) -> CheckedSpec:
     check_properties(ctx)
     check_assumptions(ctx)
     check_uncalled(ctx)
+    check_certificates(ctx)
     check_flow(ctx, sends)
     for process in known.processes.values():
         check_timers(ctx, process)

@@ -27,3 +27,13 @@ def walk(node: object) -> Iterator[object]:
         elif (names := _field_names(current.__class__)) is not None:
             yield current
             stack.extend([getattr(current, name) for name in names])
+
+
+def children(node: object) -> Iterator[object]:
+    """The nodes directly beneath a node, or in a tuple, in the order of the text."""
+    names = _field_names(node.__class__) or ()
+    for part in node if isinstance(node, tuple) else (getattr(node, name) for name in reversed(names)):
+        if isinstance(part, tuple):
+            yield from children(part)
+        elif _field_names(part.__class__) is not None:
+            yield part

@@ -1,0 +1,152 @@
+"""Does a handler use `signed` as a process can? It can check a certificate that comes with a message, and no more.
+
+So the claim is taken from the message, and a signature more can only let the handler run: who is shown no certificate
+has not learned that none exists. Assertions and ghosts only watch, and may ask anything.
+"""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from enum import IntEnum
+
+from dscheck.diagnostics import Label
+from dscheck.language import syntax
+from dscheck.language.builtins import BUILTINS
+from dscheck.language.checked import BuiltinMeaning, Expansion, OwnVariableMeaning, SharedVariableMeaning, Tables
+from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import children, walk
+from dscheck.record import record
+
+# With which sign each operand goes into the result.
+_SIGNS = {"and": (1, 1), "or": (1, 1), "implies": (-1, 1), "+": (1, 1), "-": (1, -1), "&": (1, 1)}
+_SIGNS |= {">": (1, -1), ">=": (1, -1), "<": (-1, 1), "<=": (-1, 1), "in": (0, 1), "not in": (0, -1)}
+
+
+class _Origin(IntEnum):
+    """Of a value; one that is made of several has the greatest of theirs."""
+
+    CONSTANT = 0
+    MESSAGE = 1
+    RECEIVER = 2
+
+
+def builtins_called(node: object, tables: Tables) -> Iterator[BuiltinMeaning]:
+    """Those beneath a node, also in the functions and helpers that it calls."""
+    waiting, seen = [(node, tables)], set()
+    for text, its in waiting:
+        for meaning in (its.call.get(id(each)) for each in walk(text)):
+            if isinstance(meaning, BuiltinMeaning):
+                yield meaning
+            elif isinstance(meaning, Expansion) and id(meaning) not in seen:
+                seen.add(id(meaning))
+                waiting.append((meaning.declaration.body, meaning.tables))
+
+
+def check_certificates(ctx: Context) -> None:
+    """Report each `signed` by which a handler would know more than its message can show."""
+    if not ctx.usage.signed or ctx.findings.errors():
+        return
+    for process in ctx.declarations.processes.values():
+        variables = {**ctx.declarations.shared, **process.variables}
+        ghosts = frozenset(name for name, each in variables.items() if each.kind == "ghost")
+        for handler in process.handlers:
+            given = {each.name: _Origin.MESSAGE for each in (*handler.parameters, handler.sender) if each}
+            reader = _Reader(ctx, ghosts, given)
+            reader.read(handler.when, 1)
+            reader.read((handler.threshold, handler.body), 0)
+
+
+@record
+class _Reader:
+    """Reads a handler, or what it calls, knowing where each local name has its value from."""
+
+    ctx: Context
+    ghosts: frozenset[str]
+    origins: Mapping[str, _Origin]
+
+    def read(self, node: object, sign: int) -> None:
+        """`sign` is 1 where a truer or greater value can only help a guard, -1 where only hinder it, or else 0."""
+        if all(each.name != "signed" for each in builtins_called(node, self.ctx.tables)):
+            return
+        inner = self._within(node)
+        match node, self.ctx.tables.call.get(id(node)):
+            case syntax.Assert(), _:
+                return
+            case syntax.Assign(target), _ if _variable_of(target) in self.ghosts:
+                return
+            case syntax.Call() as call, BuiltinMeaning("signed"):
+                self._judge(call, sign)
+            case syntax.Call(_, (collection,)), BuiltinMeaning("len"):
+                return self.read(collection, sign)
+            case (syntax.Call() | syntax.CallHelper()) as call, Expansion(declared, tables):
+                given = zip(declared.parameters, call.arguments, strict=True)
+                origins = {each.name.name: self._origin(value) for each, value in given}
+                ctx = replace(self.ctx, tables=tables, call=self.ctx.call or call.span)
+                _Reader(ctx, self.ghosts, origins).read(declared.body, sign)
+        signs = {id(part): its for part, its in _monotone_parts(node, sign)}
+        for part in children(node):
+            inner.read(part, signs.get(id(part), 0))
+
+    def _within(self, node: object) -> "_Reader":
+        """With the names that a node binds. To go through constants is to search, which no certificate allows."""
+        inner = self
+        for part in children(node):
+            binder = part.binder if isinstance(part, syntax.Generator) else part
+            if isinstance(binder, syntax.Binder):
+                origin = inner._origin(binder.over) or _Origin.RECEIVER
+                inner = replace(inner, origins={**inner.origins, binder.name.name: origin})
+        return inner
+
+    def _origin(self, value: syntax.Expression) -> _Origin:
+        tables = self.ctx.tables
+        names = [each for each in walk(value) if isinstance(each, syntax.Name)]
+        reads = any(isinstance(tables.name.get(id(each)), OwnVariableMeaning | SharedVariableMeaning) for each in names)
+        if reads or any(BUILTINS[each.name].where == "state" for each in builtins_called(value, tables)):
+            return _Origin.RECEIVER
+        return max((self.origins.get(each.name, _Origin.CONSTANT) for each in names), default=_Origin.CONSTANT)
+
+    def _judge(self, call: syntax.Call, sign: int) -> None:
+        ctx, claim = self.ctx, call.arguments[0]
+        fields = claim.arguments if isinstance(claim, syntax.Call) else ()
+        own = next((each for each in fields if self._origin(each) is _Origin.RECEIVER), None)
+        if own is not None:
+            text, span, label = "`signed` judges only what the handled message claims", own.span, "not taken from it"
+            advice = "let the message carry this value in a field, and ask about that field"
+        elif sign != 1:
+            text, span, label = (
+                "no process can know that something was not signed",
+                call.span,
+                "also tells if it was not",
+            )
+            advice = "demand signatures in `when` or `require`: `signed(…)`, or `count(q in … if signed(…)) >= …`"
+        else:
+            return
+        related = () if ctx.call is None else (Label(ctx.call, "called from here"),)
+        ctx.findings.error("DS0423", text, span, label, related=related, advice=advice)
+
+
+def _variable_of(target: syntax.Expression) -> str:
+    return next(each.name for each in walk(target) if isinstance(each, syntax.Name))
+
+
+def _monotone_parts(node: object, sign: int) -> list[tuple[object, int]]:
+    """The parts with which a node only grows or only shrinks, each with its sign."""
+    match node:
+        case syntax.Require(condition):
+            return [(condition, 1)]
+        case syntax.Unary(_, operand):
+            return [(operand, -sign)]
+        case syntax.Binary("*", syntax.Number(), factor) | syntax.Binary("*" | "/", factor, syntax.Number()):
+            return [(factor, sign)]
+        case syntax.Binary(operator, left, right) | syntax.Comparison((left, right), (operator,)) if operator in _SIGNS:
+            return [(left, sign * _SIGNS[operator][0]), (right, sign * _SIGNS[operator][1])]
+        case syntax.IfElse(then, _, otherwise):
+            return [(then, sign), (otherwise, sign)]
+        case syntax.Quantifier(_, _, body):
+            return [(body, sign)]
+        case syntax.Count(_, test) | syntax.Generator(_, test) | syntax.Comprehension("set", _, _, test):
+            return [(test, sign)]
+        case syntax.Aggregate(kind, element, generators):
+            subtracts = any(getattr(each, "operator", "") == "-" for each in walk(element))
+            more = {"all": -1, "min": -1, "sum": 0 if subtracts else 1}.get(kind, 1)  # a sum is one of weights
+            return [(element, sign), *((each, sign * more) for each in generators)]
+    return []
