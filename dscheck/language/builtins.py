@@ -43,6 +43,7 @@ BUILTINS: dict[str, Builtin] = {
         Builtin("up", "up(p)", 1, 1, "property", "whether p is up"),
         Builtin("honest", "honest(p)", 1, 1, "property", "whether p is no liar; of a set, those that are none"),
         Builtin("signed", "signed(M(…), p)", 2, 2, "handler", "whether p has sent exactly that message, or lies"),
+        Builtin("said", "said(M(…), p)", 2, 2, "property", "whether p has sent that; a liar: whether it was believed"),
         Builtin("old", "old(e)", 1, 1, "step", "the value of e before the step"),
         Builtin("sent", "sent(M, …)", 1, None, "bound", "how many messages of these kinds were sent"),
         Builtin("delivered", "delivered(M, …)", 1, None, "bound", "how many messages of these kinds were handled"),

@@ -135,7 +135,7 @@ class BuiltinMeaning:
     timer: tuple[str, str] | None = None
     """process and timer, of `running`"""
     message: str = ""
-    """the kind, of `signed`"""
+    """the kind, of `signed` and `said`"""
 
 
 @record

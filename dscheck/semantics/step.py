@@ -138,7 +138,7 @@ def rule_transitions(system: System, index: int, state: State, layout: Layout | 
 def what_is_told(system: System, state: State, transition: Transition) -> Iterator[tuple[str, Told]]:
     """The notes of a step that people and logs hear of, each with its kind; `lie` for what comes from a liar.
 
-    Nothing is told of what is sent to a liar, nor of one in a quorum that would be complete without it.
+    Nothing is told of what is sent to a liar.
     """
     layout = layout_of(system)
 
@@ -148,8 +148,7 @@ def what_is_told(system: System, state: State, transition: Transition) -> Iterat
 
     for told in transition.notes:
         if lies(told.note.sender, told.sender):
-            if system.rules[transition.rule].unowed == "lie":
-                yield "lie", told
+            yield "lie", told
         elif not lies(told.note.receiver, told.receiver):
             yield "received" if told.note.kind == "heard" else told.note.kind, told
 

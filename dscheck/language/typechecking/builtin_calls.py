@@ -30,7 +30,7 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
         return Unknown()
     if len(node.arguments) < row.fewest or (row.most is not None and len(node.arguments) > row.most):
         for argument in node.arguments:
-            if row.where != "bound" and row.name not in {"running", "signed"}:
+            if row.where != "bound" and row.name not in {"running", "signed", "said"}:
                 ctx.infer(argument)
         ctx.findings.error(
             "DS0309",
@@ -57,7 +57,7 @@ def infer_builtin(ctx: Context, node: syntax.Call, expected: Type | None) -> Typ
             return Bool()
         case "honest":
             return _honest(ctx, node.arguments[0])
-        case "signed":
+        case "signed" | "said":
             _signed(ctx, node)
             return Bool()
         case "running":
@@ -90,7 +90,7 @@ def _stands_well(ctx: Context, node: syntax.Call, row: Builtin) -> bool:
             code, advice = "DS0212", "a body may ask `crashed(p)`, the failure detector"
         case "honest":
             code, advice = "DS0212", "no process knows who lies: wait for a quorum, `on 2 * F + 1 M:`"
-        case "signed":
+        case "signed" | "said":
             code, advice = "DS0212", "ask where the certificate arrives: `on M(v, by) when signed(Vote(v), by):`"
         case "old":
             code = "DS0415"
@@ -199,8 +199,9 @@ def _signed(ctx: Context, node: syntax.Call) -> None:
         )
     for value, wanted in zip(given, ctx.types.messages[name], strict=False):
         check(ctx, value, wanted)
-    ctx.usage.signed.add(name)
-    ctx.tables.call[id(node)] = BuiltinMeaning("signed", message=name)
+    if node.function.name == "signed":
+        ctx.usage.signed.add(name)
+    ctx.tables.call[id(node)] = BuiltinMeaning(node.function.name, message=name)
 
 
 def _neighbour(ctx: Context, node: syntax.Call) -> Type:

@@ -14,7 +14,7 @@ from dscheck.model.lowering.changes import changes
 from dscheck.model.lowering.expressions import lower_condition
 from dscheck.model.lowering.kept import mail_of, may_repeat
 from dscheck.model.lowering.knowledge import receive_knowledge
-from dscheck.model.lowering.liars import bare, every_message, payload
+from dscheck.model.lowering.liars import bare, every_message, note_lie, payload
 from dscheck.model.lowering.lowering import BOOL, TRUE, Lowering, conjunction, negation
 from dscheck.model.lowering.rules import (
     ProcessStep,
@@ -46,7 +46,8 @@ def arrivals(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> 
         if handler.sender is None or named == role:
             sender, own = ends_of(lowering, (role, info.name))
             lies = conjunction(lowering.is_honest(own), negation(lowering.is_honest(sender)))
-            yield _arrival(lowering, info, handler, role, every_message(lowering, kind), ()).varied(lies, (), "lie")
+            noted = note_lie(lowering, kind, Bound("message", lowering.kind_domain(kind)), sender)
+            yield _arrival(lowering, info, handler, role, every_message(lowering, kind), noted).varied(lies, (), "lie")
         elif handler.sender_process is None:
             name = handler.sender.name
             text = f"a liar of `{role}` could send `{kind}` too, and `{name}` stands for a `{named}`"

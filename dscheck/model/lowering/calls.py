@@ -56,8 +56,8 @@ def lower_builtin(
             return _is_up(lowering, arguments[0], scope)
         case "honest":
             return honest(lowering, arguments[0], span)
-        case "signed":
-            return signed(lowering, builtin.message, arguments, span, old=scope.old)
+        case "signed" | "said":
+            return signed(lowering, builtin, arguments, span, old=scope.old)
         case "crashed":
             return negation(_is_up(lowering, arguments[0], scope))
         case "running":

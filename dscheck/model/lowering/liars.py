@@ -1,13 +1,14 @@
 """Who lies, and what can a liar say? It is settled in the initial state, and a liar takes no step of the protocol.
 
-Lies are not stored: a handler may run at any time as if a liar had sent it anything. Nobody can speak in the name of
-an honest process, and what one has signed is written down when it sends.
+Lies do not travel: a handler may run at any time as if a liar had sent it anything. Nobody can speak in the name of
+an honest process. Where it is asked, what one has signed is written down when it sends, and a lie when it is believed.
 """
 
 from collections.abc import Iterator
 from itertools import combinations, product
 from math import comb, prod
 
+from dscheck.language.checked import BuiltinMeaning
 from dscheck.model import domains
 from dscheck.model.domains import Id, Int, Optional, Set, element_of, holds_stamps, members
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, Require, Write
@@ -116,9 +117,10 @@ def if_honest(lowering: Lowering, who: Expression, text: str, span: Span) -> Exp
 
 
 def signature_variables(lowering: Lowering) -> Iterator[Variable]:
-    """What each process has sent, of the kinds that `signed` asks about."""
-    for kind in sorted(lowering.checked.signed):
-        for process in sorted({sender for sender, _ in lowering.checked.senders[kind]}):
+    """What each process has sent, of the kinds that `signed` or `said` asks about."""
+    for kind in sorted(lowering.checked.signed | lowering.accountable):
+        liars = lowering.configuration.byzantine if kind in lowering.accountable else ()
+        for process in sorted({sender for sender, _ in lowering.checked.senders[kind]}.union(liars)):
             ids, of = (lowering.id_domain(process),), Set(lowering.kind_domain(kind))
             yield Variable(f"signed {kind} {process}", ids, of, "receipts")
 
@@ -139,12 +141,20 @@ def sign(lowering: Lowering, kind: str, message: Expression, sender: Expression)
     return (Write(known.variable, known.indices, more),)
 
 
-def signed(lowering: Lowering, kind: str, arguments: tuple[Expression, ...], span: Span, *, old: bool) -> Expression:
-    """`signed(M(…), p)`, of the fields and then the signer: it has sent that, or would sign anything."""
-    who = arguments[-1]
+def note_lie(lowering: Lowering, kind: str, message: Expression, liar: Expression) -> Effects:
+    """Write down that a lie was believed, if liars are held to account for this kind."""
+    return sign(lowering, kind, message, liar) if kind in lowering.accountable else ()
+
+
+def signed(
+    lowering: Lowering, asked: BuiltinMeaning, arguments: tuple[Expression, ...], span: Span, *, old: bool
+) -> Expression:
+    """`signed(M(…), p)` or `said(M(…), p)`, of the fields and then the signer. A liar would sign anything."""
+    kind, who = asked.message, arguments[-1]
+    is_willing = (negation(lowering.is_honest(who)),) if asked.name == "signed" else ()
     known, message = _signatures(lowering, kind, who, old=old), message_of(lowering, kind, arguments[:-1], span)
     has_sent = () if known is None else (Apply("in", (message, known), BOOL),)
-    return Apply("iff", (disjunction(negation(lowering.is_honest(who)), *has_sent), TRUE), BOOL, span=span)
+    return Apply("iff", (disjunction(*is_willing, *has_sent), TRUE), BOOL, span=span)
 
 
 def message_of(lowering: Lowering, kind: str, values: tuple[Expression, ...], span: Span | None) -> Expression:

@@ -10,6 +10,7 @@ from functools import cached_property
 
 from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax, types
+from dscheck.language.certificates import builtins_called
 from dscheck.language.checked import CheckedSpec, ProcessInfo
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
@@ -261,6 +262,13 @@ class Lowering:
             for each in (*used, *self.asked.values())
             for node in walk(each)
         )
+
+    @cached_property
+    def accountable(self) -> frozenset[str]:
+        """The kinds of which this check asks who has `said` them: their lies are stored."""
+        checked = self.checked
+        called = builtins_called((*self.asked.values(), checked.final, checked.assumes), checked.tables)
+        return frozenset(each.message for each in called if each.name == "said")
 
     def is_honest(self, who: Expression) -> Expression:
         """Does that process keep to the protocol? Always true for one that cannot lie."""

@@ -5,6 +5,7 @@ arrivals. It is owed where enough are due, a repetition where enough were ever s
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import combinations
 
 from dscheck.language import syntax
@@ -19,7 +20,7 @@ from dscheck.model.lowering.arrivals import arrival_parameters, ends_of, handler
 from dscheck.model.lowering.calls import is_linked
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.kept import Ends, all_mail, mail_of, may_repeat
-from dscheck.model.lowering.liars import every_message, message_of, payload
+from dscheck.model.lowering.liars import every_message, message_of, note_lie, payload
 from dscheck.model.lowering.lowering import BOOL, TRUE, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.rules import (
     ProcessStep,
@@ -128,11 +129,12 @@ class _Quorum:
             text = f"every set of the {size} senders would be tried"
             advice = f"ask with at most {MOST_SENDERS}, or do without `from` and `each`"
             raise self.lowering.refuse("DS0507", text, handler.message.span, advice)
-        every = (
-            frozenset(each) for count in range(max(0, least), size + 1) for each in combinations(range(size), count)
-        )
-        over = Literal(frozenset(every), Set(Set(self.voter.domain)))
+        over = self._sets(range(max(0, least), size + 1))
         return self._parameter("senders·" if handler.sender is None else name, over, shown=False)
+
+    def _sets(self, sizes: range) -> Expression:
+        every = (frozenset(each) for size in sizes for each in combinations(range(len(self.everybody)), size))
+        return Literal(frozenset(every), Set(Set(self.voter.domain)))
 
     def _said(self) -> Expression:
         """The message of the voter, where each has its own; the fields that differ become maps."""
@@ -176,27 +178,41 @@ class _Quorum:
         lowering, ends, said = self.lowering, self.ends, self.said
         receipts = self.mail.quorums[id(self.handler)]
         has_sent, lies = self.mail.kept.has(ends, said), negation(lowering.is_honest(self.voter))
-        is_willing = disjunction(has_sent, lies)
-        step = self._step(self._for_voters(is_willing, (Note("heard", said, *ends), *receipts.due.take(ends, said))))
-        honestly = step.varied(self._enough(has_sent), (), "")
+        step = self._step()
+
+        def hearing(willing: Expression) -> Effects:
+            return self._for_voters(willing, (Note("heard", said, *ends), *receipts.due.take(ends, said)))
+
+        honestly = step.varied(self._enough(has_sent), hearing(has_sent), "")
         if receipts.due.stored:
             lowering.listeners[receipts.due.variable.name] = [honestly.rule]
             is_owed = self._enough(conjunction(receipts.due.has(ends, said), is_linked(lowering, *ends)))
-            yield step.varied(is_owed, (), "")
+            yield step.varied(is_owed, hearing(has_sent), "")
             comes_again = conjunction(has_sent, may_repeat(receipts, ends, said))
             mark = if_it_matters(lowering, step, self._for_voters(comes_again, receipts.repeated.put(ends, said)))
-            yield step.varied(conjunction(self._enough(comes_again), negation(is_owed)), mark, "repeat")
+            again = conjunction(self._enough(comes_again), negation(is_owed))
+            yield step.varied(again, (*hearing(has_sent), *mark), "repeat")
         else:
             yield honestly
-        if self.may_lie:
-            yield step.varied(conjunction(self._enough(is_willing), negation(self._enough(has_sent))), (), "lie")
+        if not self.may_lie:
+            return
+        noted = note_lie(lowering, self.kind, said, self.voter)
+        if noted and self.named is None:  # a liar who is not needed may keep silent, and is then not to blame
+            sizes = range(1, lowering.configuration.byzantine[self.role] + 1)
+            speaking = self._parameter("liars·", self._sets(sizes), shown=False)
+            step = replace(step, rule=replace(step.rule, parameters=tuple(self.parameters)))
+            step = step.varied(Quantified("forall", self.voter.name, speaking, lies, BOOL), (), "")
+            lies = Apply("in", (self.voter, speaking), BOOL)
+        is_willing = disjunction(has_sent, lies)
+        needs_a_lie = conjunction(self._enough(is_willing), negation(self._enough(has_sent)))
+        yield step.varied(needs_a_lie, (*hearing(is_willing), *self._for_voters(lies, noted)), "lie")
 
-    def _step(self, hearing: Effects) -> ProcessStep:
+    def _step(self) -> ProcessStep:
         """The handler, whoever may have sent what."""
         lowering, handler, process = self.lowering, self.handler, self.info.name
         when = lower_condition(lowering, handler.when, self.scope)
         plain, torn = bodies(lowering, handler.body, self.scope)
-        prelude = (*hearing, *fired(lowering, f"delivered {self.kind}"))
+        prelude = fired(lowering, f"delivered {self.kind}")
         takes_part = conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own))
         rule = Rule(
             f"on {self.kind}",
