@@ -76,7 +76,8 @@ class _Reader:
             case syntax.Call() as call, BuiltinMeaning("signed"):
                 self._judge(call, sign)
             case syntax.Call(_, (collection,)), BuiltinMeaning("len"):
-                return self.read(collection, sign)
+                self.read(collection, sign)
+                return
             case (syntax.Call() | syntax.CallHelper()) as call, Expansion(declared, tables):
                 given = zip(declared.parameters, call.arguments, strict=True)
                 origins = {each.name.name: self._origin(value) for each, value in given}

@@ -9,7 +9,7 @@ from dscheck.model.domains import Int
 from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Bound, Expression, Literal
 from dscheck.model.fitting import fit
-from dscheck.model.lowering.arrivals import arrivals
+from dscheck.model.lowering.arrivals import arrivals, countings
 from dscheck.model.lowering.assumptions import assumptions_of, stuck
 from dscheck.model.lowering.budgets import budget_variables
 from dscheck.model.lowering.changes import with_retries
@@ -88,6 +88,7 @@ def _steps(lowering: Lowering, info: ProcessInfo) -> list[ProcessStep]:
     steps = [action_step(lowering, info, action) for action in info.actions.values()]
     for handler in info.handlers:
         steps.extend((arrivals if handler.threshold is None else quorum_steps)(lowering, info, handler))
+    steps.extend(countings(lowering, info))
     return steps + [timeout_step(lowering, info, timeout) for timeout in info.timeouts]
 
 

@@ -135,6 +135,7 @@ class Rule:
         owed: the obligations that its labels have; only questions of progress read them.
         about: the message that arrives, or the timer that expires.
         unowed: the variant in which a message comes again, a liar is needed, or what stays is only sent again in vain.
+        threshold: of a quorum, how many of the messages that it notes as heard must have arrived; None for all.
     """
 
     name: str
@@ -149,6 +150,7 @@ class Rule:
     owed: tuple[Obligation, ...] = ()
     about: str = ""
     unowed: Unowed = ""
+    threshold: Expression | None = None
 
     @property
     def subject(self) -> str:

@@ -165,8 +165,8 @@ class _Recorder:
         assert step.successor is not None
         rule = self._system.rules[step.rule]
         node = NETWORK if actor is None else self._system.process_name(*actor)
-        for _, told in what_is_told(self._system, before, step):
-            if told.note.kind == "heard":
+        for kind, told in what_is_told(self._system, before, step):
+            if told.note.kind == "heard" and (kind == "lie" or self._stays(told)):
                 self._count(told, rule.name)
         self._steps += 1
         arrived = next((told for told in step.notes if told.note.kind == "received"), None)

@@ -28,7 +28,6 @@ final: true
 """
 MISTAKES = [
     (" kept", "", "a quorum counts messages that stay"),
-    ("final:", "network: order fifo\nfinal:", "a quorum is heard in any order"),
     ("final:", "network: capacity 2\nfinal:", "would fill a channel"),
     ("final:", "bound few: delivered(Vote) <= 3\nfinal:", "nothing bounds how often"),
     ("final:", "shared var n: bool = false\nfinal:", "could write anything"),
@@ -37,9 +36,28 @@ MISTAKES = [
     ("not voted:", "signed(Vote(true), self):", "ask where the certificate arrives"),
     ("result == none", "signed(Vot(true), Chair)", "only messages are signed"),
     ("result == none", "signed(Vote, Chair)", "takes 1 value"),
+    ("result == none", "said(Vote(yes), Chair)", "means something in properties only"),
     ("2 Vote(yes)", "Vote(each yes)", "this handler takes one message"),
     ("on 2", "on 0", "the size of the quorum would be 0"),
     ("Chair.result == true", "all(p.voted for p in Voter)", "ask `honest(p)` first"),
+]
+UNSIGNED, UNCLAIMED = "know that something was not signed", "only what the handled message claims"
+CERTIFICATES = [
+    ("require 3 * backers(yes) > 2 * len(Voter)", ""),
+    ("require result == none implies not backers(true) < 2", ""),
+    ("require len({q for q in Voter if signed(Vote(yes), q)}) >= 1", ""),
+    ("require all(backers(v) > 0 for v in {yes})", ""),
+    ("assert backers(result == true) < 4", ""),
+    ("require backers(yes) < 3", UNSIGNED),
+    ("require backers(yes) == 2", UNSIGNED),
+    ("require backers(yes) - backers(not yes) > 0", UNSIGNED),
+    ("require backers(yes) > 2 implies result == none", UNSIGNED),
+    ("require all(yes for q in Voter if signed(Vote(yes), q))", UNSIGNED),
+    ("result = backers(yes) > 2", UNSIGNED),
+    ("if backers(yes) > 2: return", UNSIGNED),
+    ("require backers(result == true) > 1", UNCLAIMED),
+    ("require exists v in bool: backers(v) > 1", UNCLAIMED),
+    ("choose v in bool: require backers(v) > 1", UNCLAIMED),
 ]
 
 
@@ -91,5 +109,35 @@ def test_a_log_records_the_votes_one_by_one(voters, liars, code, tmp_path):
     events = [{"format": "dscheck-trace/1", "order": "total"}]
     events += [{"node": f"Voter[{each}]", "kind": "internal", "action": "vote"} for each in range(voters)]
     events += [{**heard, "peer": "Voter[0]"}, {**heard, "peer": "Voter[1]", "vars": {"result": True}}]
+    (tmp_path / "run.jsonl").write_text("\n".join(map(json.dumps, events)))
+    assert run(["verify", str(tmp_path / "run.jsonl"), "--spec", str(tmp_path / "votes.dsc")]) == code
+
+
+@pytest.mark.parametrize(("line", "told"), CERTIFICATES)
+def test_a_handler_checks_certificates_and_knows_no_more(line, told):
+    text = VOTES.replace("result = yes", f"{line}\n        result = yes")
+    report = dscheck.check_text(text + "def backers(v) = count(q in Voter if signed(Vote(v), q))\n")
+    assert told in str(report) if told else report.ok, str(report)
+
+
+def test_votes_that_are_sent_for_ever_cost_only_what_is_due():
+    text = VOTES.replace("action vote when not voted", "fair action vote").replace(" when result == none", "")
+    asked = ("eventually decided:", "invariant decided: quiet implies")
+    one, other = (dscheck.check_text(f"{text}{each} Chair.result == true\n", reduce="none").checks[0] for each in asked)
+    assert one.statistics.states == other.statistics.states
+
+
+@pytest.mark.parametrize("order", ["unordered", "fifo"])
+@pytest.mark.parametrize("apart", [False, True])
+@pytest.mark.parametrize(("senders", "code"), [((0, 2), 0), ((None, 0), 0), ((0,), 1), ((None,), 1), ((0, 0), 1)])
+def test_a_node_acts_only_on_votes_that_it_has_received(senders, code, apart, order, tmp_path):
+    (tmp_path / "votes.dsc").write_text(f"{VOTES}network: order {order}\n")
+    events = [{"format": "dscheck-trace/1", "order": "total"}]
+    events += [{"node": f"Voter[{each}]", "kind": "internal", "action": "vote"} for each in range(3)]
+    for each in senders:
+        peer = {} if each is None else {"peer": f"Voter[{each}]"}
+        events.append({"node": "Chair", "kind": "recv", "action": "Vote", **peer})
+    events += [{"node": "Chair", "kind": "internal", "action": "on Vote"}] * apart
+    events[-1]["vars"] = {"result": True}
     (tmp_path / "run.jsonl").write_text("\n".join(map(json.dumps, events)))
     assert run(["verify", str(tmp_path / "run.jsonl"), "--spec", str(tmp_path / "votes.dsc")]) == code

@@ -3,6 +3,7 @@
 The oracle knows no quorum step and no lie that is not sent: each node keeps what it has heard, message by message.
 """
 
+import re
 from itertools import combinations, product
 from random import Random
 from typing import NamedTuple
@@ -56,6 +57,21 @@ network:
 """
 
 
+def with_tallies(text):
+    """The same protocol, if all its handlers are quorums, with messages that come once and are counted by hand."""
+    tallies = "".join(
+        f"var of_{kind}: map[0..1, set[Node]] = {{0: {{}}, 1: {{}}}}\n    "
+        f"on {kind}(v) from q: of_{kind}[v] += {{q}}\n    "
+        for kind in "AB"
+    )
+    text = re.sub(
+        r"on (\d) (\w)\(v\) when",
+        lambda on: f"fair action at_{on.start()}(v in 0..1) when len(of_{on[2]}[v]) >= {on[1]} and",
+        text,
+    )
+    return text.replace("var x", tallies + "var x").replace("duplicate", "duplicate up to 0")
+
+
 def by_the_oracle(handlers, size, most_liars):
     """All that the honest nodes can be at one time: phase and x of each, None for a liar."""
     found = set()
@@ -72,6 +88,36 @@ def by_the_oracle(handlers, size, most_liars):
                         seen.add(state)
                         waiting.append(state)
     return found
+
+
+def by_the_oracle_in_order(handlers, size, most_liars):
+    """The same with queues: each node has a list of what it has sent, and a place in the list of each sender."""
+    found = set()
+    for liars in (each for count in range(most_liars + 1) for each in combinations(range(size), count)):
+        lies = frozenset(product(liars, "AB", (0, 1)))
+        waiting = [tuple(None if each in liars else ((0, 0, lies), (), (0,) * size) for each in range(size))]
+        seen = set(waiting)
+        for nodes in waiting:
+            found.add(tuple(node and node[0][:2] for node in nodes))
+            for at, node in enumerate(nodes):
+                for after, kind, places in _moves_in_order(handlers, node, nodes, lies) if node else ():
+                    sent = (*node[1], (at, kind, after[1])) if kind else node[1]
+                    state = (*nodes[:at], (after, sent, places), *nodes[at + 1 :])
+                    if state not in seen:
+                        seen.add(state)
+                        waiting.append(state)
+    return found
+
+
+def _moves_in_order(handlers, node, nodes, lies):
+    (phase, x, heard), _, places = node
+    yield from ((*move, places) for move in _moves(handlers, node[0], lies))
+    for sender, kind, value in (each[1][at] for each, at in zip(nodes, places, strict=True) if each and each[1][at:]):
+        single = [each for each in handlers if each.kind == kind and not each.threshold]
+        ways = [(each.after, value, each.sends) for each in single if each.before == phase]
+        for after, new, sends in ways if single else [(phase, x, None)]:
+            for moved in (places, tuple(at + (who == sender) for who, at in enumerate(places))):
+                yield (after, new, heard | {(sender, kind, value)}), sends, moved
 
 
 def _moves(handlers, node, sent):

@@ -29,7 +29,7 @@ def walk(node: object) -> Iterator[object]:
             stack.extend([getattr(current, name) for name in names])
 
 
-def children(node: object) -> Iterator[object]:
+def children(node: Any) -> Iterator[object]:
     """The nodes directly beneath a node, or in a tuple, in the order of the text."""
     names = _field_names(node.__class__) or ()
     for part in node if isinstance(node, tuple) else (getattr(node, name) for name in reversed(names)):

@@ -12,7 +12,7 @@ from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.calls import is_linked
 from dscheck.model.lowering.changes import changes
 from dscheck.model.lowering.expressions import lower_condition
-from dscheck.model.lowering.kept import mail_of, may_repeat
+from dscheck.model.lowering.kept import count, handlers_of, mail_of, may_repeat
 from dscheck.model.lowering.knowledge import receive_knowledge
 from dscheck.model.lowering.liars import bare, every_message, note_lie, payload
 from dscheck.model.lowering.lowering import BOOL, TRUE, Lowering, conjunction, negation
@@ -55,19 +55,32 @@ def arrivals(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> 
             raise lowering.refuse("DS0508", text, handler.sender.span, advice)
 
 
+def countings(lowering: Lowering, info: ProcessInfo) -> Iterator[ProcessStep]:
+    """The arrivals of what only quorums wait for, where it has to leave a channel first."""
+    for kind, pairs in lowering.checked.senders.items():
+        for pair in sorted(each for each in pairs if each[1] == info.name and not lowering.is_kept_apart(kind)):
+            handlers = [each for each in handlers_of(lowering, pair) if each.message.name == kind]
+            if handlers and all(each.threshold is not None for each in handlers):
+                idle = syntax.Handler("", handlers[0].message, (), None, None, None, ())
+                for step in _of_honest(lowering, info, idle, pair[0]):
+                    yield replace(step, rule=replace(step.rule, span=None))
+
+
 def _of_honest(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler, role: str) -> Iterator[ProcessStep]:
     kind, pair = handler.message.name, (role, info.name)
     mail, ends = mail_of(lowering, kind, pair), ends_of(lowering, pair)
     due = mail.single.due
+    counted: Effects = ()
     if mail.kept.stored:
         there, message = mail.kept.at(ends), Bound("message", lowering.kind_domain(kind))
         yield _arrival(lowering, info, handler, role, due.at(ends) if due.stored else there, due.take(ends, message))
     else:
         where = channel(lowering, pair, *ends)
         there, message = arriving(where), Bound("message", element_of(where.domain))
-        yield _arrival(lowering, info, handler, role, there, (take_from_channel(where, message),))
+        counted = count(mail, ends, bare(lowering, kind, message)) if mail.quorums else ()
+        yield _arrival(lowering, info, handler, role, there, (take_from_channel(where, message), *counted))
     if due.stored or (lowering.stays(kind) and not mail.kept.stored):
-        again, plain = _arrival(lowering, info, handler, role, there, ()), bare(lowering, kind, message)
+        again, plain = _arrival(lowering, info, handler, role, there, counted), bare(lowering, kind, message)
         lowering.listeners.setdefault(due.variable.name, []).append(again.rule)
         mark = mail.single.repeated.put(ends, plain)
         allowed = (is_kind(message, kind), negation(due.has(ends, plain)), may_repeat(mail.single, ends, plain))
@@ -137,7 +150,7 @@ def ends_of(lowering: Lowering, pair: tuple[str, str]) -> tuple[Bound, Bound]:
     return Bound("sender", lowering.id_domain(pair[0])), Bound("self", lowering.id_domain(pair[1]))
 
 
-def is_kind(message: Bound, kind: str) -> Expression:
+def is_kind(message: Expression, kind: str) -> Expression:
     """Is the message of this kind? True without asking when there is no other."""
     assert isinstance(message.domain, domains.Message)
     if len(message.domain.kinds) == 1:

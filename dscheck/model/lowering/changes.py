@@ -15,6 +15,7 @@ from dscheck.model.lowering.lowering import (
     enabled_somewhere,
     negation,
 )
+from dscheck.model.lowering.sending import channel_name, queued_by
 from dscheck.model.rewriting import effects_in, rewritten
 from dscheck.model.system import Rule
 
@@ -60,27 +61,39 @@ def _is_new(lowering: Lowering, write: Write) -> Expression:
 
 def with_retries(lowering: Lowering, rules: Sequence[Rule]) -> Iterator[Rule]:
     """The rules, each action that sends what stays in two: where it only sends that again in vain, and elsewhere."""
-    receipts = [each for mail in all_mail(lowering) for each in mail.receipts if each.due.stored]
+    mails = list(all_mail(lowering)) if lowering.asks_what_is_due else []
+    receipts = [each for mail in mails for each in mail.receipts]
     due = {each.due.variable.name for each in receipts}
-    kept = {mail.kept.variable.name for mail in all_mail(lowering) if lowering.asks_what_is_due}
     marks = {box.variable.name for each in receipts for box in (each.repeated, each.spent)}
+    kept = {mail.kept.variable.name for mail in mails}
+    queues = {(channel_name(*mail.pair), mail.kind): mail.single.due.variable.name for mail in mails}
+
+    def made_due(write: Write) -> tuple[str, Expression] | None:
+        """Where its listeners are found, and the message."""
+        match write.value, queued_by(write):
+            case Apply("union", (_, Apply("set", (message,)))), _ if write.variable in due:
+                return write.variable, message
+            case _, (str(kind), Bound() as message) if (write.variable, kind) in queues:
+                return queues[write.variable, kind], message
+        return None
 
     def matters(write: Write, depth: int = 0) -> Expression:
-        if write.variable not in due:
-            return FALSE if write.variable in marks else _is_new(lowering, write)
-        assert isinstance(write.value, Apply)
-        if write.value.operator != "union":
-            return FALSE
+        sent = made_due(write)
+        if sent is None:
+            return FALSE if write.variable in marks or write.variable in due else _is_new(lowering, write)
         if depth == _LONGEST_ECHO:
             return _is_new(lowering, write)
+        given = {"self": write.indices[1], "sender": write.indices[0], "message": sent[1]}
         answers = [
-            _answer(each, changes(lowering, each.body, lambda inner: matters(inner, depth + 1)), write, depth)
-            for each in lowering.listeners.get(write.variable, ())
+            _answer(each, changes(lowering, each.body, lambda inner: matters(inner, depth + 1)), given, depth)
+            for each in lowering.listeners.get(sent[0], ())
         ]
         return conjunction(_is_new(lowering, write), disjunction(*answers))
 
     for rule in rules:
-        sends = any(isinstance(each, Write) and each.variable in kept for each in effects_in(rule.body))
+        sends = any(
+            isinstance(each, Write) and (each.variable in kept or made_due(each)) for each in effects_in(rule.body)
+        )
         if rule.kind == "action" and sends and not rule.torn:
             useful = changes(lowering, rule.body, matters)
             yield replace(rule, guard=conjunction(rule.guard, useful))
@@ -89,12 +102,8 @@ def with_retries(lowering: Lowering, rules: Sequence[Rule]) -> Iterator[Rule]:
             yield rule
 
 
-def _answer(handler: Rule, effect: Expression, sent: Write, depth: int) -> Expression:
-    """Whether a handler would take the message that `sent` makes due, with that `effect`."""
-    assert isinstance(sent.value, Apply)
-    messages = sent.value.arguments[1]
-    assert isinstance(messages, Apply)
-    given = {"self": sent.indices[1], "sender": sent.indices[0], "message": messages.arguments[0]}
+def _answer(handler: Rule, effect: Expression, given: dict[str, Expression], depth: int) -> Expression:
+    """Whether a handler would take a message with that `effect`; receiver, sender and message are `given`."""
     open_ones = tuple(each for each in handler.parameters if each.name not in given)
     asked = enabled_somewhere(replace(handler, parameters=open_ones, guard=conjunction(handler.guard, effect)))
 

@@ -11,7 +11,7 @@ from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Note, Write
 from dscheck.model.expressions import Apply, Bound, Collected, Expression, Failure, Literal, Read
 from dscheck.model.fitting import fit
-from dscheck.model.lowering.arrivals import arrival_parameters, arriving, ends_of, take_from_channel
+from dscheck.model.lowering.arrivals import arrival_parameters, arriving, ends_of, is_kind, take_from_channel
 from dscheck.model.lowering.budgets import budget_variables, faults_left, is_left, spending
 from dscheck.model.lowering.calls import is_linked, links
 from dscheck.model.lowering.expressions import lower_expression
@@ -270,6 +270,10 @@ def _message_fault(lowering: Lowering, pair: tuple[str, str], kind: OneOf["loss"
         change = (*room_needed(lowering, where, None), *change)
     elif kind == "duplicate":
         guard = conjunction(guard, room_in(lowering, where))  # a copy without a place is none
+    else:  # what stays is lost at its send
+        guard = conjunction(
+            guard, *(negation(is_kind(message, each.name)) for each in of.kinds if lowering.stays(each.name))
+        )
     note = Note("lost" if kind == "loss" else "duplicated", message, sender, receiver)
     return Rule(kind, kind, None, parameters, guard, (note, *change, *spend))
 

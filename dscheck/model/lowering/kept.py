@@ -4,11 +4,14 @@ That is all that safety needs. Where it is asked whether anything is still to ha
 send to its next arrival: only then is it owed, and in flight. Later arrivals are faults of the network. Where progress
 is asked, one that has an effect marks the message as *repeated*, and the network owes a step after which it is *spent*
 until it is sent anew: so no fair run repeats for ever what was sent once.
+
+In a fifo network they are in the channel, whose head may be handled and stay; a quorum counts those that have arrived.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from dscheck.language import syntax
+from dscheck.language.syntax.traversal import walk
 from dscheck.model.domains import Id, Set, holds_stamps
 from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
@@ -72,6 +75,7 @@ class Mail:
         kind: of the messages.
         pair: the process sets of sender and receiver.
         kept: what may have arrived; in a fifo network the channel says that, and its head may stay.
+        tally: what a quorum counts: the same, or in a fifo network what has arrived since the last crash.
         held: what was sent over a link that has been cut ever since.
         single: of the handlers of single messages.
         quorums: of each quorum handler, by its identity.
@@ -80,6 +84,7 @@ class Mail:
     kind: str
     pair: tuple[str, str]
     kept: Box
+    tally: Box
     held: Box
     single: Receipts
     quorums: dict[int, Receipts]
@@ -93,7 +98,7 @@ class Mail:
     def boxes(self) -> tuple[Box, ...]:
         """Those that are part of the state."""
         told = (box for each in self.receipts for box in (each.due, each.repeated, each.spent))
-        return tuple(box for box in (self.kept, self.held, *told) if box.stored)
+        return tuple(box for box in (self.tally, self.held, *told) if box.stored)
 
 
 def mail_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mail:
@@ -108,18 +113,24 @@ def mail_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mail:
             Variable(name, indices, of, "kept" if word == "kept" else "due" if word == "due" else "receipts"), stored
         )
 
-    def receipts(whose: str, *, handled: bool) -> Receipts:
+    def receipts(whose: str, *, handled: bool, waits: bool = True) -> Receipts:
         marked = handled and lowering.stays(kind) and lowering.asks_progress
-        due = box(f"due{whose}", stored=handled and in_sets and lowering.asks_what_is_due)
+        due = box(f"due{whose}", stored=handled and waits and lowering.asks_what_is_due)
         return Receipts(due, box(f"repeated{whose}", stored=marked), box(f"spent{whose}", stored=marked))
 
     handlers = [each for each in handlers_of(lowering, pair) if each.message.name == kind]
+    kept, is_counted = box("kept", stored=in_sets), any(each.threshold is not None for each in handlers)
     return Mail(
         kind,
         pair,
-        box("kept", stored=in_sets),
+        kept,
+        kept if in_sets else box("counted", stored=is_counted),
         box("held", stored=in_sets and cut_variable(lowering, *pair) is not None and configuration.heal != 0),
-        receipts("", handled=any(each.threshold is None for each in handlers)),
+        receipts(
+            "",
+            handled=any(each.threshold is None and (in_sets or _may_defer(each)) for each in handlers),
+            waits=in_sets,
+        ),
         {
             id(each): receipts(
                 f" at line {checked.source.line_of(each.span)}", handled=not runs_once(lowering, each, pair[1])
@@ -128,6 +139,12 @@ def mail_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mail:
             if each.threshold is not None
         },
     )
+
+
+def _may_defer(handler: syntax.Handler) -> bool:
+    """If not, the head of a queue is owed all the while that it stays, and so it does not stay for ever."""
+    guards = syntax.Require | syntax.Defer | syntax.CallHelper
+    return handler.when is not None or any(isinstance(each, guards) for each in walk(handler.body))
 
 
 def handlers_of(lowering: Lowering, pair: tuple[str, str]) -> Iterator[syntax.Handler]:
@@ -174,9 +191,17 @@ def keep(lowering: Lowering, mail: Mail, ends: Ends, message: Expression) -> Eff
     if mail.held.stored:
         behind_the_cut = (If(mail.kept.has(ends, message), (), mail.held.put(ends, message)),)
         effects = (If(is_linked(lowering, *ends), effects, behind_the_cut),)
-    for each in mail.receipts:
-        effects += (*each.due.put(ends, message), *each.repeated.take(ends, message), *each.spent.take(ends, message))
-    return effects
+    return (*effects, *_owed_anew(mail.receipts if mail.kept.stored else (mail.single,), ends, message))
+
+
+def count(mail: Mail, ends: Ends, message: Expression) -> Effects:
+    """What an arrival from a channel does for the quorums."""
+    return (*mail.tally.put(ends, message), *_owed_anew(mail.quorums.values(), ends, message))
+
+
+def _owed_anew(receipts: Iterable[Receipts], ends: Ends, message: Expression) -> Iterator[Effect]:
+    for each in receipts:
+        yield from (*each.due.put(ends, message), *each.repeated.take(ends, message), *each.spent.take(ends, message))
 
 
 def after_healing(lowering: Lowering, one: Expression, other: Expression) -> Iterator[Effect]:
@@ -192,7 +217,8 @@ def forgotten(lowering: Lowering, receiver: Expression, *, for_ever: bool) -> It
     assert isinstance(receiver.domain, Id)
     for mail in all_mail(lowering):
         sender = Bound("from!", lowering.id_domain(mail.pair[0]))
-        boxes = mail.boxes if for_ever else [each.due for each in mail.quorums.values()]
+        tallies = [each.due for each in mail.quorums.values()] + ([] if mail.kept.stored else [mail.tally])
+        boxes = mail.boxes if for_ever else tallies
         body = tuple(effect for box in boxes for effect in box.clear((sender, receiver)))
         if body and mail.pair[1] == receiver.domain.process:
             yield ForEach(sender.name, lowering.all_ids(mail.pair[0]), body)

@@ -2,6 +2,7 @@
 
 Messages that stay may all have arrived, or not yet, so the step that counts the last of them stands for all their
 arrivals. It is owed where enough are due, a repetition where enough were ever sent, and a lie where it takes a liar.
+Only in a fifo network is each arrival a step, since others wait behind it.
 """
 
 from collections.abc import Iterator
@@ -41,25 +42,22 @@ def quorum_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler)
     """The rules of a quorum handler.
 
     Raises:
-        SpecError: its messages do not stay, come in order, or from too many.
+        SpecError: its messages do not stay, or come from too many.
     """
     kind = handler.message.name
     if not lowering.stays(kind):
         advice = "write `kept` behind it where it is declared, or a bare `duplicate` in `network` for all kinds"
         text = f"a quorum counts messages that stay, and `{kind}` does not"
         raise lowering.refuse("DS0507", text, handler.message.span, advice)
-    if not lowering.is_kept_apart(kind):
-        advice = "write `order unordered`: what holds there of all states holds in a fifo network too"
-        raise lowering.refuse("DS0507", "a quorum is heard in any order, not in fifo", handler.message.span, advice)
     return _Quorum(lowering, info, handler).steps()
 
 
 def mere_receipts(lowering: Lowering) -> Iterator[Rule]:
     """The arrivals that only add to a tally. No search needs them, but a log records them."""
-    for mail in all_mail(lowering):
+    for mail in (each for each in all_mail(lowering) if each.quorums):
         sender, own = ends = ends_of(lowering, mail.pair)
-        sources: list[tuple[Expression, Expression]] = [(mail.kept.at(ends), TRUE)] if mail.quorums else []
-        if mail.quorums and mail.pair[0] in lowering.configuration.byzantine:
+        sources: list[tuple[Expression, Expression]] = [(mail.kept.at(ends), TRUE)] if mail.kept.stored else []
+        if mail.pair[0] in lowering.configuration.byzantine:
             sources.append((every_message(lowering, mail.kind), negation(lowering.is_honest(sender))))
         for over, possible in sources:
             body = (Note("received", Bound("message", lowering.kind_domain(mail.kind)), sender, own),)
@@ -113,7 +111,7 @@ class _Quorum:
         one = Bound("one·", self.of)
         found: Expression = Literal(frozenset(), of)
         for sender in self.everybody:
-            sent = self.mail.kept.at((sender, self.own))
+            sent = self.mail.tally.at((sender, self.own))
             found = Apply(
                 "union", (found, Collected("set", one.name, sent, None, payload(one, at, of.element), of)), of
             )
@@ -145,7 +143,7 @@ class _Quorum:
         blank = (self.kind, *(next(members(each), 0) for each in self.fields))  # of who is not heard; nothing reads it
         said: Expression = Literal(blank, self.of)
         for sender in self.everybody:
-            sent = self.mail.kept.at((sender, self.own))
+            sent = self.mail.tally.at((sender, self.own))
             if self.may_lie:
                 lies = every_message(self.lowering, self.kind)
                 sent = Conditional(self.lowering.is_honest(sender), sent, lies, messages)
@@ -177,7 +175,7 @@ class _Quorum:
     def steps(self) -> Iterator[ProcessStep]:
         lowering, ends, said = self.lowering, self.ends, self.said
         receipts = self.mail.quorums[id(self.handler)]
-        has_sent, lies = self.mail.kept.has(ends, said), negation(lowering.is_honest(self.voter))
+        has_sent, lies = self.mail.tally.has(ends, said), negation(lowering.is_honest(self.voter))
         step = self._step()
 
         def hearing(willing: Expression) -> Effects:
@@ -186,7 +184,8 @@ class _Quorum:
         honestly = step.varied(self._enough(has_sent), hearing(has_sent), "")
         if receipts.due.stored:
             lowering.listeners[receipts.due.variable.name] = [honestly.rule]
-            is_owed = self._enough(conjunction(receipts.due.has(ends, said), is_linked(lowering, *ends)))
+            gets_there = is_linked(lowering, *ends) if self.mail.kept.stored else TRUE
+            is_owed = self._enough(conjunction(receipts.due.has(ends, said), gets_there))
             yield step.varied(is_owed, hearing(has_sent), "")
             comes_again = conjunction(has_sent, may_repeat(receipts, ends, said))
             mark = if_it_matters(lowering, step, self._for_voters(comes_again, receipts.repeated.put(ends, said)))
@@ -224,5 +223,6 @@ class _Quorum:
             handler.fairness,
             span=handler.span,
             about=self.kind,
+            threshold=self.threshold if self.named is None else None,
         )
         return ProcessStep(rule, (*prelude, *without_leading_requirements(torn)), self.scope.notes.sends)

@@ -117,6 +117,23 @@ def put_in_channel(where: Read, message: Expression) -> Effects:
     return (Write(where.variable, where.indices, grown),)
 
 
+def _put_unless_last(queue: Read, message: Expression) -> Effects:
+    """A message that stays stands for any number of itself in a row, so that repeating it fills no queue."""
+    length = Apply("length", (queue,), Int(0, 10**9))
+    outside = Failure("absent", "a place in a queue that it does not have: {value}")
+    last = Apply("item", (queue, Apply("-", (length, ONE), Int(-1, 10**9))), message.domain, outside)
+    is_new = disjunction(Apply("<", (length, ONE), BOOL), Apply("!=", (last, message), BOOL))
+    return (If(is_new, put_in_channel(queue, message), ()),)
+
+
+def queued_by(write: Write) -> tuple[str, Bound] | None:
+    """The kind and the message, if this is the write by which a `send` appends to a queue."""
+    match write.value:
+        case Apply("concatenate", (_, Apply("list", (Bound(name, domains.Message()) as message,)))):
+            return name.partition("!")[0], message
+    return None
+
+
 def unreachable_for_ever(lowering: Lowering, sender: Expression, receiver: Expression) -> Expression:
     """Can a message from `sender` never be received by `receiver` any more?"""
     assert isinstance(receiver.domain, domains.Id)
@@ -187,12 +204,12 @@ def _send_one(
         arrives += keep(lowering, mail_of(lowering, kind, pair), (sender, receiver), bare(lowering, kind, message))
     if not lowering.is_kept_apart(kind):
         where = channel(lowering, pair, sender, receiver)
-        arrives = (*put_in_channel(where, message), *arrives)
+        arrives = (*(_put_unless_last if lowering.stays(kind) else put_in_channel)(where, message), *arrives)
         if lowering.configuration.full == "drop":
             lost = disjunction(lost, negation(room_in(lowering, where)))
         else:
             arrives = (*room_needed(lowering, where, statement.span, may_wait=scope.notes.may_wait), *arrives)
-    elif lowering.configuration.loss:
+    if lowering.stays(kind) and lowering.configuration.loss:
         arrives = _perhaps_lost(lowering, scope, arrives, dropped)
     effects = sign(lowering, kind, message, sender) + (arrives if lost == FALSE else (If(lost, dropped, arrives),))
     counter = f"sent {statement.message.name}"

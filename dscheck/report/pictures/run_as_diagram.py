@@ -41,6 +41,7 @@ class _Drawing:
         self._network_marks: list[NetworkMark] = []
         self._on_the_way: dict[_Channel, list[Arrow]] = {}
         self._arrived: dict[_Channel, Arrow] = {}
+        self._handled: set[_Channel] = set()
         for sender in dict.fromkeys(message.sender for message in counterexample.sent):
             sent = tuple(message for message in counterexample.sent if message.sender == sender)
             self.take(-1, Step(sender, "start", "start", "on start", {}, sent))
@@ -55,6 +56,10 @@ class _Drawing:
             self._events.append(self._event(number, step))
         self._network_marks += self._marks(step, here, state)
         for message in step.received:
+            if step.kind == "arrival" and message.kind != "lie":
+                self._handled.add(_channel(message))
+            elif step.kind == "quorum" and _channel(message) in self._handled:
+                continue  # its arrow ends where it arrived
             waiting = self._on_the_way.get(_channel(message), [])
             sent = waiting.pop(0) if waiting else self._arrived.get(_channel(message))  # one that stays
             if sent is not None:

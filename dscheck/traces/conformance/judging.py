@@ -150,6 +150,7 @@ def _question(
     if isinstance(course, NoOrder):
         return course
     rules = _hidden_rules(trace, system, hidden, events, words)
+    observer.receipts.read((item for lane in course.lanes for item in lane), rules)
     properties = Properties(system if invariants else replace(system, properties=()), steps.engine)
     wanted = observer.initial(trace.header.initial)
     initial = [state for state in initial_states(system)[0] if not any(observer.values(wanted, state))]

@@ -15,6 +15,7 @@ from dscheck.model.values import show
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.demands import Demand, Item, Observed, Refusal, Sent, Wanted
 from dscheck.traces.conformance.naming import Naming, messages_named, rules_named, without_module
+from dscheck.traces.conformance.receipts import RecordedReceipts
 from dscheck.traces.conformance.steps import Actor, Process, messages_between, process_set
 from dscheck.traces.event import EVERYWHERE, Event
 from dscheck.traces.recorded_values import text_of
@@ -46,6 +47,7 @@ class Observer:
         self._slots = {(variable.name, indices): slot for slot, (variable, indices) in enumerate(self.layout.slots)}
         self._fields = {name for kind in self.kinds.values() for name, _ in kind.fields}
         self.ignored: dict[str, None] = {}
+        self.receipts = RecordedReceipts(system, self._is_receipt)
 
     # --- demands -------------------------------------------------------------------------------
 
@@ -179,6 +181,8 @@ class Observer:
             kinds = RECEIVED_KINDS if demand.event.kind == "recv" else SENT_KINDS
             yield from self._message_refusals(demand, step, kinds)
         yield from self._argument_refusals(demand, step)
+        if too_few := self.receipts.refusal(item, before, step):
+            yield too_few
         yield from self.values(demand.after, step.successor)
         for each in item.sends:
             yield from self.values(each.after, step.successor)
@@ -225,6 +229,16 @@ class Observer:
     ) -> bool:
         """May an event record this message? The other end is the sender unless `peer` is given."""
         return next(self.differences(wanted, message, sender, receiver, peer), None) is None
+
+    def _is_receipt(self, wanted: Wanted, message: Value, sender: Process, receiver: Process) -> bool:
+        """The same, whatever else the event says: other names are those of what a handler chose."""
+        names = {name for name, _ in self.kinds[message[0]].fields}
+        fields = {name: value for name, value in wanted.fields.items() if name in names or name.isdecimal()}
+        return self.is_message(Wanted(wanted.kinds, fields, wanted.peer), message, sender, receiver)
+
+    def receives(self, item: Item, step: Transition) -> bool:
+        """Does the step take the message whose receipt the item records?"""
+        return not any(self._message_refusals(item.first, step, {"received"}))
 
     def initial(self, recorded: Mapping[str, Any]) -> tuple[Observed, ...]:
         """What a header says of the beginning: by variable (`n1.x`, `x`), or by node and variable."""

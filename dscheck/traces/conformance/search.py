@@ -180,7 +180,18 @@ class Search:
         """The steps that the recorded names, arguments and messages leave open."""
         if any(self.observer.values(item.first.before, state)):
             return
-        for rule in sorted(item.rules):
+        rules = self.steps.system.rules
+        if item.first.event.kind != "recv" or not self.steps.queued_quorums:
+            yield from self._of_rules(item, item.rules, state)
+            return
+        for step in self._of_rules(item, item.rules - self.steps.queued_quorums, state):
+            yield step
+            # One event may record an arrival together with the quorum that it completes.
+            if rules[step.rule].kind == "arrival" and step.successor is not None and self.observer.receives(item, step):
+                yield from self._of_rules(item, item.rules & self.steps.queued_quorums, step.successor)
+
+    def _of_rules(self, item: Item, rules: frozenset[int], state: State) -> Iterator[Transition]:
+        for rule in sorted(rules):
             key = (item.index, rule)
             if key not in self.focuses:
                 self.focuses[key] = focus_of(self.observer, item, self.steps.system.rules[rule])

@@ -35,7 +35,7 @@ def messages_of(channel: Variable) -> Message:
 def messages_between(system: System) -> dict[tuple[str, str], Message]:
     """What one process set may send or tell another."""
     known = [(each.indices, messages_of(each)) for each in system.variables if each.role in {"channel", "kept"}]
-    lies = (rule.parameters for rule in system.rules if rule.kind == "arrival" and rule.unowed == "lie")
+    lies = (rule.parameters for rule in system.rules if rule.kind == "arrival" and rule.unowed)
     found: dict[tuple[str, str], Message] = {}
     for (sender, receiver), messages in (*known, *(((by.domain, to.domain), what.domain) for to, by, what in lies)):
         assert isinstance(messages, Message)
@@ -140,6 +140,13 @@ class Steps:
         if not system.receipts:
             return self
         return Steps(replace(system, rules=(*system.rules, *system.receipts), receipts=()), self.engine)
+
+    @cached_property
+    def queued_quorums(self) -> frozenset[int]:
+        """The rules of quorums whose messages arrive from a channel, each in a step of its own."""
+        if any(each.role == "kept" for each in self.system.variables):
+            return frozenset()
+        return frozenset(at for at, rule in enumerate(self.system.rules) if rule.kind == "quorum")
 
     @cached_property
     def actors(self) -> tuple[Actor, ...]:

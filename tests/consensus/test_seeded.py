@@ -1,0 +1,68 @@
+"""Would the laws and the cases notice a mistake in the lowering? Each row seeds one, and names who must object."""
+
+import inspect
+import textwrap
+
+import pytest
+from consensus import test_cases, test_laws
+
+from dscheck.model.lowering import arrivals, changes, faults, kept, liars, once, quorums, sending
+
+pytestmark = pytest.mark.slow
+
+ORACLE = test_laws.test_nodes_get_where_they_do_with_tallies_and_lies_that_travel
+COPIES = test_laws.test_a_bare_duplicate_is_as_many_duplicates_as_can_matter
+TALLIES = test_laws.test_a_quorum_is_owed_as_a_tally_by_hand_is
+QUORUM = quorums._Quorum
+MISTAKES = [
+    (QUORUM._enough, '">=", (number', '">", (number', ORACLE),
+    (QUORUM._enough, '">=", (number', '"==", (number', ORACLE),
+    (QUORUM._senders, "size + 1", "least + 1", ORACLE),
+    (QUORUM._said, "if self.may_lie", "if False", ORACLE),
+    (QUORUM.steps, "disjunction(has_sent, lies)", "lies", ORACLE),
+    (QUORUM.steps, "disjunction(has_sent, lies)", "TRUE", ORACLE),
+    (QUORUM.steps, 'is_owed, hearing(has_sent), ""', 'is_owed, hearing(has_sent), "repeat"', TALLIES),
+    (QUORUM.steps, 'noted)), "lie"', 'noted)), ""', TALLIES),
+    (QUORUM.steps, "(*hearing(has_sent), *mark)", "hearing(has_sent)", "quorum_owed_once"),
+    (QUORUM.steps, "is_linked(lowering, *ends) if", "TRUE if", "heard"),
+    (QUORUM.steps, "if noted and", "if False and", "blame"),
+    (arrivals.arrivals, "negation(lowering.is_honest(sender))", "TRUE", ORACLE),
+    (arrivals.arrivals, '(), "lie"', '(), ""', "in_vain"),
+    (arrivals.arrivals, "kind), noted)", "kind), ())", "blame"),
+    (arrivals._of_honest, "if due.stored or (", "if False and (", COPIES),
+    (arrivals._of_honest, '"repeat"', '""', COPIES),
+    (arrivals._of_honest, "due.take(ends, message)", "()", COPIES),
+    (arrivals._of_honest, "message), *counted)", "message),)", TALLIES),
+    (arrivals.if_it_matters, "if mark else", "if False else", "owed_once"),
+    (kept.keep, "effects = mail.kept.put", "effects = mail.tally.put", "in_order"),
+    (kept.keep, "if mail.held.stored", "if False", "heard"),
+    (kept._owed_anew, "*each.due.put(ends, message), ", "", COPIES),
+    (kept.forgotten, "else tallies", "else []", "heard"),
+    (liars.liars_chosen, "range(min(most", "range(1, min(most", ORACLE),
+    (liars.signed, 'asked.name == "signed"', "True", "blame"),
+    (once.runs_once, "return ends(handler.when)", "return True", "quorum_owed_once"),
+    (sending._perhaps_lost, "possible, BOTH", "FALSE, BOTH", TALLIES),
+    (faults._message_fault, "if lowering.stays(each.name)", "if False", "sent_twice"),
+    (changes.with_retries, "in queues:", "in ():", "in_order"),
+]
+
+
+def ask(who):
+    if isinstance(who, str):
+        test_cases.test_a_case_comes_out_as_it_says(test_cases.CASES / f"{who}.dsc", "reference")
+        return
+    for seed in range(60):
+        for order in test_laws.ORDERS:
+            who(seed, order)
+
+
+@pytest.mark.parametrize(("function", "old", "new", "who"), MISTAKES)
+def test_a_seeded_mistake_is_noticed(function, old, new, who, monkeypatch):
+    text, names = textwrap.dedent(inspect.getsource(function)), dict(function.__globals__)
+    assert old in text
+    exec(text.replace(old, new), names)
+    monkeypatch.setattr(function, "__code__", names[function.__name__].__code__)
+    with pytest.raises(AssertionError) as noticed:
+        ask(who)
+    assert noticed.traceback[-1].name.startswith("test_")
+    assert "a fault of dscheck" not in str(noticed.value)
