@@ -24,6 +24,7 @@ ROWS = [
     ("central lock N=20", PEERS / "central.dsc", {"N": 20}),
     ("Raft by messages, 2 terms", ROOT / "specs" / "raft_messages.dsc", {"TERMS": 2}),
     ("Raft by messages, Figure 8", ROOT / "specs" / "raft_messages.dsc", {"TERMS": 4, "OWN_TERM": "false"}),
+    ("Raft by quorums, Figure 8", ROOT / "specs" / "raft_log.dsc", {"TERMS": 4, "OWN_TERM": "false"}),
     ("Paxos, 5 acceptors", ROOT / "specs" / "paxos.dsc", {"F": 2}),
     ("PBFT, 4 replicas", ROOT / "specs" / "pbft.dsc", {}),
     ("Tendermint, 4 validators, 3 rounds", ROOT / "specs" / "tendermint.dsc", {"ROUNDS": 3}),

@@ -58,10 +58,11 @@ faults:
 
 invariant agreement: len({p.executed for p in honest(Replica) if p.executed != none}) <= 1
 reachable all_execute: all(p.executed != none for p in honest(Replica))
+reachable in_both_views: all(p.committed == {0, 1} for p in honest(Replica))
 eventually execution for p in honest(Replica): honest(Primary.last) implies p.executed != none
 final: true
 
-check four: only = {agreement, all_execute} expect holds
+check four: only = {agreement, all_execute, in_both_views} expect holds
 check goes_on: faults.byzantine.Primary = 0, only = execution expect holds
 
 # Two liars, or one of three: half of those who are honest are enough for a quorum, and so is the other half.

@@ -1,7 +1,7 @@
 protocol RaftFigure8 "an entry of an earlier term may be lost, although a majority has it"
 # D. Ongaro, J. Ousterhout: In search of an understandable consensus algorithm. USENIX ATC 2014, figure 8.
 # Three nodes: a leader and its voter are a majority, and the third hears nothing from them. An election is one step,
-# in which the leader reads the term and the log of the voter; raft_elections.dsc has it in pieces.
+# in which the leader reads the term and the log of the voter; raft_log.dsc has it in pieces.
 
 const TERMS = 4 in 1..4
 const LOG = 1 in 1..2
@@ -15,12 +15,9 @@ message Appended(term: 1..TERMS, entries: list[1..TERMS, LOG])
 shared var term: map[Node, 0..TERMS] = {p: 0 for p in Node}
 shared var log: map[Node, list[1..TERMS, LOG]] = {p: [] for p in Node}
 
-def last(entries) = 0 if len(entries) == 0 else entries[len(entries) - 1]
-def up_to_date(p, q) = (last(log[p]), len(log[p])) >= (last(log[q]), len(log[q]))
-def may_lead(p, voter) = max(term[p], term[voter]) < TERMS and up_to_date(p, voter)
-
-# Does a log begin with these entries?
-def begins(all_of, some) = len(some) <= len(all_of) and all(all_of[i] == some[i] for i in {0, 1} if i < len(some))
+def up_to_date(a, b) = (max([0] + a), len(a)) >= (max([0] + b), len(b))
+def may_lead(p, voter) = max(term[p], term[voter]) < TERMS and up_to_date(log[p], log[voter])
+def begins(all_of, some) = len(some) <= len(all_of) and all_of[..len(some)] == some
 
 process Node[3] ordered:                # the last one votes, and never leads
     var led: 0..TERMS = 0               # the latest term for which it was elected
@@ -30,10 +27,10 @@ process Node[3] ordered:                # the last one votes, and never leads
     action lead(voter in others) when self != Node.last and may_lead(self, voter):
         led = max(term[self], term[voter]) + 1, follower = voter
         term[self] = led, term[voter] = led
-        if len(log[self]) > 0:
+        if log[self] != []:
             send Append(led, log[self]) to voter
 
-    action propose when led > 0 and led == term[self] and len(log[self]) < LOG:
+    action propose when 0 < led == term[self] and len(log[self]) < LOG:
         log[self] += [led]
         send Append(led, log[self]) to follower
 
@@ -42,16 +39,15 @@ process Node[3] ordered:                # the last one votes, and never leads
             log[self] = entries
         send Appended(t, entries) to q
 
-    on Appended(t, entries):
-        if len(entries) > len(committed) and (last(entries) == t or not OWN_TERM):
-            committed = entries
+    on Appended(t, entries) when len(entries) > len(committed) and (t in entries or not OWN_TERM):
+        committed = entries
 
 network:
-    order unordered
+    duplicate
 
 # What is committed is in the log of every later leader.
 invariant leader_completeness:
-    forall p in Node, q in Node: p.led < q.led and q.led == term[q] implies begins(log[q], p.committed)
+    forall p, q in Node: p.led < q.led and q.led == term[q] implies begins(log[q], p.committed)
 
 # And it stays committed.
 step settled: forall p in Node: begins(p.committed, old(p.committed))

@@ -16,29 +16,22 @@ record Entry(term: 1..TERMS, members: set[Node])
 shared var term: map[Node, 1..TERMS] = {p: 1 for p in Node}
 shared var log: map[Node, list[Entry, LOG]] = {p: [] for p in Node}
 
-def members(entries) = Node if len(entries) == 0 else entries[len(entries) - 1].members
-def last_term(entries) = 0 if len(entries) == 0 else entries[len(entries) - 1].term
-def begins(all_of, some) = len(some) <= len(all_of) and all(all_of[i] == some[i] for i in {0, 1, 2} if i < len(some))
-def majority(nodes, of) = 2 * count(q in of if q in nodes) > len(of)
-def latest(nodes) = max(term[q] for q in nodes)
-def up_to_date(p, q) = (last_term(log[p]), len(log[p])) >= (last_term(log[q]), len(log[q]))
-def accept(nodes, p) = all(term[q] < TERMS and up_to_date(p, q) for q in nodes)
-def elect(p, nodes) = majority(nodes, members(log[p])) and accept(nodes, p)
-
+def members(entries) = Node if entries == [] else entries[len(entries) - 1].members
+def last_term(entries) = 0 if entries == [] else max(e.term for e in entries)
+def begins(all_of, some) = len(some) <= len(all_of) and all_of[..len(some)] == some
+def majority(nodes, of) = 2 * len(nodes & of) > len(of)
+def up_to_date(a, b) = (last_term(a), len(a)) >= (last_term(b), len(b))
 def changed(nodes, q) = nodes - {q} if q in nodes else nodes + {q}
 
 process Node[N] ordered:
-    var led: 0..TERMS = 0               # the latest term for which it was elected
+    var led: 0..TERMS = 1 if self == 0 else 0   # the latest term for which it was elected
     var committed: list[Entry, LOG] = []
 
-    on start:
-        if self == Node.first:
-            led = 1
-
-    # By its own vote and those of one or two others. Two rivals are enough.
-    action lead(a in others, b in others) when self <= Node.first + 1 and a <= b and elect(self, {self, a, b}):
-        led = latest({self, a, b}) + 1
-        for q in {self, a, b}:
+    # Two rivals are enough.
+    action lead(voters in subsets(Node)) when self <= 1 and self in voters and majority(voters, members(log[self])):
+        require all(term[q] < TERMS and up_to_date(log[self], log[q]) for q in voters)
+        led = max(term[q] for q in voters) + 1
+        for q in voters:
             term[q] = led
 
     action change(q in Node) when led == term[self] and len(log[self]) < LOG:
@@ -60,7 +53,7 @@ process Node[N] ordered:
 
 # What is committed is in the log of every later leader.
 invariant leader_completeness:
-    forall p in Node, q in Node: p.led < q.led and q.led == term[q] implies begins(log[q], p.committed)
+    forall p, q in Node: p.led < q.led and q.led == term[q] implies begins(log[q], p.committed)
 
 reachable removed: exists p in Node: len(members(p.committed)) < N
 final: true
