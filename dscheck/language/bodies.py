@@ -77,7 +77,11 @@ def _check_handler(ctx: Context, process: ProcessInfo, handler: syntax.Handler, 
         if handler.threshold is not None and parameter in handler.varying:
             a_type = Map(sender, a_type)
         inner = inner.bind(parameter, a_type, "a field of the message")
-    if handler.sender is not None and handler.threshold is not None:
+    if handler.sender is not None and handler.sender.name in ctx.declarations.processes:
+        advice = f"write `from {'q' if handler.threshold is None else 'Q'} in {handler.sender.name}`"
+        text = f"`{handler.sender.name}` would hide a process of the same name"
+        ctx.findings.error("DS0203", text, handler.sender.span, "`from` gives a new name", advice=advice)
+    elif handler.sender is not None and handler.threshold is not None:
         inner = inner.bind(handler.sender, Set(sender), "the senders of the quorum")
     elif handler.sender is not None:
         inner = inner.bind(handler.sender, sender, "the sender of the message")

@@ -109,7 +109,7 @@ TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 WORDS = KEYWORDS | VALUES | FUNCTIONS | TYPES
 """Every word that has a meaning wherever it stands, unless it is a name there."""
 
-YIELDING = frozenset({"subsets", "honest", "signed"})
+YIELDING = frozenset({"subsets", "honest", "signed", "said"})
 """The functions that came after specs were written: a function of the spec of the same name takes their place."""
 
 CALLED = (FUNCTIONS - YIELDING) | {"count"}

@@ -88,7 +88,7 @@ def _steps(lowering: Lowering, info: ProcessInfo) -> list[ProcessStep]:
     steps = [action_step(lowering, info, action) for action in info.actions.values()]
     for handler in info.handlers:
         steps.extend((arrivals if handler.threshold is None else quorum_steps)(lowering, info, handler))
-    steps.extend(countings(lowering, info))
+    steps.extend(countings(lowering, info, searched=True))
     return steps + [timeout_step(lowering, info, timeout) for timeout in info.timeouts]
 
 

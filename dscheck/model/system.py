@@ -167,6 +167,11 @@ class Rule:
         )
 
     @property
+    def only_counts(self) -> bool:
+        """Is it an arrival for which no handler runs, since a quorum waits for more?"""
+        return self.kind == "arrival" and self.span is None
+
+    @property
     def takes_what_stays(self) -> bool:
         """Does it handle or discard messages that are in no channel?"""
         takes_one = self.kind in {"arrival", "discard"}

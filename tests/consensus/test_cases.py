@@ -38,6 +38,10 @@ MISTAKES = [
     ("result == none", "signed(Vote, Chair)", "takes 1 value"),
     ("result == none", "said(Vote(yes), Chair)", "means something in properties only"),
     ("2 Vote(yes)", "Vote(each yes)", "this handler takes one message"),
+    ("on 2", "on len(Voter) / 2 + 1", "stands in parentheses"),
+    ("on 2", "on 2 of", "right before its message"),
+    ("message", "kept message", "stands behind the message"),
+    ("2 Vote(yes)", "2 Vote(yes) from Voter", "from Q in Voter"),
     ("on 2", "on 0", "the size of the quorum would be 0"),
     ("Chair.result == true", "all(p.voted for p in Voter)", "ask `honest(p)` first"),
 ]
@@ -130,7 +134,7 @@ def test_votes_that_are_sent_for_ever_cost_only_what_is_due():
 @pytest.mark.parametrize("order", ["unordered", "fifo"])
 @pytest.mark.parametrize("apart", [False, True])
 @pytest.mark.parametrize(("senders", "code"), [((0, 2), 0), ((None, 0), 0), ((0,), 1), ((None,), 1), ((0, 0), 1)])
-def test_a_node_acts_only_on_votes_that_it_has_received(senders, code, apart, order, tmp_path):
+def test_a_node_acts_only_on_votes_that_it_has_received(senders, code, apart, order, tmp_path, capsys):
     (tmp_path / "votes.dsc").write_text(f"{VOTES}network: order {order}\n")
     events = [{"format": "dscheck-trace/1", "order": "total"}]
     events += [{"node": f"Voter[{each}]", "kind": "internal", "action": "vote"} for each in range(3)]
@@ -138,6 +142,7 @@ def test_a_node_acts_only_on_votes_that_it_has_received(senders, code, apart, or
         peer = {} if each is None else {"peer": f"Voter[{each}]"}
         events.append({"node": "Chair", "kind": "recv", "action": "Vote", **peer})
     events += [{"node": "Chair", "kind": "internal", "action": "on Vote"}] * apart
-    events[-1]["vars"] = {"result": True}
+    events[-1]["vars"] = {} if apart else {"result": True}
     (tmp_path / "run.jsonl").write_text("\n".join(map(json.dumps, events)))
     assert run(["verify", str(tmp_path / "run.jsonl"), "--spec", str(tmp_path / "votes.dsc")]) == code
+    assert ("needs a quorum" in capsys.readouterr().out) == bool(code) or (order, apart) == ("fifo", False)

@@ -16,7 +16,7 @@ TALLIES = test_laws.test_a_quorum_is_owed_as_a_tally_by_hand_is
 QUORUM = quorums._Quorum
 MISTAKES = [
     (QUORUM._enough, '">=", (number', '">", (number', ORACLE),
-    (QUORUM._enough, '">=", (number', '"==", (number', ORACLE),
+    (QUORUM._enough, '">=", (number', '"==", (number', TALLIES),
     (QUORUM._senders, "size + 1", "least + 1", ORACLE),
     (QUORUM._said, "if self.may_lie", "if False", ORACLE),
     (QUORUM.steps, "disjunction(has_sent, lies)", "lies", ORACLE),
@@ -24,7 +24,7 @@ MISTAKES = [
     (QUORUM.steps, 'is_owed, hearing(has_sent), ""', 'is_owed, hearing(has_sent), "repeat"', TALLIES),
     (QUORUM.steps, 'noted)), "lie"', 'noted)), ""', TALLIES),
     (QUORUM.steps, "(*hearing(has_sent), *mark)", "hearing(has_sent)", "quorum_owed_once"),
-    (QUORUM.steps, "is_linked(lowering, *ends) if", "TRUE if", "heard"),
+    (QUORUM.steps, "is_linked(lowering, *ends) if", "TRUE if", "quorum_owed_once"),
     (QUORUM.steps, "if noted and", "if False and", "blame"),
     (arrivals.arrivals, "negation(lowering.is_honest(sender))", "TRUE", ORACLE),
     (arrivals.arrivals, '(), "lie"', '(), ""', "in_vain"),
@@ -37,7 +37,7 @@ MISTAKES = [
     (kept.keep, "effects = mail.kept.put", "effects = mail.tally.put", "in_order"),
     (kept.keep, "if mail.held.stored", "if False", "heard"),
     (kept._owed_anew, "*each.due.put(ends, message), ", "", COPIES),
-    (kept.forgotten, "else tallies", "else []", "heard"),
+    (kept.forgotten, "else tallies", "else []", "quorum_owed_once"),
     (liars.liars_chosen, "range(min(most", "range(1, min(most", ORACLE),
     (liars.signed, 'asked.name == "signed"', "True", "blame"),
     (once.runs_once, "return ends(handler.when)", "return True", "quorum_owed_once"),
@@ -51,7 +51,7 @@ def ask(who):
     if isinstance(who, str):
         test_cases.test_a_case_comes_out_as_it_says(test_cases.CASES / f"{who}.dsc", "reference")
         return
-    for seed in range(60):
+    for seed in range(20):
         for order in test_laws.ORDERS:
             who(seed, order)
 

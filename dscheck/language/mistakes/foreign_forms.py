@@ -100,6 +100,14 @@ _FORMS = (
         r".*[^=!<>]= .*\S (?P<it>if) .*\S\s*$", r"\n", "a value with `if` has an `else` too", "and if not?",
         "write `1 if c else 2`; what happens only if `c` holds is a block below `if c:`",
     ),
+    _form(
+        r"\s+(\w+ )*on [^:]*?(?P<it>\b(len|min|max|sum)(\([^:]*\))?) ?$", r"[A-Z(/*+-]",
+        "the size of this quorum stands in parentheses", "is read as a message", "write `on (len(Node) / 2 + 1) Vote:`",
+    ),
+    _form(
+        r"\s+(\w+ )*on [^:]+ (?P<it>of|times) $", r"[A-Z]", "the size of a quorum stands right before its message",
+        "a word too many", "write `on QUORUM Vote(v):`",
+    ),
 )  # fmt: skip
 _NUMBERS = re.compile(r"\{\s*\d+(?:\s*,\s*\d+)*\s*,?\s*\}")
 

@@ -55,15 +55,20 @@ def arrivals(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> 
             raise lowering.refuse("DS0508", text, handler.sender.span, advice)
 
 
-def countings(lowering: Lowering, info: ProcessInfo) -> Iterator[ProcessStep]:
-    """The arrivals of what only quorums wait for, where it has to leave a channel first."""
+def countings(lowering: Lowering, info: ProcessInfo, *, searched: bool) -> Iterator[ProcessStep]:
+    """The arrivals of what only quorums wait for, where it has to leave a channel first.
+
+    Those that are `searched`, or those that only logs know of: a second copy matters only if a tally can be lost.
+    """
+    forgets = lowering.configuration.may_crash(info.name) and lowering.configuration.may_recover(info.name)
     for kind, pairs in lowering.checked.senders.items():
         for pair in sorted(each for each in pairs if each[1] == info.name and not lowering.is_kept_apart(kind)):
             handlers = [each for each in handlers_of(lowering, pair) if each.message.name == kind]
             if handlers and all(each.threshold is not None for each in handlers):
                 idle = syntax.Handler("", handlers[0].message, (), None, None, None, ())
                 for step in _of_honest(lowering, info, idle, pair[0]):
-                    yield replace(step, rule=replace(step.rule, span=None))
+                    if searched == (forgets or not step.rule.unowed):
+                        yield replace(step, rule=replace(step.rule, span=None))
 
 
 def _of_honest(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler, role: str) -> Iterator[ProcessStep]:

@@ -17,7 +17,7 @@ from dscheck.model.effects import Effects, ForEach, If, Note
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Literal, Quantified
 from dscheck.model.fitting import fit
 from dscheck.model.intervals import as_interval, cardinality
-from dscheck.model.lowering.arrivals import arrival_parameters, ends_of, handler_scope, if_it_matters
+from dscheck.model.lowering.arrivals import arrival_parameters, countings, ends_of, handler_scope, if_it_matters
 from dscheck.model.lowering.calls import is_linked
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.kept import Ends, all_mail, mail_of, may_repeat
@@ -54,6 +54,8 @@ def quorum_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler)
 
 def mere_receipts(lowering: Lowering) -> Iterator[Rule]:
     """The arrivals that only add to a tally. No search needs them, but a log records them."""
+    for info in lowering.checked.processes.values():
+        yield from (step.rule for step in countings(lowering, info, searched=False))
     for mail in (each for each in all_mail(lowering) if each.quorums):
         sender, own = ends = ends_of(lowering, mail.pair)
         sources: list[tuple[Expression, Expression]] = [(mail.kept.at(ends), TRUE)] if mail.kept.stored else []

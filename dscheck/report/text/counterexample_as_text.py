@@ -213,7 +213,7 @@ def _content(step: Step, room: int, style: Style) -> Iterator[str]:
         for piece in sentence_lines(f"fails: {step.failure}", room):
             yield style("bad", piece)
     elif not (changes or step.events or step.sent or any(each.kind in {"lost", "discarded"} for each in step.received)):
-        yield style("dim", "nothing changes")
+        yield style("dim", "is counted" if step.kind == "arrival" and not step.line else "nothing changes")
 
 
 def _fitting(items: Iterable[str], room: int) -> Iterator[str]:

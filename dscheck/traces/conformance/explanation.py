@@ -216,6 +216,8 @@ def _refused(observer: Observer, item: Item, state: State, step: Transition) -> 
     text = f"`{rule.name}` is possible, but {'; '.join(said)}"
     slots = tuple(each.place for each in refusals if each.place >= 0)
     structural = sum(each.place < 0 for each in refusals)
+    if refusals == [too_few := observer.receipts.refusal(item, state, step)] and too_few:
+        return _Near((0, 0), (f"`{rule.name}` needs a quorum of {too_few.spec}, and {too_few.recorded} is recorded",))
     return _Near((structural, len(refusals)), (text,), slots, "values")
 
 
@@ -270,6 +272,8 @@ def _first_false(observer: Observer, rule: Rule, scope: Scope) -> _Near:
         except StepFailed as stopped:
             return _Near((4, -passed), (f"`{rule.name}` fails: {stopped.failed.failure.message}",))
         text = "" if conjunct.span is None else observer.system.source.slice(conjunct.span)
+        if not text and rule.kind == "quorum" and not isinstance(conjunct, Read):
+            return _Near((_GUARD_FALSE, -passed), (f"`{rule.name}` needs a quorum, and too few can have arrived",))
         head = f"`{rule.name}` needs {text}" if text else f"`{rule.name}` is not possible"
         tail = [line for line in because[:_MOST_VALUES] if line.strip() != f"{text}: false"]
         return _Near(

@@ -59,12 +59,18 @@ def rules_of(system: System, item: Item, sent: tuple[frozenset[str], ...], recei
     """
     named = item.first.rules
     process = item.actor and item.actor[0]
+
+    def needs_a_receipt(rule: Rule) -> bool:
+        """Or else a quorum that was never complete would pass for one more arrival."""
+        return rule.only_counts and (rule.takes_what_stays or rule.about in received)
+
     found = frozenset(
         index
         for index, rule in enumerate(system.rules)
         if (item.of_anyone or rule.process == process)
         and rule.torn == item.first.torn
         and (named is None or index in named)
+        and (item.first.event.kind == "recv" or not needs_a_receipt(rule))
     )
     if item.first.event.kind != "send":
         return found

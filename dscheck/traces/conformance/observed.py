@@ -130,7 +130,7 @@ class Observer:
         """The slot of a variable that is named by itself, or after its process as the log or the spec calls it."""
         if (name, ()) in self._slots:
             return self._slots[name, ()]
-        owner, dot, rest = name.rpartition(".")
+        owner, dot, rest = name.replace(" honest", ".honest").rpartition(".")
         if dot:
             found = self.names.actors.get(owner)
             written = (each for each in self.names.ids if self.system.process_name(*each) == owner)

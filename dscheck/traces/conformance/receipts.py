@@ -67,5 +67,5 @@ class RecordedReceipts:
         if len(senders) >= needed:
             return None
         names = ", ".join(self._system.process_name(*each) for each in sorted(senders))
-        recorded = f"only the {rule.about} of {names}" if senders else f"no receipt of such a {rule.about}"
+        recorded = f"a receipt from {names} alone" if senders else f"no receipt of such a {rule.about}"
         return Refusal("its quorum", recorded, str(needed))

@@ -5,7 +5,8 @@ const unlimited = 1
 message kept(each: bool)
 
 def honest(each) = not each
-def signed(a) = a
+def signed(a) = said(a)
+def said(a) = a
 
 process byzantine:
     var count_of: 0..2 = 0
