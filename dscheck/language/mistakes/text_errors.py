@@ -156,7 +156,9 @@ def not_a_declaration(text: str, chunk: Chunk) -> Diagnostic | None:
         message = f"no declaration begins with `{shortened(chunk.word)}`"
         label, advice = "not a word that begins a declaration", _declarations()
         guess = guessed(chunk.word, DECLARATIONS)
-        if guess:
+        if chunk.word == "kept":
+            advice = "it stands behind the message: `message Vote(v: Value) kept`"
+        elif guess:
             label, advice, fix = f"did you mean `{guess}`?", "", replacement(text, span, guess)
     return Diagnostic("DS0116", message, span, label, help=advice, fix=fix)
 
