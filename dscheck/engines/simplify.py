@@ -306,10 +306,10 @@ class Simplifier:
             amount = one if whole.element is None or whole.kind == "count" else self.simplify(whole.element, inner)
             zero = Literal(0, Int(0, 0))
             term = Conditional(condition, amount, zero, whole.domain)
+            empty = isinstance(total, Literal) and total.value == 0
             if not isinstance(condition, Literal):
-                total = term if isinstance(total, Literal) else Apply("+", (total, term), whole.domain)
+                total = term if empty else Apply("+", (total, term), whole.domain)
             elif condition.value:
-                empty = isinstance(total, Literal) and total.value == 0
                 total = amount if empty else Apply("+", (total, amount), whole.domain)
         return _folded(total) if isinstance(total, Apply) else total
 
