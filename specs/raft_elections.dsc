@@ -60,4 +60,5 @@ check crash: TERMS = 1, faults.crash = 1, only = {one_leader, split_vote} expect
 check forgets_its_vote: TERMS = 1, VOTE_ON_DISK = false, faults.crash = 1 expect violates one_leader in 8 steps
 check forgets_its_term: TERMS = 1, TERM_ON_DISK = false, faults.crash = 1 expect violates one_leader in 8 steps
 
+# Any number of nodes, crashes and recoveries.
 check all: N = every, faults.crash = 1 expect holds

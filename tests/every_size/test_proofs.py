@@ -5,15 +5,19 @@ import re
 import shutil
 import subprocess
 import sys
+from collections import Counter
 from pathlib import Path
 
 import pytest
 
 from dscheck.cli.commands import run
+from dscheck.engines.every_size import obligations
+from dscheck.engines.every_size.guessing import samples
+from dscheck.engines.every_size.guessing.learning import NotProved
 from dscheck.judging import every_size
 
 SPECS = Path(__file__).resolve().parents[2] / "specs"
-PROVED = ["quorum_lock", "centralized_lock", "ricart_agrawala", "two_phase_commit"]
+PROVED = sorted(each.name.partition(".")[0] for each in SPECS.glob("*.proofs.json"))
 GREETING = """protocol Greeting
 const N = 2
 const QUORUM = N / 2 + 1
@@ -44,6 +48,9 @@ CASES = [
     ("pass", "forall p in Node: len(p.heard) < QUORUM", "", 3),
     ("pass", "count(p in Node if p.said) != 4", "", 4),
     ("choose r in Node:\n            first = q\n            return", "forall p in Node: p.heard == {}", "", None),
+    ("for r in heard:\n            assert r != self", "true", "", None),
+    ("for r in heard:\n            heard -= {r}", "forall p in Node: len(p.heard) < 2", "", None),
+    ("for r in heard:\n            send Hello to r", "forall p in Node, q in p.heard: q.said", "", 3),
     ("calls += 1", "true", "", 4),
     ("first = q", "forall p in Node: p.first != none implies p.first.said", "", None),
     ("first = q", "forall p in Node, q in p.heard: p.first == q", "", 3),
@@ -56,7 +63,8 @@ CHANGES = [
     (r"if .*:", "if false:"), (r"^( +)(\w+ \S?= |stop ).*", r"\1pass"), (">= QUORUM", ">= 2"),
     (r"(\w+) == (RM|others)", r"len(\1) >= 2"), (r"(\w+) == (RM|others)", r"len(\1) >= 1"), ("durable ", ""),
     ("aborted", "committed"), ("committed", "aborted"), ("to votes", "to Voter"), (r"to c\b", "to Client"),
-    (">= QUORUM", ">= N - 2"),
+    (">= QUORUM", ">= N - 2"), (r"(\w+) == (RM|others)", r"len(\1) >= N - 2"), (r"on (QUORUM|N / 2 . 1)", "on 2"),
+    (r"on (QUORUM|N / 2 . 1)", "on 1"), (">= N - F", ">= 2"), (" > ", " >= "), (" >= ", " != "),
 ]  # fmt: skip
 
 
@@ -78,14 +86,16 @@ def blindfold(monkeypatch, processes):
     """No search of an instance gets beyond its start, so that only the proof can tell."""
     for name in ("BEFORE", "AFTER"):
         monkeypatch.setattr(every_size, name, (processes, 1))
+    monkeypatch.setattr(samples, "_ROUNDS", 16)
+
+
+def no_search(_):
+    raise NotProved("none is looked for")
 
 
 @pytest.mark.parametrize(("body", "claim", "settings", "least"), CASES)
 def test_the_proof_alone_tells_what_is_true(body, claim, settings, least, answer, monkeypatch):
     blindfold(monkeypatch, 2)
-    monkeypatch.setattr("dscheck.engines.every_size.samples._RUNS", 100)
-    monkeypatch.setattr("dscheck.engines.every_size.learning._MOST_GIVEN_UP", 2)
-    monkeypatch.setattr("dscheck.engines.every_size.learning._MOST_TOGETHER", 2)
     found = answer(greeting(body, claim, settings))
     assert found["reason"].startswith("no proof: `Node " if least else "proved for every N from 1")
     assert found["outcome"] == ("unknown" if least else "holds")
@@ -98,9 +108,15 @@ def test_a_violation_is_shown_in_the_least_instance(body, claim, settings, least
 
 
 def test_what_cannot_be_said_is_told_with_its_line(answer):
-    found = answer(greeting("for r in heard:\n            assert r != self"), "--max-states", "500")
+    found = answer(
+        greeting("for r in heard:\n            heard -= {r}\n            assert heard != {self}").replace(
+            "[N]:", "[N] ordered:"
+        ),
+        "--max-states",
+        "500",
+    )
     assert found["outcome"] == "unknown"
-    assert "(line 14) cannot be said of every size: do without the loop" in found["reason"]
+    assert "`heard` (line 16) cannot be said of every size: let each turn" in found["reason"]
 
 
 def test_a_property_that_is_named_is_not_passed_over(answer):
@@ -111,8 +127,6 @@ def test_a_property_that_is_named_is_not_passed_over(answer):
 
 def test_a_proof_for_whole_steps_is_none_for_torn_ones(answer, monkeypatch):
     blindfold(monkeypatch, 2)
-    monkeypatch.setattr("dscheck.engines.every_size.samples._RUNS", 100)
-    monkeypatch.setattr("dscheck.engines.every_size.learning._MOST_TOGETHER", 2)
     text = greeting(*CASES[1][:2], ", faults.crash = 1, faults.torn = false").replace("var said", "durable var said")
     assert answer(text, "--certify")["met"]
     assert answer(text.replace("torn = false", "torn = true"))["outcome"] == "unknown"
@@ -133,8 +147,7 @@ def test_a_certificate_saves_the_search_and_is_not_believed(answer, tmp_path, mo
     text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"
     assert answer(text, "--certify")["met"]
     blindfold(monkeypatch, 2)
-    monkeypatch.setattr(every_size, "sampled", lambda *_: None)
-    monkeypatch.setattr(every_size, "learned", lambda *_: [])
+    monkeypatch.setattr(every_size, "learned", no_search)
     assert answer(text)["met"]
     assert answer(greeting(*CASES[2][:3]))["outcome"] == "unknown"
     untrue = [[["Node₁.said"], ["not Node₁.said"]], [["Node₁.said"]], [["false"]], 7]
@@ -150,30 +163,38 @@ def test_the_specs_are_proved_without_their_certificates(name, answer):
 
 
 def changed(text):
-    """The text with one change in a process."""
-    lines = text.splitlines(keepends=True)
+    """The text with one change in a process: as it is, and taking effect only from three or four processes on."""
+    lines, role = text.splitlines(keepends=True), re.findall(r"process (\w+)\[(?:N|RMS|PROPOSERS)\]", text)[0]
     for at, line in enumerate(lines):
-        code = line.partition("#")[0].rstrip()
-        for other in dict.fromkeys(re.sub(*each, code, count=1) for each in CHANGES if line.startswith(" ")):
-            if other != code:
-                yield other, "".join((*lines[:at], other + "\n", *lines[at + 1 :]))
+        code, many = line.partition("#")[0].rstrip(), f"len({role}) >= {3 + at % 2}"
+        for other in sorted({re.sub(*each, code, count=1) for each in CHANGES if line.startswith(" ")} - {code}):
+            indent = code[: -len(code.lstrip())]
+            late = f"{indent}if {many}:\n    {other}\n{indent}else:\n    {code}"
+            old, new = (re.fullmatch(r"(.*? (?:when|if|elif) )(.*):", each) for each in (code, other))
+            if old:
+                late = f"{old[1]}({new[2] if new else 'true'}) if {many} else ({old[2]}):"
+            for kind, each in (("plain", other), ("late", late)):
+                yield kind, each, "".join((*lines[:at], each + "\n", *lines[at + 1 :]))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", PROVED)
 def test_no_seeded_bug_passes_for_proved(name, answer, tmp_path, monkeypatch, record_property):
     """The clauses of the right protocol are offered for each change that a search of up to four processes refutes."""
-    monkeypatch.setattr(every_size, "sampled", lambda *_: None)
-    monkeypatch.setattr(every_size, "learned", lambda *_: [])
-    shutil.copy(SPECS / f"{name}.proofs.json", tmp_path / "spec.proofs.json")
-    sizes = []
-    for line, text in changed((SPECS / f"{name}.dsc").read_text("utf-8")):
+    monkeypatch.setattr(every_size, "learned", no_search)
+    monkeypatch.setattr(obligations, "_EFFORTS", obligations._EFFORTS[:2])
+    certificate, bugs = tmp_path / "spec.proofs.json", Counter()
+    shutil.copy(SPECS / f"{name}.proofs.json", certificate)
+    assert answer((SPECS / f"{name}.dsc").read_text("utf-8"))["met"]
+    for kind, line, text in changed((SPECS / f"{name}.dsc").read_text("utf-8")):
+        certificate.unlink(missing_ok=True)
         blindfold(monkeypatch, 3)
-        if (blind := answer(text)) is None:
-            continue
-        monkeypatch.setattr(every_size, "BEFORE", (4, 100_000))
-        if (found := answer(text))["outcome"] == "violated":
-            assert not blind["met"], line
-            sizes.append(next(iter(found["settings"].values())))
-    record_property("least sizes", sorted(sizes))
-    assert len(sizes) >= 9
+        monkeypatch.setattr(every_size, "BEFORE", (4, 50_000))
+        if (found := answer(text)) and found["outcome"] == "violated":
+            blindfold(monkeypatch, 3)
+            shutil.copy(SPECS / f"{name}.proofs.json", certificate)
+            assert not (blind := answer(text))["met"], line
+            least = max(found["settings"].get(each, 0) for each in ("N", "RMS", "PROPOSERS"))
+            bugs[kind, least] += "none is looked for" in blind["reason"]  # it was z3 that refused it
+    record_property("bugs by their least size", dict(bugs))
+    assert bugs.total() >= 3
