@@ -193,7 +193,8 @@ def test_no_seeded_bug_passes_for_proved(name, answer, tmp_path, monkeypatch, re
         if (found := answer(text)) and found["outcome"] == "violated":
             blindfold(monkeypatch, 3)
             shutil.copy(SPECS / f"{name}.proofs.json", certificate)
-            assert not (blind := answer(text))["met"], line
+            blind = answer(text)
+            assert not blind["met"], line
             least = max(found["settings"].get(each, 0) for each in ("N", "RMS", "PROPOSERS"))
             bugs[kind, least] += "none is looked for" in blind["reason"]  # it was z3 that refused it
     record_property("bugs by their least size", dict(bugs))

@@ -70,7 +70,10 @@ class Comparison:
 
     def __init__(self, lowering, system, obligations):
         self.words, self.system, self.settings = obligations.words, system, lowering.configuration
-        sizes = {sort: system.processes[sort[3:-1]] for sort in self.words.sizes}
+        sizes = {
+            sort: system.processes.get(sort[3:-1]) or self.settings.constants[sort[3:-1]] + 1
+            for sort in self.words.sizes
+        }
         self.instance = Instance(obligations, sizes, Formulas())
         self.solver, self.safe = Solver(self.instance), self.instance.holds(SAFE)
         self.solver.demand(self.instance._facts)
@@ -217,7 +220,7 @@ def test_each_form_of_the_language(path, steps):
     assert compared(path.read_text("utf-8"), steps) == 3
 
 
-@pytest.mark.parametrize("name", ["paxos", "lamport_mutex", "smr_flip_flop", "bully"])
+@pytest.mark.parametrize("name", ["paxos", "lamport_mutex", "smr_flip_flop", "bully", "raft_elections"])
 def test_what_is_proved(name):
     assert compared((SPECS / f"{name}.dsc").read_text("utf-8"), 60, "all") == 1
 

@@ -22,7 +22,8 @@ from dscheck.engines.every_size.logic import (
     same,
 )
 from dscheck.engines.every_size.network import under_way
-from dscheck.engines.every_size.vocabulary import HEAD, TWICE, Symbol, Vocabulary
+from dscheck.engines.every_size.symbols import HEAD, TWICE, Symbol
+from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.model import domains
 from dscheck.model.values import show
 
@@ -90,7 +91,7 @@ def atoms_of(words: Vocabulary, names: Sequence[Term], counted: Counted) -> list
 
 def _simple(words: Vocabulary, names: Sequence[Term]) -> Iterator[Phrase]:
     terms: list[tuple[str, Symbol | None, Phrase]] = [(name.sort, None, _named(name)) for name in names]
-    terms += [(end.sort, None, Phrase(end.text[1:-1], frozenset(), end.text)) for end in words.ends]
+    terms += [(end.sort, None, Phrase(_end_text(words, end), frozenset(), end.text)) for end in words.ends]
     for symbol in words.symbols.values():
         sort = words.sort(symbol.result)
         for arguments in product(*(_arguments(words, symbol, at, names) for at in range(len(symbol.arguments)))):
@@ -110,12 +111,22 @@ def _simple(words: Vocabulary, names: Sequence[Term]) -> Iterator[Phrase]:
                 terms.append((sort, symbol, term))
     for (sort, source, one), (other_sort, other_source, other) in combinations(terms, 2):
         # Variables that hold processes are compared by way of a name, unless they are the same at two owners.
-        if sort == other_sort and (sort == STAMP or source in {None, other_source}):
+        if (
+            sort == other_sort
+            and (one.names or other.names or other_source)
+            and (sort == STAMP or source in {None, other_source})
+        ):
             yield _compared("==", sort, other, one)
             is_asked = any(other_source.text in each for each in words.compared) if other_source else other.names
             if sort == STAMP or (sort in words.ordered and source is None and one.names and is_asked):
                 signs = ("<",) if one.there == other.there == "true" else ("<", "<=")
                 yield from (_compared(sign, sort, *pair) for sign in signs for pair in permutations((one, other)))
+
+
+def _end_text(words: Vocabulary, end: Term) -> str:
+    if words.is_of_numbers(end.sort):
+        return "0" if words.ends[end] == "first" else end.sort[3:-1]
+    return end.text[1:-1]
 
 
 def _named(name: Term) -> Phrase:
@@ -179,6 +190,10 @@ def _compared(sign: str, sort: str, one: Phrase, other: Phrase) -> Phrase:
     return Phrase(text, one.names | other.names, both(one.there, other.there, true), denied)
 
 
+def _are_of_different_sorts(names: frozenset[Term]) -> bool:
+    return len({each.sort for each in names}) == len(names)
+
+
 def _of_quorums(
     words: Vocabulary, quorums: str, who: Term, names: Sequence[Term], counted: Counted
 ) -> Iterator[Phrase]:
@@ -190,7 +205,11 @@ def _of_quorums(
             f"(for a {text}", about - {who}, for_a_quorum(Term("quorum", quorums), who, formula), f"(for no {text}"
         )
 
-    atoms = [each for each in _simple(words, [who, *names]) if who in each.names and len(each.names) <= 2]
+    atoms = [
+        each
+        for each in _simple(words, [who, *names])
+        if who in each.names and _are_of_different_sorts(each.names - {who})
+    ]
     for atom in atoms:
         read = [each for each in counted if each in atom.formula]
         if read:

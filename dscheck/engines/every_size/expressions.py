@@ -7,6 +7,7 @@ from functools import reduce
 
 from dscheck.engines.every_size.counting import counted
 from dscheck.engines.every_size.logic import BOOL, INT, Term, Unsaid, applied, both, call, either, no, number
+from dscheck.engines.every_size.symbols import HEAD, TWICE, Key
 from dscheck.engines.every_size.values import (
     EMPTY,
     NONE,
@@ -18,10 +19,11 @@ from dscheck.engines.every_size.values import (
     Value,
     Values,
     mapped,
+    maybe,
     those,
     union,
 )
-from dscheck.engines.every_size.vocabulary import HEAD, TWICE, Key, Vocabulary
+from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.language import checked, syntax
 from dscheck.model import domains
 from dscheck.model.constants import OPERATORS
@@ -169,6 +171,8 @@ class Reading(Values):
             case syntax.MapOf(entries):
                 pairs = [(self.plain(self.value(key, sight)), self.value(value, sight)) for key, value in entries]
                 return reduce(lambda table, pair: self.put(table, *pair), pairs, self.table(EMPTY))
+            case syntax.Interval(low, high) if self.words.is_open(node):
+                return self.everything(self.words.domain(syntax.RangeType(low, high, span=node.span)))
             case syntax.Interval(low, high):
                 ends = [self.plain(self.value(each, sight), INT).text for each in (low, high)]
                 if all(each.isdecimal() and len(each) < 3 for each in ends):
@@ -230,20 +234,7 @@ class Reading(Values):
                 fields = self.there(self.value(node.base, sight))
                 return fields[position] if isinstance(fields, tuple) else None
             case checked.EndMeaning(process, end):
-                return self._end(process, end)
-
-    def _end(self, process: str, which: str) -> Term:
-        if (sort := self.processes(process).sort) == INT:
-            return number(0)
-        end = Term(f"|{process}.{which}|", sort)
-        self.words.ends[end] = which
-        return end
-
-    def _neighbour(self, process: str, who: Term, *, ahead: bool) -> Value:
-        beyond = those(self.processes(process), lambda x: self.before(*((who, x) if ahead else (x, who))))
-        first, last = (self._end(process, each) for each in ("first", "last")[:: 1 if ahead else -1])
-        with self.under("false"):
-            return self.one_of(self.equal(who, last), first, self.extreme(beyond, "min" if ahead else "max"))
+                return self.words.end(self.processes(process).sort, end)
 
     def inside(self, called: checked.Expansion, arguments: Sequence[syntax.Expression], sight: Sight) -> Sight:
         """What the body of a function or helper sees."""
@@ -278,7 +269,7 @@ class Reading(Values):
                 sign = "<" if kind == "min" else ">"
                 return reduce(lambda a, b: self.one_of(self.compared(sign, a, b), a, b), given())
             case checked.BuiltinMeaning("next" | "previous" as way):
-                return self._neighbour(role(), self.plain(given()[0]), ahead=way == "next")
+                return self.neighbour(self.plain(given()[0], self.processes(role()).sort), ahead=way == "next")
             case checked.BuiltinMeaning("up" | "crashed" as name):
                 up = self.is_up(role(), *given())
                 return Term(up if name == "up" else no(up), BOOL)
@@ -352,6 +343,9 @@ class Reading(Values):
                 return union(one, other)
             case Members() as one, _, Members() as other:
                 return those(one, lambda x: no(other.has(x)) if sign == "-" else other.has(x))
+            case Term(_, sort) as term, "+" | "-", Term("1") if self.words.is_of_numbers(sort):
+                self.failures.append(self.equal(term, self.words.end(sort, "last" if sign == "+" else "first")))
+                return self.neighbour(term, ahead=sign == "+")
             case Table(keys, at), "-", Members() as other:
                 return Table(those(keys, lambda x: no(other.has(x))), at)
         first, second, members = self._numbers(left, right)
@@ -373,7 +367,8 @@ class Reading(Values):
 
     def compared(self, sign: str, left: Value, right: Value) -> str:
         """`left sign right` for a comparison."""
-        if Size in {type(left), type(right)}:
+        sorts = (getattr(maybe(each).value, "sort", "") for each in (left, right))
+        if Size in {type(left), type(right)} and not any(map(self.words.is_of_numbers, sorts)):
             first, second, members = self._numbers(left, right)
             return counted(self, call({"==": "=", "!=": "distinct"}.get(sign, sign), first, second), members or EMPTY)
         if sign in {"==", "!="}:

@@ -9,8 +9,9 @@ from functools import partial
 
 from dscheck.engines.every_size.expressions import Reading
 from dscheck.engines.every_size.logic import BOOL, Term, applied, both, either, no
+from dscheck.engines.every_size.symbols import TWICE, Key
 from dscheck.engines.every_size.values import Members, Value, those, union
-from dscheck.engines.every_size.vocabulary import TWICE, Key, Vocabulary
+from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.engines.every_size.writing import Writing
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import walk

@@ -10,8 +10,9 @@ from dscheck.engines.every_size.logic import Definition, Line, Term, applied, as
 from dscheck.engines.every_size.solving import Attempt, Solving, attempts
 from dscheck.engines.every_size.statements import Step
 from dscheck.engines.every_size.steps import MostDown, beginning, few_are_down, steps_of
+from dscheck.engines.every_size.symbols import HEAD, Symbol
 from dscheck.engines.every_size.values import Queue
-from dscheck.engines.every_size.vocabulary import HEAD, Symbol, Vocabulary
+from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.language import syntax
 
 Clause = tuple[str, ...]  # texts of atoms or of their denials that are never true together; none: the invariants

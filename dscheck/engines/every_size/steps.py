@@ -167,10 +167,8 @@ def _arrival(step: Step, handler: syntax.Handler, channel: str) -> Step:
 def _quorum(step: Step, handler: syntax.Handler, channel: str, wanted: Value) -> tuple[Value, Value]:
     """Who is heard, and what they say: a map for each field in which they may differ."""
     kind, before = handler.message.name, Reading(step.words)
-    everybody, ranges = (
-        step.processes(channel.partition("->")[0]),
-        step.words.lowering.kind_domain(kind).kind(kind).items,
-    )
+    everybody = step.processes(channel.partition("->")[0])
+    ranges = [step.words.domain(each.type) for each in step.words.lowering.checked.messages[kind].fields]
     step.failures.append(step.compared("<", wanted, number(1)))
     shared = {
         at: step.any_of(step.everything(of))

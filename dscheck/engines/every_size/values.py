@@ -24,7 +24,8 @@ from dscheck.engines.every_size.logic import (
     number,
     same,
 )
-from dscheck.engines.every_size.vocabulary import Vocabulary, shape_of
+from dscheck.engines.every_size.symbols import shape_of
+from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.model import domains
 from dscheck.record import record
 from dscheck.source import Span
@@ -126,7 +127,8 @@ def _certain(value: Value) -> Draw:
 def _side_by_side(fields: Sequence[Draw]) -> Draw:
     def member(terms: Sequence[Term]) -> tuple[str, Value]:
         left = iter(terms)
-        return "true", tuple(each.member([next(left) for _ in each.sorts])[1] for each in fields)
+        found = [each.member([next(left) for _ in each.sorts]) for each in fields]
+        return both(*(given for given, _ in found)), tuple(value for _, value in found)
 
     return Draw(tuple(sort for each in fields for sort in each.sorts), member)
 
@@ -160,9 +162,38 @@ class Values:
     def plain(self, value: Value, sort: str = "") -> Term:
         """A single value, of a sort if one is named; `none` is a failure."""
         value = self.there(value)
+        if self.words.is_of_numbers(sort):
+            value = self._as_number(value, sort)
         if not isinstance(value, Term) or sort not in {"", value.sort}:
-            raise Unsaid(self.span, "compare processes only with each other, and their number only with a count")
+            raise Unsaid(
+                self.span,
+                "compare processes only with each other, their number with a count, and an open range with its ends",
+            )
         return value
+
+    def _as_number(self, value: Value, sort: str) -> Value:
+        """The ends of an open range, and the few numbers that it has for certain."""
+        found = self.words.end(sort, "first")
+        for each in range(self.words.few[sort].start):
+            if value == number(each):
+                return reduce(lambda term, _: self.neighbour(term, ahead=True), range(each), found)
+        return self.words.end(sort, "last") if value == Size(f"|const {sort[3:]}") else value
+
+    def _pair(self, left: Value, right: Value) -> tuple[Term, Term]:
+        """Two plain values of one sort."""
+        sorts = [each.sort for each in (maybe(left).value, maybe(right).value) if isinstance(each, Term)]
+        sort = max(sorts, key=self.words.is_of_numbers, default="")
+        return self.plain(left, sort), self.plain(right, sort)
+
+    def neighbour(self, one: Term, *, ahead: bool) -> Term:
+        """The next or the previous in its order, in which the first follows the last."""
+        if one.sort == INT:
+            return one
+        beyond = Draw((one.sort,), lambda x: (self.before(*((one, x[0]) if ahead else (x[0], one))), x[0]))
+        first, last = (self.words.end(one.sort, each) for each in ("first", "last")[:: 1 if ahead else -1])
+        with self.under("false"):
+            nearest = self.extreme(self.drawn([beyond]), "min" if ahead else "max")
+        return self.plain(self.one_of(self.equal(one, last), first, nearest))
 
     def members(self, value: Value) -> Members:
         """A set, the keys of a map, or those who are in a list."""
@@ -209,7 +240,9 @@ class Values:
             case _:
                 sort, values = self.words.sort(domain), self.words.values(domain)
                 draws = (
-                    [Draw((sort,), lambda terms: ("true", terms[0]))] if values is None else [*map(_certain, values)]
+                    [Draw((sort,), lambda terms: (self.words.within(terms[0], domain), terms[0]))]
+                    if values is None
+                    else [*map(_certain, values)]
                 )
         return Members(lambda x: self.fits(x, domain), tuple(draws), sort)
 
@@ -264,8 +297,8 @@ class Values:
                 return Table(keys, lambda key: self.one_of(test, first.at(key), second.at(key)))
             case Members() as some, Members() as more:
                 return union(those(some, lambda _: test), those(more, lambda _: no(test)))
-        term = self.plain(one)
-        return Term(chosen(test, term.text, self.plain(other, term.sort).text), term.sort)
+        then, otherwise = self._pair(one, other)
+        return Term(chosen(test, then.text, otherwise.text), then.sort)
 
     def put(self, table: Table, key: Term, value: Value) -> Table:
         """With one more entry, or another value at its key."""
@@ -293,8 +326,7 @@ class Values:
                 return both(self.before(left, right, "true"), self.before(right, left, "true"))
             case tuple() as these, tuple() as others:
                 return both(*map(self.equal, these, others))
-        one = self.plain(left)
-        return same(one.text, self.plain(right, one.sort).text)
+        return same(*(each.text for each in self._pair(left, right)))
 
     def before(self, left: Value, right: Value, if_equal: str = "false") -> str:
         """Is the first less than the second, or a part of it?"""
@@ -305,8 +337,7 @@ class Values:
             case tuple() as these, tuple() as others:
                 pairs = reversed(list(zip(these, others, strict=True)))
                 return reduce(lambda rest, pair: self.before(pair[0], pair[1], rest), pairs, if_equal)
-        one = self.plain(left)
-        other = self.plain(right, one.sort)
+        one, other = self._pair(left, right)
         self.words.compared += [one.text, other.text]
         return either(less(one, other), both(same(one.text, other.text), if_equal))
 

@@ -1,8 +1,7 @@
 """In which symbols is a state of any size told? Variables are functions of processes; sets and messages, relations."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import replace
-from itertools import product
 from math import prod
 
 from dscheck.engines.every_size.logic import (
@@ -19,72 +18,18 @@ from dscheck.engines.every_size.logic import (
     same,
 )
 from dscheck.engines.every_size.solving import Attempt, Solving
+from dscheck.engines.every_size.symbols import HEAD, TWICE, Domains, Key, Numbers, Symbol, shapes
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
 from dscheck.model.intervals import cardinality
 from dscheck.model.lowering.lowering import Lowering
-from dscheck.record import record
 from dscheck.source import Span
 
 MOST_VALUES = 16  # of a range or an enumeration
 MOST_SHAPES = 256  # of a member of a set or a message, its processes and stamps aside
 MANY = 5  # processes of a set; that it has no more is known only if they are fewer
-TWICE, HEAD = "twice", "head"
-Key = tuple[str, str]
-Domains = tuple[domains.Domain, ...]
-
-
-@record
-class Symbol:
-    """A function of the state.
-
-    Attributes:
-        key: a variable as the transition system names it, or `Vote Node->Chair` for messages; and the way into its
-            value: `?` whether it is there, `!` what it is then, `.field`, `[]` at a key, `:shape` its members.
-        owners: how many of the `arguments` say whose it is: none, the process, or sender and receiver.
-        arguments: then the keys of maps, and the parts of a member.
-        result: what it gives.
-        told: for people, with `{}` for each argument; then its denial.
-        guards: it means nothing unless these are true of its first arguments.
-    """
-
-    key: Key
-    owners: int
-    arguments: Domains
-    result: domains.Domain
-    told: tuple[str, str]
-    guards: tuple["Symbol", ...] = ()
-
-    @property
-    def text(self) -> str:
-        """What z3 calls it before a step."""
-        return f"|{' '.join(self.key)}|"
-
-    @property
-    def after(self) -> str:
-        """And after it."""
-        return f"|{' '.join(self.key)}'|"
-
-
-def shapes(domain: domains.Domain) -> dict[str, Domains]:
-    """The forms of its values, such as `none` and `Vote({}, {})`, each with the domains of its open places."""
-    match domain:
-        case domains.Optional(inner):
-            return {"none": ()} | shapes(inner)
-        case domains.Record(name):
-            ways = map(dict.items, map(shapes, domain.items))
-            return {
-                shape_of(name, [text for text, _ in each]): tuple(part for _, parts in each for part in parts)
-                for each in product(*ways)
-            }
-    return {"{}": (domain,)}
-
-
-def shape_of(name: str, fields: Sequence[str]) -> str:
-    """That of a record or message."""
-    return f"{name}({', '.join(fields)})" if fields else name
 
 
 def _numbered(text: str, first: int) -> str:
@@ -97,7 +42,7 @@ class Vocabulary:
     Attributes:
         lowering: the spec and its settings; open constants have the values of some instance there.
         open: the constants that are not known.
-        sizes: of each sort of processes, as a term.
+        sizes: of each sort of processes or numbers, as a term.
         few: of each, which sizes up to `MANY` a proof has to cover.
         variables: the domain of each; messages of one kind between two process sets are one, a set.
         channels: by `Node->Chair`, the kinds of messages; only where an arrival takes them away.
@@ -184,7 +129,7 @@ class Vocabulary:
             self._declare(name, own, told, self.domain(written), written.span)
             return
         ids = self.domain(written.element)
-        if self.sort(ids) not in self.sizes:
+        if self.sort(ids) not in self.sizes or isinstance(ids, Numbers):
             raise Unsaid(written.span, "use a map, or a list that is a queue of processes")
         if written.capacity and not self.always(
             f"(>= {self.arithmetic(written.capacity)} {self.sizes[self.sort(ids)]})"
@@ -232,22 +177,46 @@ class Vocabulary:
         self.symbols |= {each.key: each for each in found}
         return found
 
-    def domain(self, written: syntax.Type) -> domains.Domain:
-        """Of a type that is the same for every size.
+    def domain(self, written: syntax.Type | None) -> domains.Domain:
+        """Of a type, for every size.
 
         Raises:
-            Unsaid: it is not.
+            Unsaid: it has none.
         """
-        if self.is_open(written):
-            raise Unsaid(written.span, "its range grows with the processes; keep a set of them, and ask for its `len`")
-        records = self.lowering.checked.records
-        for each in walk(written):
-            for field in (
-                records[each.name].fields if isinstance(each, syntax.NamedType) and each.name in records else ()
-            ):
-                assert field.type is not None
-                self.domain(field.type)
-        return self.lowering.domain(written)
+        assert written is not None
+        match written:
+            case syntax.OptionalType(inner):
+                return domains.Optional(self.domain(inner))
+            case syntax.SetType(element):
+                return domains.Set(self.domain(element))
+            case syntax.MapType(key, value):
+                return domains.Map(self.domain(key), self.domain(value))
+            case syntax.NamedType(name) if declared := self.lowering.checked.records.get(name):
+                return domains.Record(name, tuple((each.name.name, self.domain(each.type)) for each in declared.fields))
+            case _ if not self.is_open(written):
+                return self.lowering.domain(written)
+            case syntax.RangeType(syntax.Number(0 | 1 as low), syntax.Name(name)) if name in self._least:
+                size = f"(+ |const {name}| 1)"
+                is_apart = all(
+                    self.is_of_numbers(sort) or f"|const {name}|" not in each for sort, each in self.sizes.items()
+                )
+                if is_apart and self._least[name] >= low:
+                    self.sizes[f"|a {name}|"], self.few[f"|a {name}|"] = size, self._few(size)
+                    return Numbers(name, 0, low)
+        advice = "let a range go from 0 or 1 to a constant of its own; to count processes, keep a set of them"
+        raise Unsaid(written.span, advice)
+
+    def is_of_numbers(self, sort: str) -> bool:
+        """Is it that of `Numbers`?"""
+        return sort in self.sizes and sort[3:-1] in self._least
+
+    def end(self, sort: str, which: str) -> Term:
+        """The `first` or `last` of an ordered sort."""
+        if sort == INT:
+            return number(0)
+        found = Term(f"|{sort[3:-1]}.{which}|", sort)
+        self.ends[found] = which
+        return found
 
     def _member(self, domain: domains.Domain, span: Span) -> int:
         """How many cases a quantifier over such values has."""
@@ -286,6 +255,8 @@ class Vocabulary:
 
     def within(self, term: Term, domain: domains.Domain) -> str:
         """Is it a value of the domain?"""
+        if isinstance(domain, Numbers) and domain.low:
+            return no(same(term.text, self.end(term.sort, "first").text))
         values = self.values(domain)
         return (
             "true" if values is None or term.sort == BOOL else either(*(same(term.text, each.text) for each in values))
@@ -363,6 +334,5 @@ class Vocabulary:
         """The open sorts that have an order."""
         processes = self.lowering.checked.processes
         stamps = any(STAMP in map(self.sort, (*each.arguments, each.result)) for each in self.symbols.values())
-        return [sort for sort in self.sizes if processes[sort[3:-1]].ordered or processes[sort[3:-1]].ring] + [
-            STAMP
-        ] * stamps
+        without = {f"|a {name}|" for name, info in processes.items() if not (info.ordered or info.ring)}
+        return [sort for sort in self.sizes if sort not in without] + [STAMP] * stamps

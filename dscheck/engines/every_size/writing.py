@@ -18,8 +18,9 @@ from dscheck.engines.every_size.logic import (
     no,
     same,
 )
+from dscheck.engines.every_size.symbols import HEAD, TWICE, Key, Symbol, shapes
 from dscheck.engines.every_size.values import EMPTY, NONE, Members, Queue, Value, maybe, those, union
-from dscheck.engines.every_size.vocabulary import HEAD, TWICE, Key, Symbol, Vocabulary, shapes
+from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.model import domains
 
 

@@ -9,7 +9,7 @@ from dscheck.engines.every_size.guessing.circuit import FALSE, TRUE, Circuit, Fo
 from dscheck.engines.every_size.logic import BOOL, STAMP, Choice, Definition, Line, either
 from dscheck.engines.every_size.obligations import SAFE, Clause, Obligations
 from dscheck.engines.every_size.statements import Step
-from dscheck.engines.every_size.vocabulary import Symbol
+from dscheck.engines.every_size.symbols import Symbol
 from dscheck.model import domains
 
 
