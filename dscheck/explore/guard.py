@@ -81,8 +81,8 @@ def guarded(limits: Limits) -> Iterator[None]:
                 _interrupt(thread, reason)
             over.wait(_AGAIN)
 
-    threading.Thread(target=watch, daemon=True).start()
     try:
+        threading.Thread(target=watch, daemon=True).start()
         yield
     finally:
         with lock:

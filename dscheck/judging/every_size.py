@@ -3,7 +3,6 @@
 import json
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import replace
 from itertools import combinations_with_replacement
 from pathlib import Path
@@ -21,6 +20,7 @@ from dscheck.judging.check_results import not_asked, result_of
 from dscheck.judging.judgement import awaited, expected_property, judge
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model.constants import evaluate_constant
 from dscheck.model.lower import lower
 from dscheck.model.lowering.lowering import Lowering
 from dscheck.model.overrides import Override
@@ -31,6 +31,7 @@ from dscheck.options import CheckOptions
 from dscheck.progress import Observer
 
 LONGEST = 120.0  # seconds to look for a proof where no limit is given
+_SHARE = 0.75  # of a limit that is given; the rest is for a violation in larger instances
 # Processes of a set, and states, of the instances that are explored before and after the search for a proof.
 BEFORE, AFTER = (3, 20_000), (5, 1_000_000)
 _FORMAT = "dscheck-proofs/1"
@@ -48,7 +49,12 @@ def for_every_size(checked: CheckedSpec, plan: Plan, options: CheckOptions, obse
         reason = (
             f"it makes no sense for some size: {error.diagnostics[0].message}; give the constant a range to begin with"
         )
-        return replace(not_asked(checked, plan, options, reason, KeyboardInterrupt()), interrupted=False)
+        return _unknown(checked, plan, options, reason)
+
+
+def _unknown(checked: CheckedSpec, plan: Plan, options: CheckOptions, reason: str) -> CheckResult:
+    result = not_asked(checked, plan, options, reason, KeyboardInterrupt())
+    return replace(result, interrupted=False, settings={**result.settings, **dict.fromkeys(plan.every, "every")})
 
 
 class _Check:
@@ -72,31 +78,42 @@ class _Check:
         self._certificate = Path(checked.source.path).with_suffix(".proofs.json")
 
     def result(self) -> CheckResult:
-        is_doubted = isinstance(self._plan.expectation, syntax.ExpectViolates)
-        settings, system, found = self._searched(*(AFTER if is_doubted else BEFORE))
-        reason, proof = "", None
-        if getattr(self._plan.expectation, "chance", None):
-            reason = "a chance is asked of one size at a time"
-        elif self._missed:
-            reason = f"only invariants are proved for every size; ask {', '.join(self._missed)} of one size"
-        elif not found.violations:
-            try:
-                proof = self._proof(settings, system)
-            except Unsaid as unsaid:
-                source = self._checked.source
-                place = (
-                    "this"
-                    if unsaid.span is None
-                    else f"`{source.words(unsaid.span)[:60]}` (line {source.line_of(unsaid.span)})"
-                )
-                reason = f"{place} cannot be said of every size: {unsaid}"
-            except NotProved as why:
-                reason = f"no proof: {why}"
-            except LimitReached as limit:
-                reason = f"no proof within the limit ({limit.end}); one more `invariant` may shorten the way"
+        expected = self._plan.expectation
+        if self._missed:
+            return self._unknown(
+                f"only invariants are proved for every size; ask {', '.join(self._missed)} of one size"
+            )
+        if getattr(expected, "chance", None) or getattr(expected, "within", None) is not None:
+            return self._unknown("a chance, or what holds within some steps, is asked of one size at a time")
+        is_doubted = isinstance(expected, syntax.ExpectViolates)
+        settings, reason, proof = self._searched(*(AFTER if is_doubted else BEFORE)), "", None
+        if not self._shown[-1][1].violations:
+            proof, reason, states = self._attempt(settings)
             if proof is None and not is_doubted:
-                self._searched(*AFTER)
-        return self._told(*self._shown[-1], proof, reason)
+                self._searched(AFTER[0], states)
+        system, found = self._shown[-1]
+        if found.violations and self._checked.assumes and self._plan.configuration.assumptions != frozenset():
+            return self._unknown("no proof uses an `assume`, and without them it goes wrong: see `assumptions = false`")
+        return self._told(system, found, proof, reason)
+
+    def _unknown(self, reason: str) -> CheckResult:
+        return _unknown(self._checked, self._plan, self._options, reason)
+
+    def _attempt(self, settings: Configuration) -> tuple[Sequence[Clause] | None, str, int]:
+        """A proof; or why there is none, and how many states a search for a violation is worth then."""
+        try:
+            # Budgets of 0 are not shown, and the instance that is translated is to have all faults that any has.
+            return self._proof(max((settings, *self._settings()), key=lambda each: len(each.shown()))), "", 0
+        except Unsaid as unsaid:
+            source, span = self._checked.source, unsaid.span
+            place = "this" if span is None else f"`{source.words(span)[:60]}` (line {source.line_of(span)})"
+            return None, f"{place} cannot be said of every size: {unsaid}", BEFORE[1]
+        except RecursionError:
+            return None, "a step writes too much to be said of every size: make several of it", BEFORE[1]
+        except NotProved as why:
+            return None, f"no proof: {why}", AFTER[1]
+        except LimitReached as limit:
+            return None, f"no proof within the limit ({limit.end}); one more `invariant` may shorten the way", AFTER[1]
 
     def _told(self, system: System, found: Exploration, proof: Sequence[Clause] | None, reason: str) -> CheckResult:
         """What holds in an instance says nothing of the others."""
@@ -144,12 +161,14 @@ class _Check:
             found.append(replace(settings, only=self._asked, deadlock=False, assumptions=assumed))
         return found
 
-    def _searched(self, processes: int, states: int) -> tuple[Configuration, System, Exploration]:
-        """The first instance with a violation, or else the last with up to so many processes in a set."""
+    def _searched(self, processes: int, states: int) -> Configuration:
+        """Explore instances in which no set has grown beyond so many processes, until one decides; the last."""
         options, (first, *others) = self._options, self._settings()
-        instances = [
-            first,
-            *(each for each in others if max(Lowering(self._checked, each).sizes.values(), default=0) <= processes),
+        sizes = [each.declaration.size for each in self._checked.processes.values() if each.declaration.size]
+        most = {each: max(processes, evaluate_constant(each, first.constants)) for each in sizes}
+        instances = [first]
+        instances += [
+            each for each in others if all(evaluate_constant(size, each.constants) <= most[size] for size in most)
         ]
         while True:
             settings = instances.pop(0)
@@ -163,39 +182,49 @@ class _Check:
                 raise KeyboardInterrupt
             if found.violations or found.statistics.complete or not self._shown:
                 self._shown.append((system, found))
-            if found.violations or not instances or found.end is SearchEnd.TIMEOUT:
-                return settings, system, found
+            is_decided = any(map(awaited(self._plan.expectation), found.violations))
+            if is_decided or not instances or found.end is SearchEnd.TIMEOUT:
+                return settings
 
-    def _proof(self, settings: Configuration, system: System) -> Sequence[Clause]:
+    def _proof(self, settings: Configuration) -> Sequence[Clause]:
         limits, saved = self._options.limits.after(time.monotonic() - self._begun), self._saved()
-        with guarded(replace(limits, timeout=LONGEST if limits.timeout is None else limits.timeout)):
+        with guarded(replace(limits, timeout=LONGEST if limits.timeout is None else limits.timeout * _SHARE)):
+            system = lower(self._checked, settings)
             obligations = translated(Lowering(self._checked, settings), system, self._plan.overrides, self._least)
             if self._plan.name in saved:
-                if obligations.confirms(saved[self._plan.name]):
-                    return saved[self._plan.name]
+                if obligations.confirms(clauses := _clauses(saved[self._plan.name])):
+                    return clauses
                 self._notes.append(f"{self._certificate.name} no longer proves it; --certify writes it anew")
             proof = learned(obligations)
         if self._options.certify:
             self._save(saved | {self._plan.name: proof})
         return proof
 
-    def _saved(self) -> dict[str, Sequence[Clause]]:
-        """The clauses of the certificate, by check. Nothing in it is believed, so one that is broken is as none."""
-        with suppress(OSError, ValueError, LookupError, TypeError, AttributeError):
-            checks = json.loads(self._certificate.read_text("utf-8-sig"))["never together"]
-            return {name: [tuple(map(str, each)) for each in clauses if each] for name, clauses in checks.items()}
-        return {}
+    def _saved(self) -> dict[str, object]:
+        """The entries of the certificate, by check. Nothing in it is believed, so one that is broken is as none."""
+        try:
+            return {**json.loads(self._certificate.read_text("utf-8-sig"))["never together"]}
+        except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
+            if not isinstance(error, FileNotFoundError):
+                self._notes.append(f"{self._certificate.name} cannot be read; --certify writes it anew")
+            return {}
 
-    def _save(self, proofs: dict[str, Sequence[Clause]]) -> None:
+    def _save(self, proofs: dict[str, object]) -> None:
         if not Path(self._checked.source.path).is_file():
             self._notes.append("no proof is saved: put the spec in a file, beside which it can stand")
             return
         text = json.dumps({"format": _FORMAT, "never together": proofs}, indent=1, ensure_ascii=False)
         try:
-            self._certificate.write_text(text + "\n", "utf-8")
+            self._certificate.write_text(text + "\n", "utf-8", errors="backslashreplace")
             self._notes.append(f"the proof is written to {self._certificate}")
         except OSError as error:
             self._notes.append(f"{self._certificate} cannot be written: {error.strerror}")
+
+
+def _clauses(entry: object) -> list[Clause]:
+    return [
+        tuple(map(str, each)) for each in (entry if isinstance(entry, list) else ()) if isinstance(each, list) and each
+    ]
 
 
 def _in_words(clause: Clause) -> str:

@@ -6,6 +6,7 @@ from dataclasses import replace
 from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.overrides import Override, constants_under, from_outside
 from dscheck.model.settings import Configuration, configure
@@ -60,6 +61,7 @@ def plans_of(
     wrong: list[Diagnostic] = []
     for check in checked.checks or _implicit(checked):
         line = checked.source.line_of(check.span) if checked.checks else 0
+        wrong += _open_ranges(checked, check, _effective(check, outside))
         for member in _members(checked, check, outside, wrong):
             if not wanted(member.name.name):
                 continue
@@ -80,6 +82,25 @@ def _is_open(checked: CheckedSpec, setting: Override) -> bool:
     constant = checked.constants.get(setting.name)
     is_number = constant is not None and checked.tables.type_of[id(constant.value)] == types.Int()
     return is_number and setting.value == syntax.Name("every") and "every" not in checked.constants
+
+
+def _open_ranges(checked: CheckedSpec, check: syntax.Check, given: Sequence[Override]) -> list[Diagnostic]:
+    """Of sweeps, and ranges of open constants, whose ends would be others for each size."""
+    opened = [each.name for each in given if _is_open(checked, each)]
+    values = {name: each.value for name, each in checked.constants.items()} | {each.name: each.value for each in given}
+    moving = {syntax.Name(each) for each in opened}
+
+    def moves(written: syntax.Node) -> bool:
+        return bool(moving) and any(isinstance(each, syntax.Name) and each in moving for each in walk(written))
+
+    while more := {syntax.Name(name) for name, value in values.items() if moves(value)} - moving:
+        moving |= more
+    ranges = (*(each.value for each in check.settings), *(checked.constants[name].range for name in opened))
+    return [
+        Diagnostic("DS0502", "this range depends on a constant that is `every`", each.span, help="give it fixed ends")
+        for each in ranges
+        if isinstance(each, syntax.RangeType) and moves(each)
+    ]
 
 
 def _effective(check: syntax.Check, outside: tuple[Override, ...]) -> tuple[Override, ...]:

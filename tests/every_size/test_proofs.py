@@ -17,6 +17,7 @@ from dscheck.engines.every_size.guessing.learning import NotProved
 from dscheck.judging import every_size
 
 SPECS = Path(__file__).resolve().parents[2] / "specs"
+ANSWERS = SPECS.parent / "tests" / "cases" / "every_size" / "answers"
 PROVED = sorted(each.name.partition(".")[0] for each in SPECS.glob("*.proofs.json"))
 GREETING = """protocol Greeting
 const N = 2
@@ -105,6 +106,23 @@ def test_the_proof_alone_tells_what_is_true(body, claim, settings, least, answer
 def test_a_violation_is_shown_in_the_least_instance(body, claim, settings, least, answer):
     found = answer(greeting(body, claim, settings))
     assert (found["outcome"], found["settings"]["N"]) == ("violated", least)
+
+
+@pytest.mark.parametrize("path", sorted(ANSWERS.glob("*.dsc")), ids=lambda path: path.stem)
+def test_the_answer_is_that_of_the_first_line(path, answer, monkeypatch):
+    monkeypatch.setattr(samples, "_ROUNDS", 16)
+    text = path.read_text("utf-8")
+    found = answer(text) or {"outcome": "refused"}
+    assert text.startswith(f"# {found['outcome']}:"), found["reason"]
+
+
+def test_a_broken_entry_of_a_certificate_costs_no_other(answer, tmp_path):
+    saved, others = tmp_path / "spec.proofs.json", {"broken": 7, "odd": [["\ud800"]], "sound": [["Node₁.said"]]}
+    saved.write_text(json.dumps({"never together": others}), "utf-8")
+    assert answer(greeting(), "--certify")["met"]
+    assert json.loads(saved.read_text("utf-8"))["never together"] == others | {"all": []}
+    saved.write_text("[" * 100_000, "utf-8")
+    assert "spec.proofs.json cannot be read; --certify writes it anew" in answer(greeting())["notes"]
 
 
 def test_what_cannot_be_said_is_told_with_its_line(answer):

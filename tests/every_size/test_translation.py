@@ -162,7 +162,7 @@ class Comparison:
         ways = [
             FALSE if step.failed else self.leads_to(each, self.expected(after, rule)) for each in instance.moves[1:]
         ]
-        ways += [each.fails for each in instance.moves[1:] if step.failed]
+        ways += [each.fails for each in instance.moves[1:] if step.failed and rule.name in each.step.name]
         return self.solver.conflict([*before, instance.either(ways)]) is None
 
     def is_safe(self, state):
@@ -185,6 +185,8 @@ class Comparison:
             if not self.is_safe(state) and (wires := self.wires(state)):
                 assert self.solver.conflict([*wires[0], self.safe]) is not None, state
             if ways := list(transitions(self.system, state)):
+                for failing in {each.rule: each for each in ways if each.failed}.values():
+                    assert self.allows(state, failing), (failing, state)
                 rule = random.choice(sorted({each.rule for each in ways}))
                 step = random.choice([each for each in ways if each.rule == rule])
                 assert self.allows(state, step), (self.system.rules[rule].name, step.bindings, step.failed, state)
@@ -218,6 +220,20 @@ def compared(text, steps, only=None):
 @pytest.mark.parametrize("steps", [20, pytest.param(1_000, marks=pytest.mark.slow)])
 def test_each_form_of_the_language(path, steps):
     assert compared(path.read_text("utf-8"), steps) == 3
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "send M to self",
+        "m = {0: m[1]}",
+        "for k in 0..1:\n            m = {0: k}",
+        "m = {0: 0, 1: 0}\n        m[0] = 1 if len({m[k] for k in m}) >= 2 else 0",
+    ],
+)
+def test_one_statement(body):
+    text = "protocol P\nmessage M\nprocess A:\n    var m: map[0..1, 0..1] = {}\n    on M:\n        pass\n"
+    assert compared(f"{text}    action a:\n        send M to self\n        {body}\n", 10) == 1
 
 
 @pytest.mark.parametrize("name", ["paxos", "lamport_mutex", "smr_flip_flop", "bully", "raft_elections"])

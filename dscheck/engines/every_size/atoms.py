@@ -22,7 +22,7 @@ from dscheck.engines.every_size.logic import (
     same,
 )
 from dscheck.engines.every_size.network import under_way
-from dscheck.engines.every_size.symbols import HEAD, TWICE, Symbol
+from dscheck.engines.every_size.symbols import TWICE, Symbol
 from dscheck.engines.every_size.vocabulary import Vocabulary
 from dscheck.model import domains
 from dscheck.model.values import show
@@ -107,7 +107,7 @@ def _simple(words: Vocabulary, names: Sequence[Term]) -> Iterator[Phrase]:
                 yield from (_compared("==", sort, term, each) for each in values)
                 if isinstance(symbol.result, domains.Int):
                     yield from (_compared("<", sort, term, each) for each in values[2 : None if symbol.guards else -1])
-            elif symbol.key[1] != HEAD:
+            else:
                 terms.append((sort, symbol, term))
     for (sort, source, one), (other_sort, other_source, other) in combinations(terms, 2):
         # Variables that hold processes are compared by way of a name, unless they are the same at two owners.
@@ -152,7 +152,18 @@ def _arguments(words: Vocabulary, symbol: Symbol, at: int, names: Sequence[Term]
     whichever = [Phrase("_", frozenset(), "")] * (symbol.owners == 2 <= at)
     if whichever and symbol.key[1].startswith(TWICE):
         return whichever
+    if at == 0 and symbol.owners == 2 and _is_anonymous(words, symbol):
+        whichever = [Phrase("_", frozenset(), "")]
     return whichever + [_named(each) for each in names if each.sort == words.sort(domain)]
+
+
+def _is_anonymous(words: Vocabulary, symbol: Symbol) -> bool:
+    """Of messages within one process set: does no handler ask who sent them?"""
+    kind, _, channel = symbol.key[0].partition(" ")
+    if not channel or symbol.arguments[0] != symbol.arguments[1]:
+        return False
+    handlers = words.lowering.checked.processes[channel.partition("->")[0]].handlers
+    return not any(each.sender or each.threshold for each in handlers if each.message.name == kind)
 
 
 def _applied(words: Vocabulary, symbol: Symbol, arguments: Sequence[Phrase]) -> Phrase:

@@ -29,7 +29,7 @@ from dscheck.model import domains
 from dscheck.model.constants import OPERATORS
 from dscheck.record import record
 
-_KNOWN = "use comparisons, sets, maps and quantifiers over the variables of processes"
+_KNOWN = "use sets, maps and quantifiers, without lists, sums, `subsets`, `linked`, `honest` and events"
 
 
 @record
@@ -177,11 +177,13 @@ class Reading(Values):
                 ends = [self.plain(self.value(each, sight), INT).text for each in (low, high)]
                 if all(each.isdecimal() and len(each) < 3 for each in ends):
                     return self.listed([number(each) for each in range(int(ends[0]), int(ends[1]) + 1)])
+                raise Unsaid(node.span, "give it constant ends from 0 to 99")
             case syntax.Comprehension("set", element, binder, condition):
                 return self._image(element, binder, condition, sight)
             case syntax.MapComprehension(syntax.Name(name), element, binder, condition) if name == binder.name.name:
                 keys = self._those(binder, condition, sight)
-                return Table(keys, self._function(element, binder, keys, sight))
+                if keys.sort:
+                    return Table(keys, self._function(element, binder, keys, sight))
             case syntax.Count((binder,), condition):
                 self._once_each(self.value(binder.over, sight))
                 return Size("c", self._those(binder, condition, sight))
@@ -193,6 +195,8 @@ class Reading(Values):
                 return self._quantified(generators, body, sight, every=kind == "all")
             case syntax.Aggregate("min" | "max" as kind, element, (generator,)):
                 return self.extreme(self._image(element, generator.binder, generator.condition, sight), kind)
+            case syntax.ListOf():
+                raise Unsaid(node.span, "ask a queue only for its `len`, its head `[0]` and who is `in` it")
         raise Unsaid(node.span, _KNOWN)
 
     def _name(self, node: syntax.Name, sight: Sight) -> Value:
@@ -262,7 +266,7 @@ class Reading(Values):
             case checked.RecordMeaning(name):
                 return self.fitted(given(), self.words.domain(syntax.NamedType(name)))
             case checked.BuiltinMeaning("len"):
-                return Size("c", self._once_each(*given()))
+                return self._length(node.arguments[0], sight)
             case checked.BuiltinMeaning("min" | "max" as kind) if len(node.arguments) == 1:
                 return self.extreme(self.members(*given()), kind)
             case checked.BuiltinMeaning("min" | "max" as kind):
@@ -287,6 +291,15 @@ class Reading(Values):
                 return Term(self.before(self.fitted(said, self.words.variables[name]), known, "true"), BOOL)
         raise Unsaid(node.span, _KNOWN)
 
+    def _length(self, node: syntax.Expression, sight: Sight) -> Size:
+        members = self._once_each(self.value(node, sight))
+        match sight.tables.name.get(id(node)):
+            case checked.ProcessSetMeaning() | checked.WordMeaning("others") as all_ if (
+                members.sort in self.words.sizes
+            ):
+                return Size(f"(- {self.words.sizes[members.sort]} {int(isinstance(all_, checked.WordMeaning))})")
+        return Size("c", members)
+
     def _once_each(self, whole: Value) -> Members:
         """What is to be counted; of a queue it has to be proved that counting each once is right."""
         self.failures.append(self.some(whole.twice) if isinstance(whole, Queue) else "false")
@@ -304,14 +317,16 @@ class Reading(Values):
         self.some(over, tried)
         then = copy(self)
         then.failures = []
-        return lambda member: then.value(node, sight.bind(binder.name, member))
+        # An equal value of another sort might fail where the member does not.
+        return lambda x: then.value(node, sight.bind(binder.name, then.plain(x, over.sort) if over.sort else x))
 
     def _those(self, binder: syntax.Binder, condition: syntax.Expression | None, sight: Sight) -> Members:
         over = self.members(self.value(binder.over, sight))
         if condition is None:
             return over
         test = self._function(condition, binder, over, sight)
-        return those(over, lambda member: self.plain(test(member), BOOL).text)
+        found = those(over, lambda member: self.plain(test(member), BOOL).text)
+        return found if over.sort else self.drawn(found.draws)
 
     def _image(
         self, element: syntax.Expression, binder: syntax.Binder, condition: syntax.Expression | None, sight: Sight
@@ -370,7 +385,7 @@ class Reading(Values):
         sorts = (getattr(maybe(each).value, "sort", "") for each in (left, right))
         if Size in {type(left), type(right)} and not any(map(self.words.is_of_numbers, sorts)):
             first, second, members = self._numbers(left, right)
-            return counted(self, call({"==": "=", "!=": "distinct"}.get(sign, sign), first, second), members or EMPTY)
+            return counted(self, call({"==": "=", "!=": "distinct"}.get(sign, sign), first, second), members)
         if sign in {"==", "!="}:
             return self.equal(left, right) if sign == "==" else no(self.equal(left, right))
         return self.before(*((left, right) if "<" in sign else (right, left)), "true" if "=" in sign else "false")

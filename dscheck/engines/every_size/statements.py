@@ -28,7 +28,7 @@ class Step(Writing):
     def __init__(self, words: Vocabulary, name: str, process: str = "", *, up: bool | None = True) -> None:
         """Begin it, for a process that is `up`, that is not, or either."""
         super().__init__(words)
-        self.name, self.is_fault = f"{process} {name}".strip(), not up
+        self.name, self.is_fault = f"{process} {name}".strip(), False
         self.tests: list[str] = []
         self.sight = Sight(words.lowering.checked.tables, {}, process)
         if process:
@@ -145,6 +145,8 @@ class Step(Writing):
         """Numbers take their turns in order, and processes all at once."""
         whole, name = self.value(node.binder.over, sight), node.binder.name
         over = self.members(whole)
+        if any(isinstance(each, syntax.Require | syntax.Defer) for each, _ in _expanded(node, sight.tables)):
+            raise Unsaid(node.binder.span, "ask before the loop, with `require all(…)`")
         self.require("true", path)
         if over.sort in self.words.sizes and not isinstance(whole, Queue):
             _refuse_entangled(node, sight)
@@ -177,10 +179,11 @@ class Step(Writing):
     def _assign(self, node: syntax.Assign, sight: Sight, path: str) -> None:
         old = None if isinstance(node.target, syntax.Index) and node.operator == "=" else self.value(node.target, sight)
         match old, node.operator, node.value:
-            case Queue(once, twice, _), "+=", syntax.ListOf((item,)):
+            case Queue(once, twice, head), "+=", syntax.ListOf((item,)):
                 new = self.plain(self.value(item, sight), once.sort)
                 self.failures.append(either(once.has(new), self.some(twice)))  # there is room for each process once
-                value: Value = self.queue(once.sort, path, *self.added(once, twice, self.listed([new])))
+                first = self.plain(self.one_of(self.some(once), head, new))
+                value: Value = Queue(*self.added(once, twice, self.listed([new])), first)
             case Queue(once, twice, head), "=", syntax.Call(syntax.Identifier("tail"), (whole,)) if (
                 whole == node.target
             ):

@@ -37,7 +37,7 @@ def beginning(words: Vocabulary) -> Step:
     for key, symbol in words.symbols.items():
         values = words.values(symbol.result) or [step.unknown(words.sort(symbol.result), ())]
         step.write(key, [], [words.fresh(words.sort(each)) for each in symbol.arguments], "true", values[0].text)
-    for name, variable in checked.shared.items():
+    for name, variable in sorted(checked.shared.items(), key=lambda each: str(each[1].kind) != "one"):
         step.initialise(name, variable)
     for info in checked.processes.values():
         with _everybody(step, info):
@@ -47,6 +47,8 @@ def beginning(words: Vocabulary) -> Step:
                 step.initialise(f"{info.name}.{name}", variable)
     for info in checked.processes.values():
         if hook := info.hooks.get("start"):
+            if words.lowering.configuration.capacity is not None and words.lowering.configuration.full == "block":
+                raise Unsaid(hook.span, "it cannot wait for room in a channel: make an action of it")
             with _everybody(step, info):
                 before = step.now
                 after = step.run(None, hook.body).now
@@ -110,6 +112,7 @@ def _losses(words: Vocabulary) -> Iterator[Step]:
         for kind in kinds if anywhere or (settings.may_crash(receiver) and settings.may_recover(receiver)) else ():
             step = Step(words, f"misses {kind}", receiver, up=None if anywhere else False)
             network.take(step, kind, channel, step.own, in_order=False)
+            step.is_fault = True
             yield step
 
 
@@ -124,7 +127,6 @@ def _crash(step: Step, info: ProcessInfo, most_down: MostDown) -> Step:
 
 def _recovery(words: Vocabulary, info: ProcessInfo) -> Step:
     step = Step(words, "recover", info.name, up=False)
-    step.is_fault = False
     for name, variable in info.variables.items():
         if not variable.kind:
             step.initialise(f"{info.name}.{name}", variable)
@@ -135,9 +137,11 @@ def _recovery(words: Vocabulary, info: ProcessInfo) -> Step:
 def _of_the_protocol(words: Vocabulary, info: ProcessInfo) -> Iterator[Step]:
     checked = words.lowering.checked
     for name, action in info.actions.items():
-        step = Step(words, name, info.name)
+        # The sets of its parameters are read, and may fail, also for a process that is down.
+        step = Step(words, name, info.name, up=None if action.parameters else True)
         for each in action.parameters:
             step.sight = step.sight.bind(each.name, step.any_of(step.members(step.value(each.over, step.sight))))
+        step.require(step.is_up(info.name, step.own))
         yield step.run(action.when, action.body)
     for timeout in info.timeouts:
         step, timer = Step(words, f"timeout {timeout.timer.name}", info.name), f"{info.name}.{timeout.timer.name}"

@@ -167,7 +167,7 @@ class Values:
         if not isinstance(value, Term) or sort not in {"", value.sort}:
             raise Unsaid(
                 self.span,
-                "compare processes only with each other, their number with a count, and an open range with its ends",
+                "mix no numbers with processes (there is `.first`), and none but its ends with an open range",
             )
         return value
 
@@ -206,7 +206,7 @@ class Values:
         """A map; `{}` is one."""
         value = Table(EMPTY, lambda _: None) if value is EMPTY else self.there(value)
         if not isinstance(value, Table):
-            raise Unsaid(self.span, "use a map; of a queue, only its head `[0]` is known")
+            raise Unsaid(self.span, "only a map has an index, and a queue `[0]`; for a process write `.first`")
         return value
 
     def some(self, over: Members, test: Callable[[Value], str] = lambda _: "true") -> str:

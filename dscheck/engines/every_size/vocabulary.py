@@ -138,7 +138,7 @@ class Vocabulary:
         self.variables[name] = domains.List(ids, None)
         for path in ("", TWICE):
             self._relations((name, path), own, ids, f"<>~ in {told.format('{0}')} {path}".rstrip())
-        self.symbols[name, HEAD] = Symbol((name, HEAD), len(own), own, ids, ("", ""))
+        self.symbols[name, HEAD] = Symbol((name, HEAD), len(own), own, ids, (f"{told}[0]", ""))
 
     def _declare(self, name: str, own: Domains, told: str, whole: domains.Domain, span: Span) -> None:
         def part(path: str, at: Domains, text: str, domain: domains.Domain, guards: tuple[Symbol, ...]) -> None:
@@ -305,7 +305,7 @@ class Vocabulary:
         return bool(self._solving.is_impossible(names + call("assert", both(*ranges, no(claim))), Attempt(2_000_000)))
 
     def _few(self, size: str) -> range:
-        least = max(each for each in (1, 2, 3) if each == 1 or self.always(f"(>= {size} {each})"))
+        least = max(each for each in range(1, MANY) if each == 1 or self.always(f"(>= {size} {each})"))
         return range(
             least, min(each for each in range(1, MANY + 1) if each == MANY or self.always(f"(<= {size} {each})")) + 1
         )
