@@ -116,10 +116,12 @@ def transitions(system: System, state: State, layout: Layout | None = None) -> I
         yield from rule_transitions(system, index, state, layout)
 
 
-def rule_transitions(system: System, index: int, state: State, layout: Layout | None = None) -> Iterator[Transition]:
-    """The labels of rule number `index` that are enabled in `state`; arguments as for `transitions`."""
+def rule_transitions(
+    system: System, index: int, state: State, layout: Layout | None = None, given: tuple[Value, ...] = ()
+) -> Iterator[Transition]:
+    """The labels of rule number `index` whose first parameters have the `given` values; else as `transitions`."""
     rule = system.rules[index]
-    for bindings, scope, failed in _bindings(rule.parameters, scope_of(system, state, layout=layout), ()):
+    for bindings, scope, failed in _bindings(rule.parameters, scope_of(system, state, layout=layout), (), given):
         if failed is not None:
             yield Transition(index, bindings, None, failed)
             continue
@@ -154,7 +156,7 @@ def what_is_told(system: System, state: State, transition: Transition) -> Iterat
 
 
 def _bindings(
-    parameters: tuple[Parameter, ...], scope: Scope, bound: tuple[Binding, ...]
+    parameters: tuple[Parameter, ...], scope: Scope, bound: tuple[Binding, ...], given: tuple[Value, ...]
 ) -> Iterator[tuple[tuple[Binding, ...], Scope, Failed | None]]:
     if not parameters:
         yield bound, scope, None
@@ -166,8 +168,9 @@ def _bindings(
         yield bound, scope, stopped.failed
         return
     for value in values:
-        binding = Binding(first.name, value, first.domain, first.shown)
-        yield from _bindings(parameters[1:], scope.bind(first.name, value), (*bound, binding))
+        if not given or value == given[0]:
+            binding = Binding(first.name, value, first.domain, first.shown)
+            yield from _bindings(parameters[1:], scope.bind(first.name, value), (*bound, binding), given[1:])
 
 
 def _guarded(rule: Rule, scope: Scope) -> Iterator[_Path]:
