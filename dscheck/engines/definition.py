@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from dscheck.engines.precedence import Instance
 from dscheck.explore.stepper import Edge, Formulas
 from dscheck.model.domains import Value, holds_stamps
 from dscheck.model.expressions import Expression
@@ -10,7 +11,7 @@ from dscheck.model.system import System
 from dscheck.semantics.evaluate import Failed, evaluate, scope_of
 from dscheck.semantics.fairness import Owed, owed_by
 from dscheck.semantics.normalise import normalise
-from dscheck.semantics.step import Transition, initial_states, transitions
+from dscheck.semantics.step import Transition, initial_states, rule_transitions, transitions
 
 
 class DefinitionStepper:
@@ -33,9 +34,14 @@ class DefinitionStepper:
         """See `Stepper`."""
         return self.fair_edges(state)[0]
 
-    def edges_to(self, state: State, successor: State) -> list[Edge]:  # noqa: ARG002
+    def edges_to(self, state: State, successor: State) -> Iterable[Edge]:  # noqa: ARG002
         """See `Stepper`."""
         return self.edges(state)
+
+    def edges_by(self, state: State, instance: Instance) -> list[Edge]:
+        """Those of `edges` that belong to one instance of a rule."""
+        rule, given = instance
+        return self._told(state, rule_transitions(self._system, rule, state, self._layout, given))[0]
 
     def fair_edges(self, state: State) -> tuple[list[Edge], list[tuple[Owed, ...]]]:
         """See `Stepper`."""

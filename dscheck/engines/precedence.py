@@ -1,9 +1,13 @@
-"""Which step is the only one that a search takes in a state? What the reduction of order tells the interpreter."""
+"""Which step is the only one that a search takes in a state? What the reduction of order tells the engines."""
 
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from dscheck.model.domains import Value
+from dscheck.model.layout import layout_of
+from dscheck.model.system import System
+
+Instance = tuple[int, tuple[Value, ...]]  # the number of a rule, and values of its first parameters
 
 
 class Move(NamedTuple):
@@ -18,6 +22,11 @@ class Move(NamedTuple):
     rules: tuple[int, ...]
     channel: int = -1
     message: Value = None
+
+    def instances(self, system: System, process: int) -> list[Instance]:
+        """What takes it, for the process of that number in its set."""
+        arriving = () if self.channel < 0 else (layout_of(system).slots[self.channel][1][0], self.message)
+        return [(rule, (process, *arriving)) for rule in self.rules]
 
 
 class Precedence(NamedTuple):

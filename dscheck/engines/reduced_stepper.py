@@ -1,59 +1,88 @@
-"""How is a run told that was found while processes changed places? With every process in its own."""
+"""How does any stepper let processes change places, and moves go first? The interpreter in C does the same."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.engines.native.interpreting.plan import Exchange, Interpreted, ProgramStepper
+from dscheck.engines.definition import DefinitionStepper
+from dscheck.engines.precedence import Precedence
+from dscheck.engines.renaming import NewIds, Symmetry, inverse
 from dscheck.explore.finding import Exploration
+from dscheck.explore.stepper import Edge, Formulas, Stepper
 from dscheck.model.layout import State
+from dscheck.model.system import System
+from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
-from dscheck.semantics.step import rule_transitions
 
 
-class SymmetricStepper(ProgramStepper):
-    """The definition, in whose normalised states processes may have changed places."""
+class ReducedStepper:
+    """A `Stepper` with fewer states and edges than another, for a system without clocks and without progress."""
+
+    shifts = True
+
+    def __init__(self, whole: Stepper, system: System, symmetry: Symmetry, first: Sequence[Precedence] = ()) -> None:
+        """Reduce `whole`, a stepper of `system`, by `symmetry` and by the moves that go `first`."""
+        self._whole, self._system, self._symmetry, self._first = whole, system, symmetry, first
+        self._definition = DefinitionStepper(system, Formulas())
+        self.edges_to, self.fair_edges = whole.edges_to, whole.fair_edges
+        self.violations, self.always, self.answer = whole.violations, whole.always, whole.answer
+        self.step_violations, self.step_holds = whole.step_violations, whole.step_holds
+
+    def initial(self) -> tuple[list[State], list[Failed]]:
+        """See `Stepper`."""
+        states, failures = self._whole.initial()
+        return list(dict.fromkeys(map(self.normalise, states))), failures
 
     def normalise(self, raw: State) -> State:
         """See `Stepper`."""
-        return self._plan.canonical(raw)[0]
+        return self._symmetry.canonical(raw)[0]
 
+    def edges(self, state: State) -> list[Edge]:
+        """See `Stepper`."""
+        for process in self._first:
+            for move in process.moves.get(tuple([state[slot] for slot in process.slots]), ()):
+                if move.channel < 0 or move.message in state[move.channel]:
+                    instances = move.instances(self._system, process.number)
+                    if found := [edge for each in instances for edge in self._definition.edges_by(state, each)]:
+                        return found
+        return self._whole.edges(state)
 
-def with_real_processes(plan: Interpreted, found: Exploration) -> Exploration:
-    """What was found, with runs that have every process in its own place."""
-    return replace(
-        found,
-        violations={
-            name: replace(each, schedule=_real(plan, each.schedule)) for name, each in found.violations.items()
-        },
-        witnesses={name: _real(plan, each) for name, each in found.witnesses.items()},
-    )
+    def branches_taken(self) -> bytes:
+        """See `Stepper`."""
+        return bytes(map(max, self._whole.branches_taken(), self._definition.branches_taken()))
 
+    def with_real_processes(self, found: Exploration) -> Exploration:
+        """What was found, with runs that have every process in its own place.
 
-def _real(plan: Interpreted, schedule: Schedule) -> Schedule:
-    """The run of which this one shows every state with its processes in order."""
-    state = schedule.initial
-    if state is None:
-        return schedule
-    back: list[Exchange] = []  # what leads from the state in order to that of the run
-    steps = []
-    for wanted in schedule.steps:
-        successor, exchanges = _taken(plan, state, wanted)
-        if successor is None or wanted.successor is None:
-            steps.append(wanted)
-            break
-        steps.append(wanted._replace(successor=plan.exchanged(successor, back)))
-        back = [*reversed(exchanges), *back]
-        state = wanted.successor
-    return Schedule(schedule.initial, tuple(steps))
+        Raises:
+            NotConfirmed: a run is none of this stepper.
+        """
+        return replace(
+            found,
+            violations={
+                name: replace(each, schedule=self._real(each.schedule)) for name, each in found.violations.items()
+            },
+            witnesses={name: self._real(each) for name, each in found.witnesses.items()},
+        )
 
+    def _real(self, schedule: Schedule) -> Schedule:
+        """The run of which this one shows every state with its processes in order."""
+        state, steps = schedule.initial, []
+        now: NewIds = {name: range(size) for name, size in self._symmetry.sizes.items()}  # by the real ids
+        for wanted in schedule.steps:
+            if state is None or wanted.successor is None:
+                steps.append(wanted)
+                break
+            for ids in self._renamings(state, wanted, wanted.successor):
+                now = {name: [ids[name][each] for each in before] for name, before in now.items()}
+            state = wanted.successor
+            steps.append(wanted._replace(successor=self._symmetry.renamed(state, inverse(now))))
+        return Schedule(schedule.initial, tuple(steps))
 
-def _taken(plan: Interpreted, state: State, wanted: ScheduledStep) -> tuple[State | None, list[Exchange]]:
-    """The state to which a step really leads, and what puts its processes in order."""
-    for each in rule_transitions(plan.system, wanted.rule, state):
-        if wanted.successor is None:
-            if each.failed is not None and wanted.failed is not None and each.failed.failure == wanted.failed.failure:
-                return None, []
-        elif each.successor is not None and (wanted.counts is None or each.weights(plan.system) == wanted.counts):
-            ordered, exchanges = plan.canonical(each.successor)
-            if ordered == wanted.successor:
-                return each.successor, exchanges
-    raise NotConfirmed(f"{plan.system.rules[wanted.rule].name} cannot be taken as reported")
+    def _renamings(self, state: State, wanted: ScheduledStep, successor: State) -> list[NewIds]:
+        """What has put the processes in order after a step."""
+        for rule, raw, counts, _ in self.edges_to(state, successor):
+            if rule == wanted.rule and raw is not None and wanted.counts in {None, counts}:
+                ordered, made = self._symmetry.canonical(raw)
+                if ordered == successor:
+                    return made
+        raise NotConfirmed(f"{self._system.rules[wanted.rule].name} cannot be taken as reported")

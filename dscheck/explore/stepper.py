@@ -4,7 +4,7 @@ A `Stepper` is what engines provide and searches drive. States it hands out are 
 raw successors are those a step really made, before normalisation: step properties are judged on them.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Protocol
 
 from dscheck.model.domains import Value
@@ -51,7 +51,7 @@ class Stepper(Protocol):
     def edges(self, state: State) -> list[Edge]:
         """Every label enabled in `state`, in a fixed order."""
 
-    def edges_to(self, state: State, successor: State) -> list[Edge]:
+    def edges_to(self, state: State, successor: State) -> Iterable[Edge]:
         """Those of `edges` that lead to the normalised `successor`, and perhaps others."""
 
     def fair_edges(self, state: State) -> tuple[list[Edge], list[tuple[Owed, ...]]]:

@@ -6,8 +6,9 @@ from math import factorial, prod
 
 from dscheck.engines.reductions.reading import parts
 from dscheck.engines.refusals import Refused
+from dscheck.engines.renaming import holds_ids
 from dscheck.engines.simplify import Simplifier
-from dscheck.model.domains import Domain, Id, Int, List, element_of, holds_stamps, inner_domains
+from dscheck.model.domains import Domain, Int, List, element_of, holds_stamps
 from dscheck.model.effects import Choose, Effect, ForEach
 from dscheck.model.expressions import Apply, Collected, Expression, Literal, Quantified
 from dscheck.model.intervals import most_elements
@@ -113,8 +114,4 @@ def failures_depend_on_order(system: System, sets: Collection[str]) -> bool:
 
 def _has_no_order(collection: Domain, sets: Collection[str]) -> bool:
     """Is it gone through in another order when processes change places?"""
-
-    def holds_ids(domain: Domain) -> bool:
-        return domain.process in sets if isinstance(domain, Id) else any(map(holds_ids, inner_domains(domain)))
-
-    return not isinstance(collection, List) and holds_ids(element_of(collection))
+    return not isinstance(collection, List) and holds_ids(element_of(collection), sets)

@@ -65,13 +65,11 @@ FUNCTIONS: dict[str, tuple[Any, tuple[Any, ...]]] = {
     "program_free": (None, (_PROGRAM,)),
     "program_value": (ctypes.c_uint32, (_PROGRAM, _VALUES, ctypes.c_uint32, ctypes.c_uint32)),
     "program_items": (_VALUES, (_PROGRAM, ctypes.c_uint32, _VALUES)),
-    "program_rule": (ctypes.c_int32, (_PROGRAM, _WORDS, _WORDS, ctypes.c_uint32)),
+    "program_instance": (ctypes.c_int32, (_PROGRAM, _WORDS, _WORDS, ctypes.c_uint32)),
     "program_walk": (
         ctypes.c_int32,
         (ctypes.POINTER(ModelStruct), _WORDS, _COUNT, _WORDS, _COUNT, _COUNT, _WORDS, ctypes.POINTER(ctypes.c_int64)),
     ),
-    "program_canonical": (ctypes.c_int32, (_PROGRAM, _WORDS, ctypes.POINTER(ctypes.c_int32), ctypes.c_uint32)),
-    "program_exchange": (ctypes.c_int32, (_PROGRAM, _WORDS, ctypes.POINTER(ctypes.c_int32))),
     "program_model": (
         ctypes.POINTER(ModelStruct),
         (_PROGRAM, ctypes.POINTER(ctypes.c_int32), ctypes.POINTER(ctypes.c_uint32)),

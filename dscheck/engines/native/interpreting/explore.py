@@ -1,17 +1,19 @@
-"""How does the interpreter explore? At once, on one core and without a compiler, as long as that is the fastest way."""
+"""How does the interpreter explore? At once and without a compiler, as long as that is the fastest way."""
 
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from math import inf
 
 from dscheck.engines.definition import DefinitionStepper
 from dscheck.engines.native.attempt import NAME, Attempt
 from dscheck.engines.native.building.library import runtime_library
 from dscheck.engines.native.interpreting.plan import Interpreted, ProgramStepper
-from dscheck.engines.native.interpreting.symmetry import SymmetricStepper, with_real_processes
 from dscheck.engines.native.watching import Watch
 from dscheck.engines.precedence import Precedence
+from dscheck.engines.reduced_stepper import ReducedStepper
 from dscheck.engines.refusals import NotPackable
+from dscheck.engines.renaming import Symmetry
 from dscheck.explore.finding import Exploration, SearchEnd
 from dscheck.explore.guard import guarded
 from dscheck.explore.limits import resident_bytes
@@ -28,13 +30,14 @@ def explore_at_once(
     limits: Limits,
     stop_at: Callable[[str], bool],
     observer: Observer | None,
+    options: NativeOptions | None = None,
     *,
     patience: float | None = None,
     started: float | None = None,
     alike: Sequence[str] = (),
     first: Sequence[Precedence] = (),
 ) -> Exploration | Sequence[State]:
-    """Explore as `explore_natively` does, on one core and without a compiler.
+    """Explore as `explore_natively` does, without a compiler.
 
     Args:
         system: what is explored.
@@ -42,6 +45,7 @@ def explore_at_once(
         limits: when to stop early.
         stop_at: as for `explore.search.explore`.
         observer: told about five times a second how far the search is.
+        options: threads and store; None for one thread.
         patience: seconds after which to give up, for compiled C is worth its wait; None for never.
         started: when the clock of the check began to run (`time.monotonic`); None for now.
         alike: process sets of which it does not matter which process is which; one state is explored of all that
@@ -57,7 +61,7 @@ def explore_at_once(
     """
     watch = Watch(limits, observer, time.monotonic() if started is None else started)
     runtime = runtime_library(watch.seconds_left)
-    watch.patience = None if patience is None else watch.seconds + patience
+    watch.patience = inf if patience is None else watch.seconds + patience
     stepper = DefinitionStepper(system, questions.formulas)
     with guarded(limits.after(watch.seconds)):
         initial, failures = stepper.initial()
@@ -65,17 +69,19 @@ def explore_at_once(
             from dscheck.explore.search import explore  # there is nothing to expand
 
             return replace(explore(stepper, questions, limits, stop_at, observer), engine=NAME)
+        symmetry = Symmetry(system, alike) if alike else None
         try:
             room = max(0, watch.most_memory - resident_bytes())
-            plan = Interpreted(runtime, system, questions, initial, room, alike, first)
+            plan = Interpreted(runtime, system, questions, initial, room, symmetry, first)
         except (NotPackable, MemoryError):
             return initial
-    stepper = SymmetricStepper(plan) if alike else ProgramStepper(plan)
-    attempt = Attempt(plan, stepper, runtime, stop_at, failures, NativeOptions(workers=1))
+    stepper = ProgramStepper(plan)
+    reduced = ReducedStepper(stepper, system, symmetry) if symmetry else None
+    attempt = Attempt(plan, reduced or stepper, runtime, stop_at, failures, options or NativeOptions(workers=1))
     try:
         found = attempt.run(plan, watch)
     except NotPackable:  # an initial state holds a value that the program itself does not name
         return initial
     if isinstance(found, Exploration) and (patience is None or found.end is not SearchEnd.MAX_MEMORY):
-        return with_real_processes(plan, found) if alike else found
+        return reduced.with_real_processes(found) if reduced else found
     return attempt.seen  # compiled C packs states more tightly, too

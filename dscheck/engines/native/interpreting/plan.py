@@ -3,7 +3,7 @@
 import ctypes
 import sys
 from array import array
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 from dscheck.engines.definition import DefinitionStepper
 from dscheck.engines.native.asking import PARTS, apart
@@ -11,17 +11,14 @@ from dscheck.engines.native.building.library import Runtime
 from dscheck.engines.native.building.structs import ModelStruct
 from dscheck.engines.native.interpreting.pool import Pool, UnknownLiteral, literals_in
 from dscheck.engines.native.interpreting.program import Program
-from dscheck.engines.precedence import Precedence
+from dscheck.engines.precedence import Instance, Precedence
 from dscheck.engines.refusals import NotPackable
+from dscheck.engines.renaming import Symmetry
 from dscheck.explore.questions import Questions
 from dscheck.explore.stepper import Edge
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Obligation, System
 from dscheck.semantics.fairness import Owed
-from dscheck.semantics.step import rule_transitions
-
-Exchange = tuple[int, int, int]  # two processes of a set that change places: the number of the set, and theirs
-_MOST_EXCHANGES = 100_000  # for one state
 
 
 class Rows:
@@ -76,7 +73,7 @@ class Interpreted:
         questions: Questions,
         initial: Sequence[State],
         most_bytes: int,
-        alike: Sequence[str] = (),
+        symmetry: Symmetry | None = None,
         first: Sequence[Precedence] = (),
     ) -> None:
         """Write the program.
@@ -87,7 +84,7 @@ class Interpreted:
             questions: what is asked.
             initial: the normalised initial states, at least one.
             most_bytes: that values may take.
-            alike: process sets of which it does not matter which process is which.
+            symmetry: how processes may change places.
             first: the moves that go before all others.
 
         Raises:
@@ -98,14 +95,16 @@ class Interpreted:
         literals = frozenset(name for each in system.variables for name in literals_in(each.domain))
         while True:
             try:
-                self._write(literals, most_bytes, alike, first)
+                self._write(literals, most_bytes, symmetry, first)
                 break
             except UnknownLiteral as unknown:
                 literals |= unknown.literals
-        if alike:
-            self.initial = tuple(dict.fromkeys(self.canonical(each)[0] for each in initial))
+        if symmetry:
+            self.initial = tuple(dict.fromkeys(symmetry.canonical(each)[0] for each in initial))
 
-    def _write(self, literals: frozenset[str], most: int, alike: Sequence[str], first: Sequence[Precedence]) -> None:
+    def _write(
+        self, literals: frozenset[str], most: int, symmetry: Symmetry | None, first: Sequence[Precedence]
+    ) -> None:
         """Write the program.
 
         Raises:
@@ -122,7 +121,7 @@ class Interpreted:
         names = c.program_operations().decode().split()
         program = Program(self.system, pool, {name: number for number, name in enumerate(names)})
         try:
-            parts = program.written(self.questions.formulas, alike, first)
+            parts = program.written(self.questions.formulas, symmetry, first)
         except RecursionError:
             raise NotPackable("its expressions are nested too deep") from None
         numbers = array("I", [number & 0xFFFFFFFF for number in program.code])
@@ -132,6 +131,7 @@ class Interpreted:
             raise MemoryError("the system refused memory for a program")
         self.struct: ModelStruct = found.contents
         self.packing = Rows(self.system, pool)
+        self._instances = program.instances
 
     def __del__(self) -> None:
         self._free()
@@ -145,33 +145,13 @@ class Interpreted:
         """See `Plan`. Channels have no width here; one that grows on outlasts the patience with the interpreter."""
         return False
 
-    def canonical(self, state: State) -> tuple[State, list[Exchange]]:
-        """The state that is explored in place of this one, and the exchanges that lead to it."""
-        words = self.packing.pack(state)
-        row, made = (ctypes.c_uint64 * len(words))(*words), (ctypes.c_int32 * (3 * _MOST_EXCHANGES))()
-        count = self.runtime.functions.program_canonical(self._handle, row, made, _MOST_EXCHANGES)
-        if not 0 <= count <= _MOST_EXCHANGES:
-            raise MemoryError("the system refused memory to put processes in order")
-        return self.packing.unpack(tuple(row)), [
-            (made[at], made[at + 1], made[at + 2]) for at in range(0, 3 * count, 3)
-        ]
-
-    def exchanged(self, state: State, exchanges: Iterable[Exchange]) -> State:
-        """The state after processes have changed places, one pair after the other."""
-        words = self.packing.pack(state)
-        row = (ctypes.c_uint64 * len(words))(*words)
-        for each in exchanges:
-            if self.runtime.functions.program_exchange(self._handle, row, (ctypes.c_int32 * 3)(*each)):
-                raise MemoryError("the system refused memory to put processes in order")
-        return self.packing.unpack(tuple(row))
-
-    def rules_between(self, state: State, successor: State) -> Iterator[int]:
-        """The rules that lead from one normalised state to another."""
+    def instances_between(self, state: State, successor: State) -> Iterator[Instance]:
+        """Those that lead from one normalised state to another."""
         words = ctypes.c_uint64 * self.struct.words
         before, after = (words(*self.packing.pack(each)) for each in (state, successor))
-        rule = -1
-        while (rule := self.runtime.functions.program_rule(self._handle, before, after, rule + 1)) >= 0:
-            yield rule
+        number = -1
+        while (number := self.runtime.functions.program_instance(self._handle, before, after, number + 1)) >= 0:
+            yield self._instances[number]
 
 
 assert array("I").itemsize * 2 == array("Q").itemsize, sys.platform
@@ -184,9 +164,7 @@ class ProgramStepper(DefinitionStepper):
         super().__init__(plan.system, plan.questions.formulas)
         self._plan = plan
 
-    def edges_to(self, state: State, successor: State) -> list[Edge]:
+    def edges_to(self, state: State, successor: State) -> Iterator[Edge]:
         """See `Stepper`."""
-        found: list[Edge] = []
-        for rule in self._plan.rules_between(state, successor):
-            found += self._told(state, rule_transitions(self._system, rule, state, self._layout))[0]
-        return found
+        for instance in self._plan.instances_between(state, successor):
+            yield from self.edges_by(state, instance)

@@ -1,7 +1,7 @@
 """How does a transition system read as a program of numbers? `runtime/program/program.h` says what each one means."""
 
 from collections.abc import Mapping, Sequence
-from itertools import accumulate, combinations
+from itertools import accumulate
 from typing import NamedTuple, assert_never
 
 from dscheck.engines.native.interpreting.expressions import (
@@ -13,8 +13,9 @@ from dscheck.engines.native.interpreting.expressions import (
     number_of,
 )
 from dscheck.engines.native.interpreting.pool import Pool
-from dscheck.engines.precedence import Move, Precedence
+from dscheck.engines.precedence import Instance, Move, Precedence
 from dscheck.engines.refusals import NotPackable
+from dscheck.engines.renaming import Renaming, Symmetry
 from dscheck.engines.simplify import Simplifier
 from dscheck.explore.stepper import Formulas
 from dscheck.model.domains import (
@@ -23,6 +24,7 @@ from dscheck.model.domains import (
     Id,
     List,
     Stamp,
+    Value,
     Vector,
     element_of,
 )
@@ -33,9 +35,10 @@ from dscheck.model.expressions import (
 )
 from dscheck.model.rewriting import conjuncts
 from dscheck.model.system import Rule, System
+from dscheck.semantics.evaluate import elements_of
 from dscheck.semantics.normalise import clocks_of
 
-_LONGEST = 20_000_000  # numbers of a program
+_MOST_INSTANCES = 256  # of a rule; each reads less than the whole rule, so its labels are more often known
 
 
 class Parts(NamedTuple):
@@ -45,18 +48,25 @@ class Parts(NamedTuple):
     counters: int
     branches: int
     fair: int
+    every: int
     rules: int
+    instances: int
     always: int
     asked: int
     steps: int
     shapes: int
     clocks: int
-    symmetries: int
+    renamings: int
+    exchanges: int
     precedences: int
 
 
 class Program(Expressions):
-    """Writes the program of one system."""
+    """Writes the program of one system.
+
+    Attributes:
+        instances: by their numbers in the program.
+    """
 
     def __init__(self, system: System, pool: Pool, operations: Mapping[str, int]) -> None:
         """See `Expressions`."""
@@ -64,13 +74,14 @@ class Program(Expressions):
         self._simplifier = Simplifier(system, str, unrolls=False)
         self._counters = {name: number for number, name in enumerate(system.counters)}
         self._obligations = {each: number for number, each in enumerate(system.obligations)}
+        self.instances = [(number, given) for number, rule in enumerate(system.rules) for given in _known(rule)]
 
-    def written(self, formulas: Formulas, alike: Sequence[str] = (), first: Sequence[Precedence] = ()) -> Parts:
+    def written(self, formulas: Formulas, symmetry: Symmetry | None, first: Sequence[Precedence]) -> Parts:
         """Write the system, and what is asked of it.
 
         Args:
             formulas: what is asked.
-            alike: process sets whose processes may change places.
+            symmetry: how processes may change places.
             first: the moves that go before all others.
 
         Raises:
@@ -99,20 +110,30 @@ class Program(Expressions):
         slots = [shapes[variable.name] for variable, _ in self._layout.slots]
         if self._deepest > MOST_NAMES:
             raise NotPackable("too many names are bound inside each other")
+        every, precedences = len(self.instances), self._list(map(self._precedence, first))
+        renamings, exchanges = self._symmetry(symmetry) if symmetry else (0, 0)
         return Parts(
             slots=len(slots),
             counters=len(self._counters),
             branches=len(self._system.branches),
             fair=formulas.fair,
+            every=every,
             rules=self._list(rules),
+            instances=self._list(map(self._instance, self.instances)),
             always=always,
             asked=asked,
             steps=steps,
             shapes=self._put(*slots),
             clocks=self._list(clocks.values()),
-            symmetries=self._list(self._exchanges(name, alike) for name in alike),
-            precedences=self._list(map(self._precedence, first)),
+            renamings=renamings,
+            exchanges=exchanges,
+            precedences=precedences,
         )
+
+    def _instance(self, instance: Instance) -> int:
+        rule, given = instance
+        domains = [each.domain for each in self._system.rules[rule].parameters]
+        return self._put(rule, len(given), *map(self._pool.number, domains, given))
 
     def _precedence(self, precedence: Precedence) -> int:
         """The table in which the moves of one process are looked up."""
@@ -126,38 +147,31 @@ class Program(Expressions):
         return self._put(self._list(precedence.slots), len(rows), *(number for row in rows for number in row))
 
     def _move(self, process: int, move: Move) -> int:
-        if move.channel < 0:
-            given = [self._pool.number(self._system.rules[move.rules[0]].parameters[0].domain, process)]
-        else:
-            channel, (sender, _) = self._layout.slots[move.channel]
-            domains = (*reversed(channel.indices), element_of(channel.domain))
-            given = list(map(self._pool.number, domains, (process, sender, move.message)))
-        return self._put(move.channel, self._list(move.rules), len(given), *given)
+        message, first = 0, len(self.instances)
+        if move.channel >= 0:
+            message = self._pool.number(element_of(self._layout.slots[move.channel][0].domain), move.message)
+        self.instances += move.instances(self._system, process)
+        return self._put(move.channel, message, len(move.rules), *range(first, len(self.instances)))
 
-    def _exchanges(self, name: str, alike: Sequence[str]) -> int:
-        """The size of a process set, and for each two of its processes what happens when they change places."""
-        size, slots = self._system.processes[name], self._layout.slots
+    def _symmetry(self, symmetry: Symmetry) -> tuple[int, int]:
+        """The places of its renamings and of its exchanges."""
+        begins = dict(zip(symmetry.sizes, accumulate(symmetry.sizes.values(), initial=0), strict=False))
 
         def changing(domain: Domain) -> int:
-            if isinstance(domain, Id) and domain.process in alike:
-                return self._do("identity", alike.index(domain.process))
+            if isinstance(domain, Id) and domain.process in begins:
+                return self._do("identity", begins[domain.process])
             return 0
 
         shapes = {variable.name: self._places(variable.domain, changing) for variable in self._system.variables}
-        ids = [shapes[variable.name] for variable, _ in slots]
-        places = [0] * size**2
-        for one, other in combinations(range(size), 2):
-            exchanged = {one: other, other: one}
-            moves: list[int] = []
-            for slot, (variable, at) in enumerate(slots):
-                indices = zip(variable.indices, at, strict=True)
-                source = tuple(exchanged.get(each, each) if of.process == name else each for of, each in indices)
-                if source != at or ids[slot]:
-                    moves += slot, self._layout.slot(variable.name, source), ids[slot]
-            places[one * size + other] = self._put(len(moves) // 3, *moves)
-            if len(self.code) > _LONGEST:
-                raise NotPackable("there are too many processes to change places")
-        return self._put(size, name in self._system.rings, *places)
+        by_slot = [shapes[variable.name] for variable, _ in self._layout.slots]
+
+        def written(renaming: Renaming) -> int:
+            ids = self._put(*(new for name in begins for new in renaming.ids[name]))
+            moves = [number for slot, source in renaming.moves for number in (slot, source, by_slot[slot])]
+            return self._put(ids, len(renaming.moves), *moves)
+
+        renamings, *rows = (self._list(map(written, row)) for row in (symmetry.renamings, *symmetry.exchanges))
+        return renamings, self._list(rows)
 
     # --- effects and rules ----------------------------------------------------------------------------------------
 
@@ -228,3 +242,15 @@ class Program(Expressions):
             places.append(self._put(self._obligations[each], condition, len(key), *key))
             most += 1 + len(key)
         return self._put(len(places), most, *places)
+
+
+def _known(rule: Rule) -> list[tuple[Value, ...]]:
+    """The values of the first parameters, as far as they are the same in every state, and few."""
+    found: list[tuple[Value, ...]] = [()]
+    for parameter in rule.parameters:
+        over = parameter.over
+        if not isinstance(over, Literal) or len(found) * len(over.value) > _MOST_INSTANCES:
+            break
+        values = dict.fromkeys(elements_of(over.value, over.domain))
+        found = [(*before, value) for before in found for value in values]
+    return found

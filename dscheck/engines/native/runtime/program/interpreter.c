@@ -196,6 +196,12 @@ uint32_t slot_at(struct program *program, const int32_t *code)
     return slot;
 }
 
+static inline value read_now(struct program *program, uint32_t slot)
+{
+    touch(program, program->shift + slot);
+    return program->now[slot];
+}
+
 APART static value quantified(struct program *program, const int32_t *code)
 {
     struct walk walk = walk_through(program, evaluate(program, code[3]), (enum way)code[2]);
@@ -435,13 +441,13 @@ value evaluate(struct program *program, int32_t place)
     case OPERATION_name:
         return program->names[code[1]];
     case OPERATION_slot:
-        return program->now[code[1]];
+        return read_now(program, (uint32_t)code[1]);
     case OPERATION_old_slot:
-        return program->old[code[1]];
+        return program->old[touch(program, (uint32_t)code[1])];
     case OPERATION_read:
-        return program->now[slot_at(program, code + 1)];
+        return read_now(program, slot_at(program, code + 1));
     case OPERATION_old_read:
-        return program->old[slot_at(program, code + 1)];
+        return program->old[touch(program, slot_at(program, code + 1))];
     case OPERATION_both:
         return is_true(evaluate(program, code[1])) ? evaluate(program, code[2]) : truth(false);
     case OPERATION_either:

@@ -4,6 +4,7 @@
 
 #include <setjmp.h>
 
+#include "program/cache.h"
 #include "program/program.h"
 
 #define MOST_NAMES 4096 /* bound at a time, through all calls of functions */
@@ -28,12 +29,37 @@ struct way_on {
     struct walk walk;
 };
 
+/* The result of an instance in the state that was expanded last. The next state is mostly a sibling, and differs little. */
+struct latest {
+    uint64_t read;          /* bit k: it depends on a slot whose number is k modulo 64 */
+    const uint32_t *labels; /* see `interpret_instance`; NULL: not known */
+};
+
+/* A value after a renaming. */
+struct renamed {
+    int32_t shape, renaming;
+    value before, after;
+};
+#define RENAMED 32768 /* that are remembered */
+
+/* What Python made, and after it a copy for each thread that runs it. They share the code and the collections. */
 struct program {
     struct model model;
-    struct memory memory;
-    struct pool pool;
+    struct program *_Atomic next;
+    pthread_t thread;
     struct program_parts parts;
     int32_t *code;
+    struct pool pool;
+    struct cache instances, formulas;
+    struct latest *latest;      /* per instance of `parts.every` */
+    value *last;                /* the state that was expanded last */
+    uint32_t *reads;            /* slots that the computation has read or written, each once, in that order */
+    uint32_t read_count;
+    bool *is_read;              /* per slot */
+    uint32_t shift;             /* of the slots of `now` in these; in a formula of steps they follow those of `old` */
+    value *step;                /* the states before and after a step, side by side */
+    uint32_t *result;           /* of an instance */
+    uint32_t result_length, result_room;
     const value *now, *old;     /* the states that are read */
     value *names;               /* of the function that is being computed */
     value bound[MOST_NAMES];
@@ -49,8 +75,8 @@ struct program {
     uint32_t branch_count;
     value *floors;              /* per number of a clock, the least value in the state */
     uint32_t floor_count;
-    void *known;                /* see symmetry.c; where there are symmetries */
-    value *other;               /* a state in which two processes have changed places */
+    struct renamed *renamed;
+    value *other;               /* a state in which processes have changed places */
 };
 
 /* `if (CAUGHT(program, here)) …` is entered when something below has no value; `program->failed` says why. The catcher of
@@ -60,12 +86,22 @@ struct program {
 _Noreturn void fail(struct program *, int failure);
 
 /* Before anything is computed in a state. */
-static inline void enter(struct program *program, const word *state, const struct labels *labels)
+static inline void enter(struct program *program, const value *state)
 {
-    program->now = program->old = (const value *)(const void *)state;
+    program->now = program->old = state;
     program->names = program->bound;
-    program->halt = labels->halt;
-    program->lowest = (uintptr_t)__builtin_frame_address(0) - MOST_STACK;
+    program->shift = 0;
+    while (program->read_count > 0)
+        program->is_read[program->reads[--program->read_count]] = false;
+}
+
+/* The result depends on this slot. */
+static inline uint32_t touch(struct program *program, uint32_t slot)
+{
+    program->reads[program->read_count] = slot;
+    program->read_count += !program->is_read[slot];
+    program->is_read[slot] = true;
+    return slot;
 }
 
 /* Loops, choices and parameters inside of each other can keep one state for ever. */
@@ -117,20 +153,31 @@ value evaluate(struct program *, int32_t place);
 /* The slot of an entry: `code` begins with its base, then has a list of strides and indices. */
 uint32_t slot_at(struct program *, const int32_t *code);
 
-/* Append the successors of `state` by one rule, and tell of their labels; `given` is [value] of its first parameters. */
-void expand_rule_with(struct program *, uint32_t number, const int32_t *given, const word *state, struct labels *);
+/* Write the labels of an instance in `state` into `program->result`, after two numbers for `latest.read`:
+ *   [label]; a label: [branch], [item that is owed], 1 + its failure or 0, and after 0: a number per counter, [slot, value] */
+void interpret_instance(struct program *, const int32_t *instance, const value *state);
+#define RESULT_LABELS 2
 
-static inline void expand_rule(struct program *program, uint32_t number, const word *state, struct labels *labels)
+static inline const int32_t *instance_of(const struct program *program, uint32_t number)
 {
-    expand_rule_with(program, number, (const int32_t[]){0}, state, labels);
+    return program->code + program->code[program->parts.instances + 1 + number];
 }
 
+/* Append the successors of `state` by one instance, and tell of their labels. As the two that follow, it may give up. */
+void expand_instance(struct program *, uint32_t number, const value *state, struct labels *);
+void expand_every(struct program *, const value *state, struct labels *);
 /* The same for a move that goes before all others. False if there is none. */
-bool expand_first(struct program *, const word *state, struct labels *);
+bool expand_first(struct program *, const value *state, struct labels *);
 
-/* See `program_canonical`. */
-uint32_t make_canonical(struct program *, value *state, struct exchange *made, uint32_t room);
-bool symmetry_open(struct program *);
+/* ANSWER_TRUE and the value of a formula, or ANSWER_FAILED and its failure, or ANSWER_OVERFLOW. Formulas are numbered in the
+ * order always, asked, steps; for the last ones `state` is `program->step`. */
+int ask_formula(struct program *, uint32_t number, int32_t place, const value *state, value *found);
+
+/* Make `state` the representative of those that differ only in how far their clocks have run. The clocks that moved, as
+ * bits. */
+uint32_t lower_clocks(struct program *, value *state);
+/* Make it the one that is explored of all that differ only in which process is which. */
+void make_canonical(struct program *, value *state);
 
 struct walk walk_through(struct program *, value collection, enum way);
 bool next_item(struct walk *, value *item);

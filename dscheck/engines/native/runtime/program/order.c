@@ -28,21 +28,20 @@ static bool is_under_way(const struct pool *pool, value channel, value message)
     return false;
 }
 
-bool expand_first(struct program *program, const word *state, struct labels *labels)
+bool expand_first(struct program *program, const value *state, struct labels *labels)
 {
     const int32_t *code = program->code, *processes = code + program->parts.precedences;
-    const value *values = (const value *)(const void *)state;
     uint64_t before = labels->labels;
     for (int32_t process = 1; process <= processes[0]; process++) {
         const int32_t *table = code + processes[process];
-        const int32_t *moves = code + moves_in(code + table[0], table + 1, values);
+        const int32_t *moves = code + moves_in(code + table[0], table + 1, state);
         for (int32_t i = 1; i <= moves[0]; i++) {
-            const int32_t *move = code + moves[i], *rules = code + move[1], *given = move + 2;
-            if (move[0] >= 0 && !is_under_way(&program->pool, values[move[0]], (value)given[given[0]]))
+            const int32_t *move = code + moves[i], *instances = move + 2;
+            if (move[0] >= 0 && !is_under_way(&program->pool, state[move[0]], (value)move[1]))
                 continue;
-            for (int32_t rule = 1; rule <= rules[0] && !labels->overflow; rule++)
-                expand_rule_with(program, (uint32_t)rules[rule], given, state, labels);
-            if (labels->labels != before || labels->overflow) /* else the message waits behind another */
+            for (int32_t instance = 1; instance <= instances[0]; instance++)
+                expand_instance(program, (uint32_t)instances[instance], state, labels);
+            if (labels->labels != before) /* else the message waits behind another */
                 return true;
         }
     }

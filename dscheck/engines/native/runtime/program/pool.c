@@ -1,6 +1,7 @@
 /* Which number stands for a value? */
 #include "program/pool.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "store/hash.h"
@@ -8,51 +9,62 @@
 #define MOST_ITEMS (((uint64_t)1 << 31) - 1)
 #define FIRST_PLACES ((uint64_t)1 << 14)
 
-bool pool_open(struct pool *pool, struct memory *memory)
+struct collections *collections_new(uint64_t most_bytes)
 {
-    *pool = (struct pool){.memory = memory};
-    return region_reserve(&pool->items, memory, sizeof(value), region_most(memory, sizeof(value), MOST_ITEMS)) &&
-           region_reserve(&pool->places, memory, sizeof(uint32_t), FIRST_PLACES) &&
-           region_commit(&pool->places, FIRST_PLACES) == SEARCH_RUNNING;
+    struct collections *all = calloc(1, sizeof *all);
+    if (!all || pthread_mutex_init(&all->mutex, NULL) != 0) {
+        free(all);
+        return NULL;
+    }
+    struct memory *memory = &all->memory;
+    memory->most = most_bytes;
+    if (region_reserve(&all->items, memory, sizeof(value), region_most(memory, sizeof(value), MOST_ITEMS)) &&
+        region_reserve(&all->places, memory, sizeof(uint32_t), FIRST_PLACES) &&
+        region_commit(&all->places, FIRST_PLACES) == SEARCH_RUNNING)
+        return all;
+    collections_free(all);
+    return NULL;
 }
 
-void pool_close(struct pool *pool)
+void collections_free(struct collections *all)
 {
-    region_free(&pool->items);
-    region_free(&pool->places);
+    region_free(&all->items);
+    region_free(&all->places);
+    pthread_mutex_destroy(&all->mutex);
+    free(all);
 }
 
 /* Twice as many places. */
-static bool enlarge(struct pool *pool)
+static bool enlarge(struct collections *all)
 {
     struct region wider;
-    uint64_t places = 2 * pool->places.items;
-    if (!region_reserve(&wider, pool->memory, sizeof(uint32_t), places) || wider.items < places ||
+    uint64_t places = 2 * all->places.items;
+    if (!region_reserve(&wider, &all->memory, sizeof(uint32_t), places) || wider.items < places ||
         region_commit(&wider, places) != SEARCH_RUNNING) {
         region_free(&wider);
         return false;
     }
-    const value *items = pool->items.data;
+    const value *items = all->items.data;
     uint32_t *index = wider.data;
-    for (uint32_t place = 0; place < pool->used; place += items[place] + 1) {
+    for (uint32_t place = 0; place < all->used; place += items[place] + 1) {
         uint64_t at = hash_numbers(items + place + 1, items[place]) & (places - 1);
         while (index[at] != 0)
             at = (at + 1) & (places - 1);
         index[at] = place + 1;
     }
-    memory_give(pool->memory, pool->places.committed);
-    region_free(&pool->places);
-    pool->places = wider;
+    memory_give(&all->memory, all->places.committed);
+    region_free(&all->places);
+    all->places = wider;
     return true;
 }
 
-bool pool_put(struct pool *pool, const value *items, uint32_t count, value *found)
+static bool put(struct collections *all, const value *items, uint32_t count, value *found)
 {
-    if (2 * (uint64_t)pool->count >= pool->places.items && !enlarge(pool))
+    if (2 * (uint64_t)all->count >= all->places.items && !enlarge(all))
         return false;
-    const value *known = pool->items.data;
-    uint32_t *index = pool->places.data;
-    uint64_t mask = pool->places.items - 1, at = hash_numbers(items, count) & mask;
+    const value *known = all->items.data;
+    uint32_t *index = all->places.data;
+    uint64_t mask = all->places.items - 1, at = hash_numbers(items, count) & mask;
     for (; index[at] != 0; at = (at + 1) & mask) {
         uint32_t place = index[at] - 1;
         if (known[place] == count && memcmp(known + place + 1, items, count * sizeof *items) == 0) {
@@ -60,17 +72,40 @@ bool pool_put(struct pool *pool, const value *items, uint32_t count, value *foun
             return true;
         }
     }
-    uint64_t more = (uint64_t)pool->used + count + 1;
-    if (more > pool->items.items || region_commit(&pool->items, more) != SEARCH_RUNNING)
+    uint64_t more = (uint64_t)all->used + count + 1;
+    if (more > all->items.items || region_commit(&all->items, more) != SEARCH_RUNNING)
         return false;
-    value *fresh = (value *)pool->items.data + pool->used;
+    value *fresh = (value *)all->items.data + all->used;
     fresh[0] = count;
     memcpy(fresh + 1, items, count * sizeof *items);
-    index[at] = pool->used + 1;
-    *found = COLLECTION + pool->used;
-    pool->used = (uint32_t)more;
-    pool->count++;
+    index[at] = all->used + 1;
+    *found = COLLECTION + all->used;
+    all->used = (uint32_t)more;
+    all->count++;
     return true;
+}
+
+static inline bool has_items(const struct pool *pool, value collection, const value *items, uint32_t count)
+{
+    if (collection == NONE || length_of(pool, collection) != count)
+        return false;
+    for (uint32_t i = 0; i < count; i++)
+        if (items_of(pool, collection)[i] != items[i])
+            return false;
+    return true;
+}
+
+bool pool_put(struct pool *pool, const value *items, uint32_t count, value *found)
+{
+    value *recent = &pool->recent[hash_numbers(items, count) % RECENT];
+    bool done = has_items(pool, *recent, items, count);
+    if (!done) {
+        pthread_mutex_lock(&pool->all->mutex);
+        done = put(pool->all, items, count, recent);
+        pthread_mutex_unlock(&pool->all->mutex);
+    }
+    *found = *recent;
+    return done;
 }
 
 int compare_values(const struct pool *pool, value left, value right)

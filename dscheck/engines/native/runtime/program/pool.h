@@ -5,6 +5,8 @@
 #ifndef DSCHECK_POOL_H
 #define DSCHECK_POOL_H
 
+#include <pthread.h>
+
 #include "store/memory.h"
 
 typedef uint32_t value;
@@ -14,27 +16,39 @@ typedef uint32_t value;
 #define COLLECTION ((value)0x80000000)
 #define GREATEST ((number)0x3fffffff) /* the integers are those from -GREATEST to GREATEST */
 
-struct pool {
-    struct memory *memory;
+#define RECENT 16384
+
+/* The collections of all threads. */
+struct collections {
+    struct memory memory;
+    pthread_mutex_t mutex;
     struct region items;      /* of each collection its length, then its items; they never move */
     struct region places;     /* the index: 1 + place */
     uint32_t used, count;
 };
 
-bool pool_open(struct pool *, struct memory *);
-void pool_close(struct pool *);
+/* What one thread sees of them. */
+struct pool {
+    struct collections *all;
+    const value *items;
+    value recent[RECENT]; /* by their hashes, those that it finds without the mutex */
+};
+
+/* NULL: no memory. */
+struct collections *collections_new(uint64_t most_bytes);
+void collections_free(struct collections *);
 
 /* The number of a collection with these items. False when there is no memory for it. */
 bool pool_put(struct pool *, const value *items, uint32_t count, value *found);
 
 static inline uint32_t length_of(const struct pool *pool, value collection)
 {
-    return ((const value *)pool->items.data)[collection - COLLECTION];
+    return pool->items[collection - COLLECTION];
 }
 
 static inline const value *items_of(const struct pool *pool, value collection)
 {
-    return (const value *)pool->items.data + (collection - COLLECTION) + 1;
+    return pool->items + (collection - COLLECTION) + 1;
 }
 
 /* Negative, 0 or positive: the order of `domains.order_key`, the same for all domains. */

@@ -91,7 +91,7 @@
     X(message)      /* [kind, place of: [shape]], the first of which is 0 */                                       \
     X(stamp)        /* clock */                                                                                    \
     X(vector)       /* clock, processes */                                                                         \
-    X(identity)     /* process set; in shapes of ids, `each` has 1 instead of the most items where they are sorted */
+    X(identity)     /* where its set begins in the new ids; around it, `each` has 1 for the most items if they are sorted */
 
 #define NUMBERED(name) OPERATION_##name,
 enum operation { OPERATIONS(NUMBERED) OPERATION_COUNT };
@@ -103,11 +103,6 @@ enum way { WAY_ITEMS, WAY_KEYS, WAY_BAG, WAY_DISTINCT };
 enum collecting { COLLECT_SET, COLLECT_LIST, COLLECT_MAP, COLLECT_COUNT, COLLECT_SUM, COLLECT_MIN, COLLECT_MAX, COLLECT_MAX_VECTOR };
 
 struct program;
-
-/* Two processes of a set change places. */
-struct exchange {
-    int32_t set, one, other;
-};
 
 #pragma GCC visibility push(default)
 
@@ -126,33 +121,28 @@ const value *program_items(struct program *, value collection, uint32_t *count);
  *   rules:    [place of: parameters, is it a fault?, conditions, block, owed; per parameter: x, way, conditions]
  *             conditions: [x], which are asked before the parameter, or the body
  *             owed: how many, most numbers that they take, then the place of each: number, condition or 0, [x]
+ *   instances: [place of: rule, [value of one of its first parameters]]; the first `every` have all labels, in their order
  *   always, asked, steps: [x]
  *   shapes:   per slot, where clocks stand in it, or 0
  *   clocks:   [how many numbers one has]
- *   symmetries: [place of a set whose processes are alike: their number, whether they are a ring, then for each two the
- *             place of what happens when they change places: [slot, slot from which its value comes, where ids stand in it]], or 0
+ *   renamings: [place of: place of the new ids, [slot, slot from which its value comes, where ids stand in it or 0]]
+ *   exchanges: [place of a row: as `renamings`]
  *   precedences: [place of a process: place of [slot], number of rows, the sorted rows: a value per slot, place of [place of a move]]
- *             move: slot of a channel or -1, place of [rule], [value of a parameter], of which a message is the last */
+ *             move: slot of a channel or -1, message, [instance] */
 struct program_parts {
-    uint32_t code_length, slots, counters, branches, fair;
-    uint32_t rules, always, asked, steps, shapes, clocks, symmetries, precedences;
+    uint32_t code_length, slots, counters, branches, fair, every;
+    uint32_t rules, instances, always, asked, steps, shapes, clocks, renamings, exchanges, precedences;
 };
 const struct model *program_model(struct program *, const int32_t *code, const struct program_parts *);
 
-/* The first rule, from a number on, that leads from one state to another; -1 if none does. Only while no search runs. */
-int32_t program_rule(struct program *, const word *state, const word *successor, uint32_t from);
+/* The first instance, from a number on, that leads from one state to another; -1 if none does. */
+int32_t program_instance(struct program *, const word *state, const word *successor, uint32_t from);
 
 /* Take random runs of at most `depth` steps from `count` initial states until `left` states are looked at, or one is wrong:
  * then `path` has the run, and its number of states is returned. The failures in `known` do not count, and the first formula
  * that is asked is the final condition. 0: nothing was found; -1: no memory. */
 int32_t program_walk(const struct model *, const word *initial, uint32_t count, word *path, uint32_t depth, uint32_t known,
                      uint64_t *seed, int64_t *left);
-
-/* Make a state the one that is explored of all that differ only in which process is which. How many exchanges that took, of
- * which there may be `room`; -1: no memory. */
-int32_t program_canonical(struct program *, word *state, struct exchange *made, uint32_t room);
-/* Let two processes change places in a state. -1: no memory. */
-int32_t program_exchange(struct program *, word *state, const struct exchange *);
 
 #pragma GCC visibility pop
 

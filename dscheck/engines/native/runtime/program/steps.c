@@ -6,17 +6,17 @@
 #define _DARWIN_C_SOURCE
 #include "program/interpreter.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#define MOST_RESULT ((uint32_t)1 << 24) /* numbers that the labels of one instance take */
 
 /* The labels that are being made: those of one rule for one choice of its parameters. */
 struct making {
     struct program *program;
-    struct labels *labels;
     const int32_t *rule;
-    uint32_t number;
-    int32_t bound;  /* parameters */
-    bool knows;     /* is `owed` known? */
-    uint32_t owed;  /* number of the list of obligations */
+    jmp_buf *gives_up; /* the catcher around the whole instance */
+    int32_t bound;     /* parameters */
     const int32_t *given; /* [value] of the first parameters */
 };
 
@@ -38,171 +38,66 @@ static uint32_t owed_items(const struct making *making, const int32_t *all, uint
     return length;
 }
 
-/* The number of that list; 0 when nothing is owed. */
-static uint32_t owed_by(struct making *making)
+/* --- the end of a path -------------------------------------------------------------------------------------------- */
+
+/* Write one more label up to its failure, with room for the rest; where that goes. */
+static uint32_t *begin_label(struct making *making)
 {
     struct program *program = making->program;
-    const int32_t *all = program->code + making->rule[4];
-    if (making->knows || all[0] == 0)
-        return making->owed;
+    const int32_t *owed = program->code + making->rule[4];
     const value *now = program->now;
-    jmp_buf here, *outside = program->catcher;
-    uint32_t items[all[1]];
-    program->now = program->old;
-    if (!CAUGHT(program, here)) {
-        uint32_t length = owed_items(making, all, items);
-        making->owed = length == 0 ? 0 : making->labels->owe(making->labels, items, length);
-    } else {
-        making->labels->overflow = 1;
+    jmp_buf *outside = program->catcher;
+    program->catcher = making->gives_up;
+    uint32_t most = program->result_length + 4 + program->branch_count + (uint32_t)(owed[0] ? owed[1] : 0) +
+                    program->parts.counters + 2 * program->parts.slots;
+    if (most > program->result_room) {
+        uint32_t *more = most > MOST_RESULT ? NULL : realloc(program->result, 2 * most * sizeof *more);
+        if (!more)
+            fail(program, GIVEN_UP);
+        program->result = more;
+        program->result_room = 2 * most;
     }
+    program->result[RESULT_LABELS]++;
+    uint32_t *at = program->result + program->result_length;
+    *at++ = program->branch_count;
+    for (uint32_t i = 0; i < program->branch_count; i++)
+        *at++ = program->branches[i];
+    program->now = program->old;
+    *at = owed_items(making, owed, at + 1);
     program->now = now;
     program->catcher = outside;
-    making->knows = true;
-    return making->owed;
-}
-
-static void count_label(struct making *making)
-{
-    struct program *program = making->program;
-    struct labels *labels = making->labels;
-    labels->labels++;
-    labels->fired[making->number]++;
-    labels->progress |= making->rule[1] == 0;
-    for (uint32_t i = 0; i < program->branch_count; i++)
-        labels->branches[program->branches[i]] = 1;
-    if (program->parts.fair && owed_by(making) != 0)
-        labels->enable(labels, making->owed);
+    return at + 1 + *at;
 }
 
 /* A step had no value for `program->failed`. */
 static void note_failure(struct making *making)
 {
-    making->program->names = making->program->bound; /* it may have been in a function */
-    if (making->program->failed == GIVEN_UP) {
-        making->labels->overflow = 1;
-        return;
-    }
-    count_label(making);
-    making->labels->failures |= 1u << making->program->failed;
+    struct program *program = making->program;
+    program->names = program->bound; /* it may have been in a function */
+    if (program->failed == GIVEN_UP)
+        _longjmp(*making->gives_up, 1);
+    uint32_t *at = begin_label(making);
+    *at++ = 1 + (uint32_t)program->failed;
+    program->result_length = (uint32_t)(at - program->result);
 }
-
-static void judge_steps(struct program *program, struct labels *labels)
-{
-    const int32_t *steps = program->code + program->parts.steps;
-    jmp_buf here, *outside = program->catcher;
-    for (volatile int32_t k = 0; k < steps[0]; k++) {
-        program->names = program->bound + MOST_NAMES / 2; /* the path goes on with its own */
-        if (!CAUGHT(program, here)) {
-            if (!is_true(evaluate(program, steps[1 + k])))
-                labels->steps_false |= UINT64_C(1) << k;
-        } else if (program->failed == GIVEN_UP) {
-            labels->overflow = 1;
-        } else {
-            labels->steps_failed[program->failed] |= UINT64_C(1) << k;
-        }
-    }
-    program->names = program->bound;
-    program->catcher = outside;
-}
-
-/* --- clocks ------------------------------------------------------------------------------------------------------- */
-
-static void find_floors(struct program *program, int32_t shape, value found)
-{
-    const int32_t *code = program->code + shape;
-    if (shape == 0 || found == NONE)
-        return;
-    if (code[0] == OPERATION_stamp) {
-        value *floor = program->floors + code[1];
-        *floor = found < *floor ? found : *floor;
-        return;
-    }
-    const value *items = items_of(&program->pool, found);
-    if (code[0] == OPERATION_vector) {
-        value *floors = program->floors + code[1];
-        for (uint32_t i = 0; i < length_of(&program->pool, found); i++)
-            floors[i] = items[i] < floors[i] ? items[i] : floors[i];
-        return;
-    }
-    struct within within = shapes_within(program, code, found);
-    for (uint32_t i = 0; i < within.count; i++)
-        find_floors(program, within.shapes[i & within.turn], items[i]);
-}
-
-/* Sorted collections stay sorted, since all their clocks move alike. */
-static value lowered(struct program *program, int32_t shape, value found)
-{
-    const int32_t *code = program->code + shape;
-    if (shape == 0 || found == NONE)
-        return found;
-    if (code[0] == OPERATION_stamp)
-        return found - (program->floors[code[1]] - ZERO);
-    bool vector = code[0] == OPERATION_vector;
-    struct within within = {.count = length_of(&program->pool, found)};
-    if (!vector)
-        within = shapes_within(program, code, found);
-    if (within.count == 0)
-        return found;
-    const value *all = items_of(&program->pool, found);
-    value items[room_for(program, within.count)], moved;
-    for (uint32_t i = 0; i < within.count; i++)
-        items[i] = vector ? all[i] - (program->floors[(uint32_t)code[1] + i] - ZERO)
-                          : lowered(program, within.shapes[i & within.turn], all[i]);
-    if (!pool_put(&program->pool, items, within.count, &moved))
-        fail(program, GIVEN_UP);
-    return moved;
-}
-
-/* Make `state` the representative of those that differ only in how far their clocks have run. The clocks that moved, as
- * bits. */
-static uint32_t normalise(struct program *program, value *state)
-{
-    const int32_t *shapes = program->code + program->parts.shapes, *clocks = program->code + program->parts.clocks;
-    uint32_t at = 0, moved = 0;
-    if (program->floor_count == 0)
-        return 0;
-    memset(program->floors, 0xff, program->floor_count * sizeof(value));
-    for (uint32_t slot = 0; slot < program->parts.slots; slot++)
-        find_floors(program, shapes[slot], state[slot]);
-    for (int32_t clock = 0; clock < clocks[0]; clock++)
-        for (int32_t i = 0; i < clocks[1 + clock]; i++, at++) {
-            if (program->floors[at] == UINT32_MAX)
-                program->floors[at] = ZERO;
-            if (program->floors[at] != ZERO)
-                moved |= 1u << clock;
-        }
-    for (uint32_t slot = 0; moved != 0 && slot < program->parts.slots; slot++)
-        state[slot] = lowered(program, shapes[slot], state[slot]);
-    return moved;
-}
-
-/* --- the end of a path -------------------------------------------------------------------------------------------- */
 
 static void put_successor(struct making *making)
 {
     struct program *program = making->program;
-    struct labels *labels = making->labels;
-    count_label(making);
-    if (program->code[program->parts.steps] != 0)
-        judge_steps(program, labels);
-    if (labels->count == labels->room)
-        labels->grow(labels);
-    size_t place = labels->count++;
-    word *successor = labels->successors + place * program->model.words;
-    successor[program->model.words - 1] = 0;
-    memcpy(successor, program->state, program->parts.slots * sizeof(value));
-    uint32_t moved = normalise(program, (value *)(void *)successor);
-    if (program->parts.symmetries != 0)
-        make_canonical(program, (value *)(void *)successor, NULL, 0);
-    if (labels->counts == NULL)
-        return;
-    uint32_t counters = program->parts.counters;
-    int32_t *counts = labels->counts + place * (counters + (program->parts.fair ? 2 : 0));
-    memcpy(counts, program->counts, counters * sizeof *counts);
-    if (program->parts.fair) {
-        counts[counters] = (int32_t)making->owed;
-        counts[counters + 1] = (int32_t)moved;
+    uint32_t *at = begin_label(making);
+    *at++ = 0;
+    for (uint32_t i = 0; i < program->parts.counters; i++)
+        *at++ = (uint32_t)program->counts[i];
+    uint32_t *changes = at++;
+    for (uint32_t i = 0; i < program->read_count; i++) {
+        uint32_t slot = program->reads[i];
+        if (program->state[slot] != program->old[slot]) {
+            *at++ = slot;
+            *at++ = program->state[slot];
+        }
     }
+    *changes = (uint32_t)(at - changes) / 2;
+    program->result_length = (uint32_t)(at - program->result);
 }
 
 /* --- effects ------------------------------------------------------------------------------------------------------ */
@@ -240,7 +135,7 @@ static void choose(struct making *making, const int32_t *code, const struct way_
     memcpy(bound, program->names, names * sizeof *bound);
     memcpy(counts, program->counts, counters * sizeof *counts);
     jmp_buf here, *outside = program->catcher;
-    while (!making->labels->overflow && next_item(&walk, &program->names[names])) {
+    while (next_item(&walk, &program->names[names])) {
         if (!CAUGHT(program, here)) {
             end_if_over(program);
             run(making, code[4], after);
@@ -283,10 +178,11 @@ static void run(struct making *making, int32_t block, const struct way_on *after
         const int32_t *code = program->code + program->code[block + 1 + next++];
         switch (code[0]) {
         case OPERATION_write_slot:
+            touch(program, (uint32_t)code[1]); /* whether it changes depends on what it held */
             program->state[code[1]] = evaluate(program, code[2]);
             break;
         case OPERATION_write: {
-            uint32_t slot = slot_at(program, code + 1);
+            uint32_t slot = touch(program, slot_at(program, code + 1));
             program->state[slot] = evaluate(program, code[3 + 2 * code[2]]);
             break;
         }
@@ -360,8 +256,6 @@ static void bind(struct making *making, int32_t bound)
     struct walk walk = {0};
     jmp_buf here, *outside = program->catcher;
     making->bound = bound;
-    making->knows = false;
-    making->owed = 0;
     program->branch_count = 0;
     program->now = program->old;
     if (CAUGHT(program, here)) {
@@ -382,15 +276,20 @@ static void bind(struct making *making, int32_t bound)
     if (all_true(program, parameter[2]))
         walk = walk_through(program, evaluate(program, parameter[0]), (enum way)parameter[1]);
     program->catcher = outside;
-    while (!making->labels->overflow && next_item(&walk, &program->names[bound]))
+    while (next_item(&walk, &program->names[bound]))
         if (bound >= making->given[0] || program->names[bound] == (value)making->given[1 + bound])
             bind(making, bound + 1);
 }
 
-void expand_rule_with(struct program *program, uint32_t number, const int32_t *given, const word *state, struct labels *labels)
+void interpret_instance(struct program *program, const int32_t *instance, const value *state)
 {
-    const int32_t *rule = program->code + program->code[program->parts.rules + 1 + number];
-    struct making making = {program, labels, rule, number, 0, false, 0, given};
-    enter(program, state, labels);
-    bind(&making, 0);
+    const int32_t *rule = program->code + program->code[program->parts.rules + 1 + (uint32_t)instance[0]];
+    enter(program, state);
+    program->result[RESULT_LABELS] = 0;
+    program->result_length = RESULT_LABELS + 1;
+    bind(&(struct making){program, rule, program->catcher, 0, instance + 1}, 0);
+    uint64_t read = 0;
+    for (uint32_t i = 0; i < program->read_count; i++)
+        read |= UINT64_C(1) << program->reads[i] % 64;
+    memcpy(program->result, &read, sizeof read);
 }
