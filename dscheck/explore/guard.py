@@ -63,7 +63,7 @@ def guarded(limits: Limits) -> Iterator[None]:
     ends = None if limits.timeout is None else time.monotonic() + limits.timeout + _LATE
 
     def watch() -> None:
-        most, wait = max(memory_limit(limits.max_memory), resident_bytes() + _ROOM), _LOOK_EVERY
+        room, wait = resident_bytes() + _ROOM, _LOOK_EVERY
         reason: type[OutOfTime | OutOfMemory] | None = None
         while reason is None:
             if ends is not None:
@@ -72,7 +72,7 @@ def guarded(limits: Limits) -> Iterator[None]:
                 return
             if ends is not None and time.monotonic() >= ends:
                 reason = OutOfTime
-            elif resident_bytes() > most:
+            elif resident_bytes() > max(memory_limit(limits.max_memory), room):
                 reason = OutOfMemory
         while True:
             with lock:

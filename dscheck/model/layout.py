@@ -1,6 +1,7 @@
 """Where in a state does each variable stand? A state is one flat tuple: variables in order, arrays row by row."""
 
 from itertools import product
+from operator import mul
 
 from dscheck.model.domains import Value, holds_stamps
 from dscheck.model.system import System, Variable
@@ -27,9 +28,7 @@ class Layout:
 
     def slot(self, variable: str, indices: tuple[int, ...]) -> int:
         """The slot of `variable` at `indices`."""
-        return self.base[variable] + sum(
-            stride * index for stride, index in zip(self.strides[variable], indices, strict=True)
-        )
+        return self.base[variable] + sum(map(mul, self.strides[variable], indices))
 
 
 def layout_of(system: System) -> Layout:

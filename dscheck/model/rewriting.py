@@ -2,14 +2,20 @@
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import fields, replace
+from operator import is_not
 from typing import Any, TypeVar, cast, get_args
 
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn
-from dscheck.model.expressions import Connective, Expression, Invoke, Read
+from dscheck.model.expressions import Bound, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.system import Definition, Instance, Parameter, Property, Rule
 
-_KINDS = get_args(Expression)
+_KINDS = frozenset(get_args(Expression))
 _HOLDERS = (*get_args(Effect), Rule, Parameter, Property, Instance, Definition)
+# Per kind of expression and effect, the fields that may hold expressions.
+_INSIDE = {
+    kind: [each.name for each in fields(kind) if each.name not in {"domain", "span", "failure"}]
+    for kind in (*_KINDS, *get_args(Effect))
+} | {Literal: [], Bound: []}
 _Tree = TypeVar("_Tree")
 
 
@@ -19,19 +25,22 @@ def rewritten(expression: Expression, change: Callable[[Expression], Expression 
     if answer is not None:
         return answer
     parts: dict[str, Any] = {}
-    for field in fields(expression):
-        value = getattr(expression, field.name)
-        if isinstance(value, _KINDS):
-            parts[field.name] = rewritten(value, change)
-        elif isinstance(value, tuple) and value and isinstance(value[0], _KINDS):
-            parts[field.name] = tuple(rewritten(part, change) for part in value)
+    for name in _INSIDE[type(expression)]:
+        value = getattr(expression, name)
+        if type(value) in _KINDS:
+            if (part := rewritten(value, change)) is not value:
+                parts[name] = part
+        elif type(value) is tuple:
+            several = tuple([rewritten(part, change) for part in value])
+            if any(map(is_not, several, value)):
+                parts[name] = several
     return replace(expression, **parts) if parts else expression
 
 
 def rewritten_in(tree: _Tree, change: Callable[[Expression], Expression | None]) -> _Tree:
     """Effects, rules or properties with each of their expressions `rewritten`."""
     found: Any = tree
-    if isinstance(found, _KINDS):
+    if type(found) in _KINDS:
         found = rewritten(found, change)
     elif type(found) is tuple:
         found = tuple(rewritten_in(each, change) for each in found)
@@ -42,9 +51,11 @@ def rewritten_in(tree: _Tree, change: Callable[[Expression], Expression | None])
 
 def children_of(whole: Expression | Effect) -> Iterator[Expression]:
     """The expressions directly inside; of an effect, without those of its blocks."""
-    for field in fields(whole):
-        value = getattr(whole, field.name)
-        yield from (each for each in (value if isinstance(value, tuple) else (value,)) if isinstance(each, _KINDS))
+    for name in _INSIDE[type(whole)]:
+        value = getattr(whole, name)
+        for each in value if type(value) is tuple else (value,):
+            if type(each) in _KINDS:
+                yield each
 
 
 def parts_of(expression: Expression) -> list[Expression]:

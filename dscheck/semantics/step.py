@@ -93,6 +93,17 @@ class _Path:
 
 def initial_states(system: System) -> tuple[list[State], list[Failed]]:
     """The distinct initial states before normalisation, and the ways in which making one failed."""
+    global _last  # noqa: PLW0603  (replaced as a whole)
+    last = _last
+    if last is None or last[0] is not system.initial or last[1] != (system.variables, system.definitions):
+        last = _last = system.initial, (system.variables, system.definitions), *_initial_states(system)
+    return last[2].copy(), last[3].copy()
+
+
+_last: tuple[Effects, object, list[State], list[Failed]] | None = None  # the search and each replay ask for the same
+
+
+def _initial_states(system: System) -> tuple[list[State], list[Failed]]:
     undefined: State = (None,) * len(layout_of(system).slots)
     states: dict[State, None] = {}
     failures: list[Failed] = []

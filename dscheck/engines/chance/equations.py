@@ -8,6 +8,7 @@ Monmege, 2014), each result rounded away from it.
 from collections.abc import Callable, Mapping, Sequence
 from fractions import Fraction
 from heapq import heapify, heappop, heappush
+from math import lcm
 from typing import Any
 
 from dscheck.engines.chance.decision_process import Weights
@@ -46,7 +47,10 @@ def mean(weights: Weights, value: Callable[[int], Fraction], effort: Effort) -> 
     """What an option is worth."""
     if len(weights) == 1:
         return value(weights[0][0])
-    found = Fraction(sum(value(to) * weight for to, weight in weights), sum(weight for _, weight in weights))
+    values = [(value(to), weight) for to, weight in weights]
+    common = lcm(*[each.denominator for each, _ in values])  # cancelled once, not after each product and sum
+    total = sum([each.numerator * weight * (common // each.denominator) for each, weight in values])
+    found = Fraction(total, common * sum([weight for _, weight in weights]))
     effort.spend(len(weights), found)
     return found
 
