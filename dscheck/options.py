@@ -134,8 +134,6 @@ class CheckOptions:
         wanted = reductions_in(self.reduce)
         if wanted and self.native.checkpoint is not None:
             raise ValueError("a search that is saved leaves nothing out")
-        if "symmetry" in wanted and self.engine not in {"auto", "native"}:
-            raise ValueError(f"the interpreter in C lets processes change places, not `{self.engine}`")
         if self.native.needed and self.engine not in {"auto", "native"}:
             raise ValueError(f"stores and checkpoints are those of the native engine, not of `{self.engine}`")
 
