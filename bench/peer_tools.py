@@ -90,7 +90,8 @@ def _number(pattern: str, cost: Cost) -> int:
 def dscheck_command(spec: Path, settings: dict[str, int], engine: str, workers: int) -> list[str | Path]:
     """A check by the command line, of the interpreter that runs the bench; the reference has one worker always."""
     command: list[str | Path] = [sys.executable, "-m", "dscheck", "check", spec, "--format", "json", "--engine", engine]
-    if engine == "native":
+    command += ["--reduce", "none"]
+    if engine != "reference":
         command += ["--workers", str(workers)]
     for name, value in settings.items():
         command += ["--set", f"{name}={value}"]
@@ -112,13 +113,13 @@ def dscheck_report(cost: Cost, engine: str) -> dict[str, Any]:
         (check,) = json.loads(cost.output)["files"][0]["checks"]
     except (ValueError, LookupError) as wrong:
         raise ProgramFailed(cost.end()) from wrong
-    if check["engine"] != engine:
+    if engine not in {"auto", check["engine"]}:
         raise ProgramFailed(f"the engine was {check['engine']}")
     return dict(check)
 
 
 def dscheck(engine: str) -> Tool:
-    """dscheck with one worker; at the first run, its cache is empty: it compiles everything, the runtime too."""
+    """dscheck with one worker; at the first run, its cache is empty: it compiles all that is not in the package."""
 
     def prepare(row: Row, folder: Path) -> Ready:
         spec = folder / f"{row.model}.dsc"

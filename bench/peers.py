@@ -27,7 +27,7 @@ from peer_models import ROWS, USUAL, Row
 from peer_tools import Tool, dscheck, jar_of_tlc, rumur, spin, tlc
 from processes import ProgramFailed, measured
 
-RATES = {"SPIN": 5, "Rumur": 10, "TLC": 50}  # dscheck's rate, as a multiple of theirs
+RATES = {"SPIN": 8, "Rumur": 10, "TLC": 50}  # dscheck's rate, as a multiple of theirs
 MEMORY = 0.5  # dscheck's bytes per state, of SPIN's
 SHORTEST = 0.1  # CPU seconds of a search that can be told from a start that varies by some hundredths
 

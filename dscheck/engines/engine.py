@@ -12,7 +12,9 @@ from importlib import import_module
 from typing import Any, NamedTuple
 
 from dscheck.engines.precedence import Precedence
+from dscheck.engines.reduced_stepper import ReducedStepper
 from dscheck.engines.refusals import CheckpointError, Refused, TakesLong
+from dscheck.engines.renaming import Symmetry
 from dscheck.explore.finding import Exploration, SearchEnd
 from dscheck.explore.guard import guarded
 from dscheck.explore.questions import Questions, questions_of
@@ -49,6 +51,7 @@ class EngineEntry(NamedTuple):
     about: str
 
 
+_NOT_BY_ITSELF = "a search that is saved, or has another store, is not reduced by itself"
 _REFERENCE = "dscheck.engines.python.reference"
 _NATIVE = "dscheck.engines.native"
 _REDUCING = "dscheck.engines.reductions.exploring"
@@ -111,7 +114,7 @@ def answer(
         stop_at: which violations are all that is waited for.
         observer: told how far the search is.
         native: how the native engine works; `auto` is that one where only it can do what is asked here.
-        reduce: what may be left out; `auto`, with the engine `auto`, does so in large searches.
+        reduce: what may be left out; `auto` does so in large searches, the same with each engine.
 
     Raises:
         UnknownEngine: no engine is called `engine`.
@@ -119,43 +122,49 @@ def answer(
         KeyboardInterrupt: the user, or a limit, ended it before the search began.
     """
     options = native or NativeOptions()
-    entry = engine_named("native" if engine == "auto" and options.needed else engine)
-    questions = questions_of(system)
-    asked = _Asked(system, questions, limits or Limits(), stop_at, observer, options)
+    engine_named(engine)
+    engine = "native" if engine == "auto" and options.needed else engine
+    asked = _Asked(system, questions_of(system), limits or Limits(), stop_at, observer, options, engine)
     if wanted := reductions_in(reduce):
-        found, refusals = _with_less(asked, time.monotonic(), wanted, lambda smaller: _plainly(smaller, engine))
+        found, refusals = _with_less(asked, time.monotonic(), wanted, _plainly)
         told = (f"nothing is left out by `{name}`: {reason}" for name, reason in refusals.items())
         return replace(found, notes=(*found.notes, *told))
-    is_free = engine == reduce == "auto" and entry.name != "native"
-    explore = _by_itself if is_free else partial(_plainly, engine=engine)
-    if reduce == "auto" and options.checkpoint is None and any(each.role == "honest" for each in system.variables):
-        rest = partial(_with_liars_last, explore=explore)
-        if not is_free:
-            return rest(asked)
-        begun = time.monotonic()
-        found, _ = _with_less(asked.within(SMALL_WITH_LIARS), begun, ["symmetry"], rest, orders=ORDERS_WITH_LIARS)
-        return _with_less(asked, begun, ["symmetry"], rest, orders=ORDERS)[0] if asked.is_cut(found) else found
-    return explore(asked)
+    if reduce != "auto":
+        return _plainly(asked)
+    has_liars = any(each.role == "honest" for each in system.variables)
+    if options.needed:
+        found = _with_liars_last(asked, _plainly) if has_liars and options.checkpoint is None else _plainly(asked)
+        return replace(found, notes=(*found.notes, *[_NOT_BY_ITSELF] * (found.statistics.states > SMALL)))
+    if not has_liars:
+        return _by_itself(asked)
+    begun, rest = time.monotonic(), partial(_with_liars_last, explore=_by_itself)
+    found, _ = _with_less(asked.within(SMALL_WITH_LIARS), begun, ["symmetry"], rest, orders=ORDERS_WITH_LIARS)
+    return _with_less(asked, begun, ["symmetry"], rest, orders=ORDERS)[0] if asked.is_cut(found) else found
 
 
-def _plainly(asked: "_Asked", engine: str) -> Exploration:
+def _plainly(asked: "_Asked") -> Exploration:
     """Explore every state."""
-    entry = engine_named("native" if engine == "auto" and asked.options.needed else engine)
-    if entry.name == "native":
+    if asked.engine == "native":
         return _natively(asked)
-    if engine == "auto":
-        return _at_once(asked)
-    with guarded(asked.limits):
-        stepper = stepper_of(entry, asked.system, asked.questions.formulas)
-    return replace(_stepwise(asked, stepper, asked.limits), engine=entry.name)
+    return _at_once(asked) if asked.engine == "auto" else _stepwise(asked)
 
 
-def _stepwise(asked: "_Asked", stepper: Stepper, limits: Limits) -> Exploration:
+def _stepwise(asked: "_Asked", alike: Sequence[str] = (), first: Sequence[Precedence] = ()) -> Exploration:
     """Explore with a stepper, which small checks do without."""
+    with guarded(asked.limits):
+        stepper = stepper_of(engine_named(asked.engine), asked.system, asked.questions.formulas)
+        reduced = (
+            ReducedStepper(stepper, asked.system, Symmetry(asked.system, alike), first) if alike or first else None
+        )
     found: Exploration = _loaded("dscheck.explore.search:explore")(
-        stepper, asked.questions, limits, asked.stop_at, asked.observer
+        reduced or stepper, asked.questions, asked.limits, asked.stop_at, asked.observer
     )
-    return found
+    return replace(reduced.with_real_processes(found) if reduced else found, engine=asked.engine)
+
+
+def _since(begun: float, found: Exploration) -> Exploration:
+    """What was found, with the time of all that was done for it."""
+    return replace(found, statistics=replace(found.statistics, seconds=time.monotonic() - begun))
 
 
 # --- the native engine ---------------------------------------------------------------------------------------------
@@ -170,11 +179,20 @@ class _Asked(NamedTuple):
     stop_at: Callable[[str], bool]
     observer: Observer | None
     options: NativeOptions
+    engine: str
+
+    def of(self, system: System) -> "_Asked":
+        """The same of another system."""
+        return self if system is self.system else self._replace(system=system, questions=questions_of(system))
 
     def within(self, states: int) -> "_Asked":
         """The same, up to so many states."""
         most = self.limits.max_states
         return self._replace(limits=replace(self.limits, max_states=states if most is None else min(states, most)))
+
+    def small(self) -> "_Asked":
+        """The same up to SMALL states. For progress all count: to judge a part of them would be done in vain."""
+        return self if self.questions.progress else self.within(SMALL)
 
     def after(self, begun: float) -> "_Asked":
         """The same with the time that is left."""
@@ -197,7 +215,7 @@ def _natively(asked: _Asked, seen: Sequence[State] = (), started: float | None =
     begun = time.monotonic() if started is None else started
     explore_natively = _loaded(f"{_NATIVE}.explore:explore_natively")
     try:
-        found: Exploration = explore_natively(*asked, seen=seen, started=begun)
+        found: Exploration = explore_natively(*asked[:-1], seen=seen, started=begun)
     except Refused as reason:
         if asked.options.checkpoint is not None:
             raise CheckpointError(f"{reason}; and only the native engine keeps checkpoints") from reason
@@ -209,11 +227,7 @@ def _instead(asked: _Asked, reason: str, begun: float) -> Exploration:
     """Explore with the interpreter, or with the reference where that cannot either, and say why."""
     who, found = "the interpreter", _interpreted(asked, begun, None)
     if not isinstance(found, Exploration):
-        who, passed = "the reference", time.monotonic() - begun
-        stepper = stepper_of(ENGINES[0], asked.system, asked.questions.formulas)
-        explored = _stepwise(asked, stepper, asked.limits.after(passed))
-        statistics = replace(explored.statistics, seconds=explored.statistics.seconds + passed)
-        found = replace(explored, engine=ENGINES[0].name, statistics=statistics)
+        who, found = "the reference", _since(begun, _stepwise(asked.after(begun)._replace(engine="reference")))
     return replace(found, notes=(*found.notes, f"{who} explored, not compiled C: {reason}"))
 
 
@@ -222,9 +236,12 @@ def _interpreted(
 ) -> Exploration | Sequence[State]:
     """What the interpreter finds in so many seconds; some reachable states where it does not get to the end."""
     explore_at_once = _loaded(f"{_NATIVE}.interpreting.explore:explore_at_once")
+    # One thread shows the same run each time, and small searches gain little by more.
+    is_small = patience is not None or (asked.limits.max_states or LARGE) <= SMALL
+    options = NativeOptions(workers=1 if is_small else asked.options.workers, store=asked.options.store)
     try:
         found: Exploration | Sequence[State] = explore_at_once(
-            *asked[:-1], started=begun, patience=patience, alike=alike, first=first
+            *asked[:-2], options, started=begun, patience=patience, alike=alike, first=first
         )
     except Refused:
         return ()
@@ -240,8 +257,7 @@ def _at_once(asked: _Asked) -> Exploration:
 
 def _if_small(asked: _Asked, begun: float) -> Exploration | Sequence[State] | None:
     """What the interpreter finds soon; None if there are more than SMALL states; else some reachable ones."""
-    # All states count for progress, and nothing is left out of them: judging a part of them would be done in vain.
-    found = _interpreted(asked if asked.questions.progress else asked.within(SMALL), begun, PATIENCE)
+    found = _interpreted(asked.small(), begun, PATIENCE)
     return None if isinstance(found, Exploration) and asked.is_cut(found) else found
 
 
@@ -254,20 +270,23 @@ def _by_itself(asked: _Asked) -> Exploration:
     What is done depends on numbers of states, not on time, so that the same check always tells the same ones.
     """
     begun = time.monotonic()
-    first = _if_small(asked, begun)
-    if isinstance(first, Exploration):
+    first = _if_small(asked, begun) if asked.engine == "auto" else _plainly(asked.small())
+    if isinstance(first, Exploration) and not asked.is_cut(first):
         return first
-    seen = first or ()
-    is_promising = _loaded(f"{_REDUCING}:is_promising")(asked.system, ORDERS)
-    if is_promising and first is not None and not asked.is_cut(found := _natively(asked.within(SMALL), seen, begun)):
-        return found
+    seen = first if isinstance(first, Sequence) else None
 
     def rest(smaller: _Asked) -> Exploration:
-        return _natively(smaller, seen) if smaller.system is asked.system else _at_once(smaller)
+        # To reset values seldom makes a large search small; dead messages, which add branches, often do.
+        is_large = asked.engine == "auto" and len(smaller.system.branches) == len(asked.system.branches)
+        return _since(begun, _natively(smaller, seen or ()) if is_large else _plainly(smaller))
+
+    is_promising = _loaded(f"{_REDUCING}:is_promising")(asked.system, ORDERS)
+    if is_promising and seen is not None and not asked.is_cut(found := rest(asked.after(begun).within(SMALL))):
+        return found
 
     def in_every_order(within: _Asked) -> Exploration:
         if not is_promising:
-            return _natively(within, seen, begun)
+            return rest(within.after(begun))
         wanted = set(REDUCTIONS) - {"order"}
         found, refusals = _with_less(within, begun, wanted, rest, FEW_TRIES, ORDERS)
         if found.end is SearchEnd.MAX_MEMORY and any(isinstance(each, TakesLong) for each in refusals.values()):
@@ -288,10 +307,9 @@ def _by_itself(asked: _Asked) -> Exploration:
 
 def _with_liars_last(asked: _Asked, explore: Callable[[_Asked], Exploration]) -> Exploration:
     """Explore one choice of so many liars, where it does not matter who they are."""
-    fewer = _loaded("dscheck.engines.reductions.symmetry:with_liars_last")(asked.system)
-    found = explore(asked._replace(system=fewer))
-    note = "of processes that are alike, the last ones stand for any liars"
-    return found if fewer.initial == asked.system.initial else replace(found, notes=(*found.notes, note))
+    begun, with_liars_last = time.monotonic(), _loaded("dscheck.engines.reductions.symmetry:with_liars_last")
+    found: Exploration = with_liars_last(asked.system, lambda fewer: explore(asked.after(begun).of(fewer)))
+    return found
 
 
 def _with_less(
@@ -314,21 +332,23 @@ def _with_less(
         first: Sequence[Precedence] = (),
         stop_at: Callable[[str], bool] | None = None,
     ) -> Exploration:
-        smaller = asked.after(begun)._replace(
-            system=system, questions=questions_of(system), stop_at=stop_at or asked.stop_at
-        )
+        smaller = asked.after(begun).of(system)._replace(stop_at=stop_at or asked.stop_at)
         if first and most is not None:
             smaller = smaller.within(most)
-        if (alike or first) and asked.options.needed:
-            raise Refused("only compiled C has this store")
-        found = _interpreted(smaller, time.monotonic(), None, alike, first) if alike or first else rest(smaller)
+        if not alike and not first:
+            return rest(smaller)
+        if asked.engine not in {"auto", "native"}:
+            return _stepwise(smaller, alike, first)
+        if asked.options.checkpoint is not None:
+            raise Refused("the search is saved")
+        found = _interpreted(smaller, time.monotonic(), None, alike, first)
         if not isinstance(found, Exploration):
             raise Refused("the interpreter cannot explore it")
         return found
 
     reducing = _loaded(f"{_REDUCING}:Reducing")(wanted, search, lambda: asked.after(begun).limits, tries, orders)
     found = reducing.explore(asked.system)
-    return replace(found, statistics=replace(found.statistics, seconds=time.monotonic() - begun)), reducing.refusals
+    return _since(begun, found), reducing.refusals
 
 
 def _loaded(place: str) -> Any:

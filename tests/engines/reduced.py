@@ -17,10 +17,10 @@ def systems(text):
     return [lower(checked, plan.configuration) for plan in plans_of(checked, {})]
 
 
-def compared(system, reduce, most=None):
+def compared(system, reduce, most=None, **how):
     """The answers from all states and from fewer, once they are known to agree."""
     whole = answer(system, reduce="none", limits=Limits(max_states=most))
-    less = answer(system, reduce=reduce, limits=Limits(max_states=most))
+    less = answer(system, reduce=reduce, limits=Limits(max_states=most), **how)
     if whole.end is SearchEnd.EXHAUSTED:
         assert less.end is whole.end
         assert dict(less.outcomes) == dict(whole.outcomes)

@@ -116,7 +116,7 @@ def test_every_engine_leaves_out_the_same(name, options):
 def test_what_sees_an_arrival_keeps_it(asked, reason, order):
     (system,) = systems(ONE_WAY.format(order=order, asked=asked))
     whole, less = compared(system, "dead")
-    if order == "fifo":
+    if order == "fifo" and "eventually" not in asked:
         reason = "in a fifo network others wait behind a message"
     kept = [note for note in less.notes if "nothing is left out" in note]
     assert [reason in note for note in kept] == ([True] if reason else [])

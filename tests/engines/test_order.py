@@ -9,7 +9,7 @@ from dscheck.engines import engine
 from dscheck.engines.engine import answer
 from dscheck.engines.reductions import order
 from dscheck.engines.reductions.exploring import has_orders_to_spare, in_words
-from dscheck.options import Limits, NativeOptions
+from dscheck.options import Limits
 from dscheck.semantics.replay import replay
 from tests.consensus import voting
 from tests.engines.order_mistakes import MISTAKES, make
@@ -93,7 +93,6 @@ def test_what_goes_first_is_told():
         ("bound cost: sent(Ok) <= 2", {}, "cost asks about whole runs"),
         ("invariant busy: silence or (exists p in Node: p.used == 1)", {}, "busy looks at the network"),
         ("", {"limits": Limits(max_depth=30)}, "beyond the limit of depth"),
-        pytest.param("", {"native": NativeOptions(store="tree")}, "has this store", marks=pytest.mark.slow),
     ],
 )
 def test_it_steps_back_and_says_why(more, options, reason):

@@ -138,6 +138,53 @@ def test_a_failure_that_depends_on_an_order_keeps_it(asked, kept):
     assert ("may fail with one process before another decides" in less.notes[0]) == kept
 
 
+UNEVEN = """
+protocol Uneven
+shared var x: map[Node, -1..1] = {p: 0 for p in Node}
+shared var n: 0..1 = 1
+process Node[2]:
+    action fill(q in others):
+        x[self] = 1, x[q] = -1
+    action look:
+        for p in Node:
+            BODY
+final: true
+"""
+
+
+@pytest.mark.parametrize("sign", ["", "-"])
+@pytest.mark.parametrize(
+    ("body", "violated"),
+    [
+        ("n += X", {"range"}),
+        ("require X != -1; assert X != 1", {"assertion"}),
+        ("assert X != 1; assert 2 / (X + 1) > 0", {"assertion", "division"}),
+    ],
+)
+def test_a_loop_fails_if_it_does_in_some_order(body, violated, sign):
+    (system,) = systems(UNEVEN.replace("BODY", body.replace("; ", "\n" + 12 * " ").replace("X", f"{sign}x[p]")))
+    assert compared(system, "symmetry")[1].violations.keys() == violated
+
+
+def test_a_quantifier_fails_that_would_ask_a_liar_first():
+    (system,) = systems("""protocol L
+message M(n: 0..1) kept
+process Node[2]:
+    on start:
+        send M(1) to Boss
+process Boss:
+    var x: map[Node, 0..1] = {p: 1 for p in Node}
+    on M(n) from p:
+        x[p] = n
+    action look when exists p in Node: 1 / x[p] == 1:
+        pass
+faults:
+    byzantine up to 1 of Node
+final: true
+""")
+    assert answer(system).violations.keys() == {"division"}
+
+
 # Rumur has as many of the first two with its scalarsets; the last has too many for any tool that sees each.
 @pytest.mark.parametrize(
     ("name", "size", "states"), [("twophase", 8, 1_461), ("central", 8, 153), ("central", 20, 861)]
@@ -151,7 +198,6 @@ def test_processes_that_know_nothing_of_each_other_are_sorted(name, size, states
 @pytest.mark.parametrize(
     ("options", "reason"),
     [
-        ({"reduce": "symmetry", "engine": "reference"}, "lets processes change places"),
         ({"reduce": "dead", "native": NativeOptions(checkpoint=Path("saved"))}, "leaves nothing out"),
         ({"reduce": "some"}, "reduce is one of"),
     ],

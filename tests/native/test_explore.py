@@ -55,7 +55,7 @@ def told(way: NativeOptions) -> str:
 
 
 def natively(system: System, way: NativeOptions, **more) -> Exploration:
-    exploration = answer(system, "native", native=way, **more)
+    exploration = answer(system, "native", native=way, reduce="none", **more)
     assert (exploration.engine, exploration.notes) == ("native", ())
     return exploration
 
@@ -100,10 +100,9 @@ def test_specs_are_answered_as_by_the_reference(path: Path, name: str) -> None:
     """As far as `dscheck check` would go, with a counterexample that the definition confirms."""
     plan, system = lowered(path, name)
     limits, stop_at = Limits(max_depth=9), awaited(plan.expectation)
-    native = answer(system, "native", limits, stop_at, native=NativeOptions(workers=2))
-    notes = [each for each in native.notes if "liars" not in each]
-    assert (native.engine, len(notes)) == ("native", path.stem in INTERPRETED)
-    same(native, answer(system, "reference", limits, stop_at))
+    native = answer(system, "native", limits, stop_at, native=NativeOptions(workers=2), reduce="none")
+    assert (native.engine, len(native.notes)) == ("native", path.stem in INTERPRETED)
+    same(native, answer(system, "reference", limits, stop_at, reduce="none"))
     for violation in native.violations.values():
         assert counterexample_of(system, violation).length == violation.length
 

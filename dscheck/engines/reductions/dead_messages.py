@@ -12,8 +12,9 @@ from dataclasses import replace
 from dscheck.engines.reductions.alone import Label, Process, Tables, Walk
 from dscheck.engines.reductions.conditions import Comparison, comparisons, covering
 from dscheck.engines.reductions.reading import parts, read_by, reads, written_by
+from dscheck.engines.reductions.stepping_back import refuse_what_is_not_local
 from dscheck.engines.refusals import Refused
-from dscheck.model.domains import Bag, Bool, Enum, Id, Message, Set, Value, holds_stamps
+from dscheck.model.domains import Bag, Bool, Enum, Id, Message, Set, Value
 from dscheck.model.effects import Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.layout import layout_of
@@ -84,23 +85,16 @@ def look_for_reasons(system: System) -> None:
         Refused: an arrival without effect is seen all the same.
     """
     channels = {variable.name for variable in system.variables if variable.role == "channel"}
-    if any(rule.unowed or rule.takes_what_stays for rule in system.rules):
-        raise Refused("messages stay, or are made up by liars")
+    refuse_what_is_not_local(system)
     if not channels:
         raise Refused("there are no messages")
     for variable in system.variables:
-        if holds_stamps(variable.domain):
-            raise Refused(f"{variable.told} counts arrivals")
-        if variable.role == "knowledge":
-            raise Refused("a message carries what happened before it")
         if variable.role == "channel" and not isinstance(variable.domain, Bag):
             raise Refused("in a fifo network others wait behind a message")
     for rule in system.rules:
         if rule.process is not None and channels & read_by(system, rule.guard):
             raise Refused(f"{rule.name} waits until no message is under way")
     for each in system.properties:
-        if each.instances:
-            raise Refused(f"{each.name} asks what must come at last")
         asked = (each.condition, each.limit)
         if each.kind != "final" and channels & read_by(system, asked):
             raise Refused(f"{each.name} looks at the network")

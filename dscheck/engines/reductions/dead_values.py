@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.engines.reductions.reading import is_own, parts, read_by, reads, written_by
+from dscheck.engines.reductions.stepping_back import refuse_progress
 from dscheck.engines.refusals import Refused
 from dscheck.engines.simplify import Simplifier, free_names
 from dscheck.model.domains import Bool, Enum, Int, Optional, Value, members
@@ -62,13 +63,11 @@ def judged_variables(system: System) -> Iterator[DeadValue | str]:
     Raises:
         Refused: progress is asked.
     """
-    for asked in system.properties:
-        if asked.instances:
-            raise Refused(f"{asked.name} asks what must come at last")
+    refuse_progress(system)
     readers = _other_readers(system)
     firsts = {each.variable: each.value for each in reversed([*effects_in(system.initial)]) if isinstance(each, Write)}
     for variable in system.variables:
-        if variable.role != "variable":
+        if variable.role != "variable" or not variable.indices:
             continue
         first = firsts[variable.name]
         if variable.name in readers:

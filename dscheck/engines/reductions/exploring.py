@@ -189,10 +189,7 @@ def _up_to_symmetry(system: System, alike: Sequence[str], explore: Explore) -> E
     Raises:
         Refused: something fails, and might not in another order.
     """
-    found = explore(symmetry.asking_everybody(system, alike))
-    fails = any(each.failed is not None for each in found.violations.values())
-    if fails and symmetry.failures_depend_on_order(system, alike):
-        raise Refused("something may fail with one process before another decides")
+    found = symmetry.in_one_order(system, alike, explore)
     note = f"one state is explored of all that differ only in which process of {' and '.join(alike)} is which"
     return replace(found, notes=(*found.notes, note))
 

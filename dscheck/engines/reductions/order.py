@@ -17,11 +17,12 @@ from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.engines.reductions.alone import Local, Process, Walk
 from dscheck.engines.reductions.commuting import Done, Result, going_first, on_cycles
 from dscheck.engines.reductions.reading import foreign, is_own, loosened, parts, written_by
+from dscheck.engines.reductions.stepping_back import refuse_what_is_not_local
 from dscheck.engines.reductions.watched import Watched, entry, local_parts, needs_silence, watched
 from dscheck.engines.refusals import Refused
 from dscheck.engines.simplify import Simplifier
 from dscheck.explore.stepper import Formulas
-from dscheck.model.domains import Bag, Domain, Id, Message, Value, element_of, holds_stamps
+from dscheck.model.domains import Bag, Domain, Id, Message, Value, element_of
 from dscheck.model.effects import Write
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State, layout_of
@@ -60,18 +61,10 @@ def look_for_reasons(system: System) -> list[Watched]:
     Raises:
         Refused: every order counts.
     """
+    refuse_what_is_not_local(system)
     for each in system.properties:
-        if each.instances:
-            raise Refused(f"{each.name} asks what must come at last")
         if each.kind in {"chance", "bound", "tight"}:
             raise Refused(f"{each.name} asks about whole runs")
-    if any(rule.unowed or rule.takes_what_stays for rule in system.rules):
-        raise Refused("messages stay, or are made up by liars")
-    for variable in system.variables:
-        if holds_stamps(variable.domain):
-            raise Refused(f"{variable.told} tells in which order steps were taken")
-        if variable.role == "knowledge":
-            raise Refused("a message carries what happened before it")
     for rule in system.rules:
         if rule.is_fault and not _has_budget(system, rule):
             raise Refused(f"{rule.name} may happen any number of times")
@@ -341,7 +334,7 @@ class _LocalGraph:
         return [rule.name for at, rule in enumerate(self._system.rules) if any(each >> at & 1 for each in marks)]
 
     def precedence(self) -> Precedence:
-        """`first`, for the interpreter."""
+        """`first`, for the engines."""
         moves = defaultdict(list)
         for place, number in self.first:
             moves[self._states[place]].append(self._moves[number])

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 from dataclasses import fields, is_dataclass, replace
+from functools import cache
+from typing import Any
 
 from dscheck.model.domains import Bool
 from dscheck.model.effects import Choose, ForEach, If, LetIn, Write
@@ -14,14 +16,20 @@ _NOT_PARTS = frozenset({"domain", "span", "failure", "owed", "parameters"})
 
 def parts(tree: object) -> Iterator[object]:
     """Every effect and expression inside."""
-    if isinstance(tree, tuple):
-        for each in tree:
-            yield from parts(each)
-    elif is_dataclass(tree):
-        yield tree
-        for field in fields(tree):
-            if field.name not in _NOT_PARTS:
-                yield from parts(getattr(tree, field.name))
+    stack: list[Any] = [tree]
+    while stack:
+        top = stack.pop()
+        if isinstance(top, tuple):
+            stack += reversed(top)
+        elif (names := _fields_with_parts(top.__class__)) is not None:
+            yield top
+            stack += [getattr(top, name) for name in names]
+
+
+@cache
+def _fields_with_parts(kind: type) -> list[str] | None:
+    """The last first; None for what is no record."""
+    return [each.name for each in reversed(fields(kind)) if each.name not in _NOT_PARTS] if is_dataclass(kind) else None
 
 
 def looked_at(tree: object) -> Iterator[object]:

@@ -1,19 +1,22 @@
 """In which process sets does it not matter which process is which?"""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
+from contextlib import suppress
 from dataclasses import replace
 from math import factorial, prod
 
-from dscheck.engines.reductions.reading import parts
+from dscheck.engines.reductions.reading import parts, read_by
+from dscheck.engines.reductions.stepping_back import refuse_progress
 from dscheck.engines.refusals import Refused
 from dscheck.engines.renaming import holds_ids
 from dscheck.engines.simplify import Simplifier
+from dscheck.explore.finding import Exploration
 from dscheck.model.domains import Domain, Int, List, element_of, holds_stamps
-from dscheck.model.effects import Choose, Effect, ForEach
+from dscheck.model.effects import Choose, Effect, ForEach, Require, Write
 from dscheck.model.expressions import Apply, Collected, Expression, Literal, Quantified
 from dscheck.model.intervals import most_elements
 from dscheck.model.lowering.lowering import BOOL, negation
-from dscheck.model.rewriting import rewritten_in
+from dscheck.model.rewriting import effects_in, rewritten_in
 from dscheck.model.system import LIARS, System
 
 
@@ -39,14 +42,12 @@ def alike(system: System, least: int) -> tuple[str, ...]:
     for variable in system.variables:
         if holds_stamps(variable.domain):
             raise Refused(f"{variable.told} tells processes apart")
-    for each in system.properties:
-        if each.instances:
-            raise Refused(f"{each.name} asks what must come at last")
+    refuse_progress(system)
     return tuple(orders)
 
 
-def with_liars_last(system: System) -> System:
-    """`system` without the initial states that differ from others only in who lies.
+def with_liars_last(system: System, explore: Callable[[System], Exploration]) -> Exploration:
+    """What `explore` finds in `system` without the initial states that differ from others only in who lies.
 
     Liars never change, so each run that is left out is a mirror image of a whole run that stays, an endless one too.
     """
@@ -59,7 +60,17 @@ def with_liars_last(system: System) -> System:
                 return replace(effect, over=replace(over, value=last))
         return effect
 
-    return replace(system, initial=tuple(map(narrowed, system.initial)))
+    initial = tuple(map(narrowed, system.initial))
+    sets = [
+        each.name.removeprefix(LIARS) for each in initial if isinstance(each, Choose) and each not in system.initial
+    ]
+    if sets:
+        with suppress(Refused):
+            found = in_one_order(replace(system, initial=initial), sets, explore)
+            return replace(
+                found, notes=(*found.notes, "of processes that are alike, the last ones stand for any liars")
+            )
+    return explore(system)
 
 
 def judged_sets(system: System) -> Iterator[str]:
@@ -70,6 +81,7 @@ def judged_sets(system: System) -> Iterator[str]:
     """
     several = [name for name, size in system.processes.items() if size > 1]
     found = alike(system, 2) if (system.symmetric | system.rings).intersection(several) or not several else ()
+    _refuse_loops_that_hide_failures(system, found)
     for name in several:
         if name not in found:
             yield f"{name} is `ordered` and keeps its places; without that word, errors show what needs the order"
@@ -77,7 +89,48 @@ def judged_sets(system: System) -> Iterator[str]:
             yield f"the processes of {name} {'move round their ring' if name in system.rings else 'change places'}"
 
 
-def asking_everybody(system: System, sets: Collection[str]) -> System:
+def in_one_order(system: System, sets: Collection[str], explore: Callable[[System], Exploration]) -> Exploration:
+    """What `explore` finds, which does not see the processes of `sets` in every order.
+
+    What fails in some order of them counts as failing. A search of all states finds that in a mirror image.
+
+    Raises:
+        Refused: it takes that search to tell what fails.
+    """
+    _refuse_loops_that_hide_failures(system, sets)
+    found = explore(_asking_everybody(system, sets))
+    fails = found.unjudged or any(each.failed is not None for each in found.violations.values())
+    if fails and _failures_depend_on_order(system, sets):
+        raise Refused("something may fail with one process before another decides")
+    return found
+
+
+def _refuse_loops_that_hide_failures(system: System, sets: Collection[str]) -> None:
+    """Iterations commute, but one may call off the step before another fails, or take from what another overfills."""
+    for rule in system.rules:
+        for loop in effects_in(rule.body):
+            if isinstance(loop, ForEach) and _has_no_order(loop.over.domain, sets):
+                for effect in effects_in(loop.body):
+                    if isinstance(effect, Require) and _may_fail(loop.body):
+                        raise Refused(f"a `for` of {rule.name} may be called off before it fails; `require` before it")
+                    if isinstance(effect, Write) and _counts_both_ways(system, effect):
+                        raise Refused(f"a `for` of {rule.name} counts {effect.variable} up and down; add a `sum` to it")
+
+
+def _counts_both_ways(system: System, write: Write) -> bool:
+    for part in parts(write.value):
+        match part:
+            case Apply("+" | "-", (counter, amount)) if isinstance(amount.domain, Int) and amount.domain.low < 0:
+                if write.variable in read_by(system, counter):
+                    return True
+    return False
+
+
+def _may_fail(tree: object) -> bool:
+    return any(getattr(part, "failure", None) for part in parts(tree))
+
+
+def _asking_everybody(system: System, sets: Collection[str]) -> System:
     """`system`, in which a quantifier fails if it does in some order of the processes.
 
     A quantifier stops at the first process that decides it, and another order might have met a failure before. Here it
@@ -101,14 +154,13 @@ def asking_everybody(system: System, sets: Collection[str]) -> System:
     )
 
 
-def failures_depend_on_order(system: System, sets: Collection[str]) -> bool:
+def _failures_depend_on_order(system: System, sets: Collection[str]) -> bool:
     """May the order of the processes decide whether something fails, or how?"""
     ranges = tuple(each.over for rule in system.rules for each in rule.parameters)
     return any(
-        getattr(inner, "failure", None)
+        _may_fail(part)
         for part in parts((system.rules, ranges, system.properties, *system.definitions.values()))
         if isinstance(part, Quantified | Collected | ForEach) and _has_no_order(part.over.domain, sets)
-        for inner in parts(part)
     )
 
 

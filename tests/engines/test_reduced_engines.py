@@ -1,0 +1,95 @@
+"""Does every engine leave out the same, whichever reductions are on, with any store and number of workers?"""
+
+from itertools import combinations
+
+import pytest
+
+from dscheck.engines import engine
+from dscheck.engines.engine import answer
+from dscheck.options import REDUCTIONS, STORES, Limits, NativeOptions
+from tests.engines.racing import racing_protocol
+from tests.engines.reduced import compared, random_protocol, systems
+from tests.engines.test_order import ROOT, ricart_agrawala
+from tests.engines.test_symmetry import PEERS, TWO_SETS
+from tests.laws import generated_specs, protocol_model
+
+WAYS = [
+    {"engine": "reference"},
+    *({"engine": "native", "native": NativeOptions(workers=2, store=store)} for store in STORES),
+    {"engine": "definition"},
+]
+COMBINATIONS = [",".join(each) for many in range(len(REDUCTIONS)) for each in combinations(REDUCTIONS, many + 1)]
+POINTING = """protocol Pointing
+process Node[5] KIND:
+    var target: Node? = none
+    action point(q in others) when target == none and pointing < 3:
+        target = q, pointing += 1
+shared var pointing: 0..3 = 0
+final: true
+invariant no_pair: forall p, q in Node: not (p.target == q and q.target == p and pointing == 3)
+"""
+
+
+def counts(found):
+    return found.statistics.states, found.statistics.transitions, found.statistics.depth
+
+
+def agree(system, reduce, ways):
+    """Has it fewer states so?"""
+    whole, less = compared(system, reduce, native=NativeOptions(workers=1))
+    for way in ways:
+        _, found = compared(system, reduce, **way)
+        assert (found.engine, counts(found)) == (way["engine"], counts(less))
+    return less.statistics.states < whole.statistics.states
+
+
+def central_lock(clients):
+    return systems((PEERS / "central.dsc").read_text("utf-8").replace("= 3 in", f"= {clients} in"))[0]
+
+
+@pytest.mark.parametrize(
+    "text", [TWO_SETS, POINTING.replace("KIND", ""), POINTING.replace("KIND", "ring")], ids=["few", "many", "ring"]
+)
+def test_processes_change_places(text):
+    assert agree(systems(text)[0], "symmetry", WAYS)
+
+
+def test_moves_go_first():
+    assert agree(ricart_agrawala(), "order", WAYS[:-1])
+
+
+@pytest.mark.parametrize("name", ["auto", "reference", "definition", "native"])
+def test_a_large_search_is_reduced_by_itself(name, monkeypatch):
+    monkeypatch.setattr(engine, "SMALL", 100)
+    assert answer(central_lock(5), name).statistics.states == 66
+
+
+def test_workers_share_what_they_find():
+    (system,) = systems(POINTING.replace("5] KIND", "7] ring").replace("3", "5"))
+    one, four = (answer(system, reduce="symmetry", native=NativeOptions(workers=many)) for many in (1, 4))
+    assert counts(one) == counts(four)
+    assert one.statistics.states == 1 + (7 * 6 + 21 * 6**2 + 35 * 6**3 + 35 * 6**4 + 21 * 6**5) // 7
+
+
+def is_small(system, most):
+    return answer(system, reduce="none", limits=Limits(max_states=most, max_depth=100)).statistics.complete
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reduce", COMBINATIONS)
+def test_generated_protocols(reduce):
+    features, first = generated_specs.Features(timers=True, faults=True), 100 * COMBINATIONS.index(reduce)
+    for seed in range(first, first + 60):
+        of_the_laws = protocol_model.text_of(generated_specs.random_protocol(seed, features))
+        for text in (racing_protocol(seed), random_protocol(seed), of_the_laws):
+            system = systems(text)[0]
+            if is_small(system, 1_500):
+                agree(system, reduce, WAYS[: 1 if seed % 10 else 2])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", sorted((ROOT / "specs").glob("*.dsc")), ids=lambda path: path.stem)
+def test_specs(spec):
+    for system in systems(spec.read_text("utf-8")):
+        if is_small(system, 5_000):
+            agree(system, "values,symmetry", WAYS[:1])
