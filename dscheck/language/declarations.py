@@ -110,7 +110,9 @@ def collect(spec: syntax.Spec, findings: Findings) -> Declarations:
                         each.name.name: each for each in declaration.members if isinstance(each, syntax.Helper)
                     }
             case syntax.SharedVariable(variable):
-                if top.is_new(variable.name, "a shared variable"):
+                if top.is_new(
+                    variable.name, "a constant of each run" if variable.kind == "one" else "a shared variable"
+                ):
                     known.shared[variable.name.name] = variable
             case (
                 syntax.Invariant(name) | syntax.StepProperty(name) | syntax.Reachable(name) | syntax.Bound(name)

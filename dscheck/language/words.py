@@ -19,6 +19,7 @@ DECLARATIONS = frozenset(
         "def",
         "process",
         "shared",
+        "one",
         "network",
         "faults",
         "invariant",

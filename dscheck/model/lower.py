@@ -124,7 +124,7 @@ def _variables(lowering: Lowering) -> list[Variable]:
 def _initial(lowering: Lowering) -> Effects:
     checked = lowering.checked
     effects = list(liars_chosen(lowering))
-    for declaration in checked.shared.values():
+    for declaration in sorted(checked.shared.values(), key=lambda each: each.kind != "one"):  # the others may read it
         effects.extend(initialise(lowering, declaration, Scope(checked.tables)))
     for name, info in checked.processes.items():
         effects.append(ForEach("self", lowering.all_ids(name), _initial_process(lowering, info)))

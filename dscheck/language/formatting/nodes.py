@@ -89,6 +89,12 @@ def _variable(node: syntax.Variable) -> str:
     return fill(f"{{kind:· }}var {{name}}: {{type}} {'in' if node.several else '='} {{initial}}", node)
 
 
+def _shared(node: syntax.SharedVariable) -> str:
+    return (
+        fill("one {name} in {type}", node.variable) if node.variable.kind == "one" else fill("shared {variable}", node)
+    )
+
+
 def _handler(node: syntax.Handler) -> str:
     threshold = "" if node.threshold is None else write(node.threshold, QUANTIFIER)
     if node.threshold is not None:
@@ -133,7 +139,7 @@ ROWS: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Message: _either("kept", "{name}{fields:(·)} kept", "{name}{fields:(·)}"),
     syntax.Function: "def {name}({parameters}) = {body}",
     syntax.Parameter: "{name}{type:: ·}",
-    syntax.SharedVariable: "shared {variable}",
+    syntax.SharedVariable: _shared,
     syntax.Process: "process {name}{size:[·]}{modifiers: ·}:",
     syntax.Network: "network:",
     syntax.Faults: "faults:",

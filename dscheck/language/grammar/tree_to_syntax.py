@@ -102,6 +102,14 @@ def _variable(kind: Literal["", "durable", "ghost"]) -> Form:
     return make
 
 
+def _one(tree: Tree) -> syntax.SharedVariable:
+    name, of = map(identifier, parts_of(tree))
+    ids, every = syntax.NamedType(of.name, span=of.span), syntax.Name(of.name, span=of.span)
+    return syntax.SharedVariable(
+        syntax.Variable("one", name, ids, every, True, span=place_of(tree)), span=place_of(tree)
+    )
+
+
 def _handler(tree: Tree) -> syntax.Handler:
     fairness, threshold, message, names, sender, process, when, body = parts_of(tree)
     fields, varying = _listed(names), [_node(one) for one in (parts_of(names) if names else ()) if one.data == "each"]
@@ -210,6 +218,7 @@ FORMS: dict[str, Form] = {
     "parameter": made(syntax.Parameter, identifier, _node),
     "field": made(syntax.Parameter, identifier, _node),
     "shared": made(syntax.SharedVariable, _node),
+    "one": _one,
     "process": _process,
     "network": made(syntax.Network, [_node]),
     "faults": made(syntax.Faults, [_node]),

@@ -101,7 +101,7 @@ class Process(Node):
 
 @record
 class SharedVariable(Node):
-    """`shared var x: T = e`, memory that every process reads and writes"""
+    """`shared var x: T = e`, memory that every process reads and writes; or `one p in Node`, which none writes"""
 
     variable: Variable
 

@@ -154,7 +154,7 @@ class Timer(Node):
 class Variable(Node):
     """`durable var x: T = e`, or `var x: T in {…}` for several initial values"""
 
-    kind: Literal["", "durable", "ghost"]
+    kind: Literal["", "durable", "ghost", "one"]
     name: Identifier
     type: Type
     initial: Expression

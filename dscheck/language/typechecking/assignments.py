@@ -18,7 +18,7 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
     """Check one `target = value`, `target += value` or `target -= value`."""
     root, dotted = _root(node.target)
     variable = None if root is None else _variable(ctx, root)
-    if root is None or variable is None:
+    if root is None or variable is None or variable.kind == "one":
         _report_target(ctx, node, root, dotted)
         ctx.infer(node.value)
         return

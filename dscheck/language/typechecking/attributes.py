@@ -39,7 +39,7 @@ def _end_of_process_set(ctx: Context, node: syntax.Attribute) -> Type | None:
             node.span,
             "its ids have no order",
             related=(Label(process.declaration.name.span, f"`{process.name}` is not declared `ordered`"),),
-            advice=f"declare `process {process.name}[…] ordered`, or `choose` one of them",
+            advice=f"declare `process {process.name}[…] ordered`, or name any of them: `one p in {process.name}`",
         )
         return Unknown()
     ctx.tables.attribute[id(node)] = EndMeaning(process.name, "first" if end == "first" else "last")

@@ -67,7 +67,7 @@ def _literal_type(name: str, expected: Type | None) -> Type:
 
 def _state(ctx: Context, node: syntax.Name, variable: syntax.Variable, process: str) -> Type:
     """A variable of the own process or a shared one; constants and initial values come before any state."""
-    if ctx.place.kind in ("constant", "initial"):
+    if ctx.place.kind == "constant" or (ctx.place.kind == "initial" and variable.kind != "one"):
         what = "a constant expression" if ctx.place.kind == "constant" else "an initial value"
         ctx.findings.error(
             "DS0217",

@@ -32,7 +32,7 @@ def refuse_what_liars_break(lowering: Lowering) -> None:
     if not lowering.configuration.byzantine:
         return
     for variable in lowering.checked.shared.values():
-        if variable.kind != "ghost":
+        if variable.kind not in {"ghost", "one"}:
             text = f"a liar could write anything to the shared variable `{variable.name.name}`"
             raise lowering.refuse("DS0508", text, variable.name.span, "send a message that is `kept` instead")
     if lowering.tells_time:

@@ -1,0 +1,56 @@
+"""Does `one p in Node` name any process, for a whole run?"""
+
+import pytest
+
+from dscheck.diagnostics import SpecError
+from dscheck.engines.engine import answer
+from tests.engines.reduced import compared, systems
+
+NAMED = """protocol Named
+shared var turn: Node = first
+one first in Node
+one second in Node
+process Node[3]:
+    var one: bool = self == first
+    action take when self == second:
+        one = true, turn = self
+final: true
+invariant named: forall p in Node: p.one implies p == first or p == second
+reachable same: first == second and turn == first
+"""
+
+
+def test_every_choice_is_explored_and_symmetry_leaves_those_that_differ():
+    whole, less = compared(systems(NAMED)[0], "symmetry")
+    assert (whole.statistics.states, less.statistics.states) == (3 + 6 * 2, 1 + 2)
+    assert (less.violations, list(less.witnesses)) == ({}, ["same"])
+
+
+def test_it_may_be_a_liar():
+    (system,) = systems("""protocol General
+one general in Node
+message Order kept
+process Node[3]:
+    action command when self == general:
+        send Order to others
+    on Order:
+        pass
+faults:
+    byzantine up to 1 of Node
+invariant loyal: honest(general)
+""")
+    assert "loyal" in answer(system).violations
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "code"),
+    [
+        ("turn = self", "first = self", "DS0315"),
+        ("Node[3]", "Node[first]", "DS0217"),
+        ("d in Node", "d in No", "DS0204"),
+    ],
+)
+def test_mistakes(right, wrong, code):
+    with pytest.raises(SpecError) as refused:
+        systems(NAMED.replace(right, wrong))
+    assert [each.code for each in refused.value.diagnostics] == [code]
