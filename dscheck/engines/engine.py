@@ -149,13 +149,11 @@ def _plainly(asked: "_Asked") -> Exploration:
     return _at_once(asked) if asked.engine == "auto" else _stepwise(asked)
 
 
-def _stepwise(asked: "_Asked", alike: Sequence[str] = (), first: Sequence[Precedence] = ()) -> Exploration:
+def _stepwise(asked: "_Asked", symmetry: Symmetry | None = None, first: Sequence[Precedence] = ()) -> Exploration:
     """Explore with a stepper, which small checks do without."""
     with guarded(asked.limits):
         stepper = stepper_of(engine_named(asked.engine), asked.system, asked.questions.formulas)
-        reduced = (
-            ReducedStepper(stepper, asked.system, Symmetry(asked.system, alike), first) if alike or first else None
-        )
+        reduced = ReducedStepper(stepper, asked.system, symmetry, first) if symmetry else None
     found: Exploration = _loaded("dscheck.explore.search:explore")(
         reduced or stepper, asked.questions, asked.limits, asked.stop_at, asked.observer
     )
@@ -232,7 +230,11 @@ def _instead(asked: _Asked, reason: str, begun: float) -> Exploration:
 
 
 def _interpreted(
-    asked: _Asked, begun: float, patience: float | None, alike: Sequence[str] = (), first: Sequence[Precedence] = ()
+    asked: _Asked,
+    begun: float,
+    patience: float | None,
+    symmetry: Symmetry | None = None,
+    first: Sequence[Precedence] = (),
 ) -> Exploration | Sequence[State]:
     """What the interpreter finds in so many seconds; some reachable states where it does not get to the end."""
     explore_at_once = _loaded(f"{_NATIVE}.interpreting.explore:explore_at_once")
@@ -241,7 +243,7 @@ def _interpreted(
     options = NativeOptions(workers=1 if is_small else asked.options.workers, store=asked.options.store)
     try:
         found: Exploration | Sequence[State] = explore_at_once(
-            *asked[:-2], options, started=begun, patience=patience, alike=alike, first=first
+            *asked[:-2], options, started=begun, patience=patience, symmetry=symmetry, first=first
         )
     except Refused:
         return ()
@@ -337,11 +339,13 @@ def _with_less(
             smaller = smaller.within(most)
         if not alike and not first:
             return rest(smaller)
+        with guarded(smaller.limits):
+            symmetry = Symmetry(system, alike)
         if asked.engine not in {"auto", "native"}:
-            return _stepwise(smaller, alike, first)
+            return _stepwise(smaller, symmetry, first)
         if asked.options.checkpoint is not None:
             raise Refused("the search is saved")
-        found = _interpreted(smaller, time.monotonic(), None, alike, first)
+        found = _interpreted(smaller, time.monotonic(), None, symmetry, first)
         if not isinstance(found, Exploration):
             raise Refused("the interpreter cannot explore it")
         return found

@@ -29,8 +29,7 @@ class ReducedStepper:
 
     def initial(self) -> tuple[list[State], list[Failed]]:
         """See `Stepper`."""
-        states, failures = self._whole.initial()
-        return list(dict.fromkeys(map(self.normalise, states))), failures
+        return self._symmetry.initial, self._whole.initial()[1]
 
     def normalise(self, raw: State) -> State:
         """See `Stepper`."""

@@ -28,6 +28,7 @@ from dscheck.model.domains import (
 )
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
+from dscheck.semantics.step import initial_states
 
 _MOST_ORDERS = 24  # that are all tried, those of rings aside
 _FEW = 8  # processes of a set of which any two may change places; of more, only neighbours do
@@ -53,6 +54,7 @@ class Symmetry:
 
     Attributes:
         sizes: of the sets whose processes are alike.
+        initial: the initial states that are explored.
         renamings: all that there are, but the one that changes nothing; none where there are too many.
         exchanges: else rows of those that exchange two processes. A row is gone through as in sorting by insertion.
     """
@@ -61,7 +63,7 @@ class Symmetry:
         """Find them for the process sets `alike`.
 
         Raises:
-            Refused: there are too many.
+            Refused: there are too many, or the system begins otherwise for some processes.
         """
         self._variables, self._layout = system.variables, layout_of(system)
         self.sizes = {name: system.processes[name] for name in alike}
@@ -74,11 +76,15 @@ class Symmetry:
         if prod(map(factorial, free.values())) <= _MOST_ORDERS:
             orders = product(*(_orders(size, is_ring=name not in free) for name, size in self.sizes.items()))
             self.renamings = [self._renaming(dict(zip(alike, each, strict=True))) for each in orders][1:]
-            return
-        for name, size in free.items():
-            self.exchanges.append([self._exchange(name, one, one + 1) for one in range(size - 1)])
-            pairs = combinations(range(size), 2) if size <= _FEW else ()
-            self.exchanges += ([self._exchange(name, one, other)] for one, other in pairs if other > one + 1)
+        else:
+            for name, size in free.items():
+                self.exchanges.append([self._exchange(name, one, one + 1) for one in range(size - 1)])
+                pairs = combinations(range(size), 2) if size <= _FEW else ()
+                self.exchanges += ([self._exchange(name, one, other)] for one, other in pairs if other > one + 1)
+        initial, _ = initial_states(system)
+        self.initial = list(dict.fromkeys(self.canonical(each)[0] for each in initial))
+        if not set(self.initial) <= set(initial):
+            raise Refused("it matters in which order the processes run `on start`")
 
     def _renaming(self, ids: NewIds) -> Renaming:
         self._left -= len(self._keys)

@@ -185,6 +185,15 @@ final: true
     assert answer(system).violations.keys() == {"division"}
 
 
+@pytest.mark.parametrize("keeps", ["self", "self if who == none else who"])
+def test_the_order_of_starting_may_tell_processes_apart(keeps):
+    (system,) = systems(
+        f"protocol P\nshared var who: Node? = none\nprocess Node[2]:\n    on start: who = {keeps}\n"
+        "invariant nobody: who == none\n"
+    )
+    compared(system, "symmetry")
+
+
 # Rumur has as many of the first two with its scalarsets; the last has too many for any tool that sees each.
 @pytest.mark.parametrize(
     ("name", "size", "states"), [("twophase", 8, 1_461), ("central", 8, 153), ("central", 20, 861)]

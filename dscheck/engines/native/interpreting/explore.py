@@ -34,7 +34,7 @@ def explore_at_once(
     *,
     patience: float | None = None,
     started: float | None = None,
-    alike: Sequence[str] = (),
+    symmetry: Symmetry | None = None,
     first: Sequence[Precedence] = (),
 ) -> Exploration | Sequence[State]:
     """Explore as `explore_natively` does, without a compiler.
@@ -48,8 +48,7 @@ def explore_at_once(
         options: threads and store; None for one thread.
         patience: seconds after which to give up, for compiled C is worth its wait; None for never.
         started: when the clock of the check began to run (`time.monotonic`); None for now.
-        alike: process sets of which it does not matter which process is which; one state is explored of all that
-            differ only in that.
+        symmetry: how processes may change places.
         first: moves that are the only ones taken where they are possible.
 
     Returns:
@@ -69,7 +68,6 @@ def explore_at_once(
             from dscheck.explore.search import explore  # there is nothing to expand
 
             return replace(explore(stepper, questions, limits, stop_at, observer), engine=NAME)
-        symmetry = Symmetry(system, alike) if alike else None
         try:
             room = max(0, watch.most_memory - resident_bytes())
             plan = Interpreted(runtime, system, questions, initial, room, symmetry, first)

@@ -100,7 +100,7 @@ class Interpreted:
             except UnknownLiteral as unknown:
                 literals |= unknown.literals
         if symmetry:
-            self.initial = tuple(dict.fromkeys(symmetry.canonical(each)[0] for each in initial))
+            self.initial = tuple(symmetry.initial)
 
     def _write(
         self, literals: frozenset[str], most: int, symmetry: Symmetry | None, first: Sequence[Precedence]
