@@ -23,7 +23,7 @@ from dscheck.model.expressions import (
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
-from dscheck.record import record
+from dscheck.record import mutable
 from dscheck.semantics.operators import MEANINGS, Undefined, gathered
 
 
@@ -43,7 +43,7 @@ class StepFailed(Exception):
         self.failed = Failed(failure, value)
 
 
-@record
+@mutable  # nobody changes one, but it is made three times as fast
 class Scope:
     """Where names get their values.
 
@@ -87,24 +87,23 @@ def evaluate(expression: Expression, scope: Scope) -> Value:
         StepFailed: it has none.
     """
     match expression:
-        case Literal(value):
-            return value
-        case Bound(name):
-            return scope.bindings[name]
-        case Read(variable, indices, _, old):
-            slot = scope.layout.slot(variable, tuple(evaluate(index, scope) for index in indices))
-            return (scope.old if old else scope.state)[slot]
-        case Apply(operator, arguments, _, failure):
-            values = [evaluate(argument, scope) for argument in arguments]
+        case Bound():
+            return scope.bindings[expression.name]
+        case Apply():
+            values = [evaluate(argument, scope) for argument in expression.arguments]
             try:
-                return MEANINGS[operator](expression, *values)
+                return MEANINGS[expression.operator](expression, *values)
             except Undefined as undefined:
-                raise scope.failure(failure, undefined.value, undefined.domain) from None
-        case Connective(kind, left, right):
-            decided = {"and": False, "or": True, "implies": False}[kind]  # the left value that decides alone
-            if evaluate(left, scope) == decided:
-                return kind != "and"
-            return evaluate(right, scope)
+                raise scope.failure(expression.failure, undefined.value, undefined.domain) from None
+        case Literal():
+            return expression.value
+        case Read():
+            slot = scope.layout.slot(expression.variable, tuple([evaluate(each, scope) for each in expression.indices]))
+            return (scope.old if expression.old else scope.state)[slot]
+        case Connective():
+            if evaluate(expression.left, scope) == (expression.kind == "or"):  # the left value decides alone
+                return expression.kind != "and"
+            return evaluate(expression.right, scope)
         case Conditional(test, then, otherwise):
             return evaluate(then if evaluate(test, scope) else otherwise, scope)
         case Quantified(kind, name, over, body):

@@ -13,7 +13,7 @@ from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEac
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.system import Parameter, Rule, System
-from dscheck.record import record
+from dscheck.record import mutable, record
 from dscheck.semantics.evaluate import Failed, Scope, StepFailed, alternatives, elements, evaluate, scope_of
 
 
@@ -75,7 +75,7 @@ class Transition:
         return tuple(self.counts.get(counter, 0) for counter in system.counters)
 
 
-@record
+@mutable
 class _Path:
     """What has happened so far on one way through the effects."""
 
@@ -224,9 +224,10 @@ def _ways(effect: Effect, path: _Path, scope: Scope) -> Iterator[_Path]:
         return evaluate(expression, scope)
 
     match effect:
-        case Write(variable, indices, value):
-            slot = scope.layout.slot(variable, tuple(map(now, indices)))
-            yield path.at((*path.state[:slot], now(value), *path.state[slot + 1 :]))
+        case Write():
+            state, slot = list(path.state), scope.layout.slot(effect.variable, tuple(map(now, effect.indices)))
+            state[slot] = now(effect.value)
+            yield path.at(tuple(state))
         case If(test, then, otherwise, branch):
             truth = now(test)
             if branch is not None:

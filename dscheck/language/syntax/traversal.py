@@ -7,6 +7,10 @@ from typing import Any
 
 from dscheck.source import Span
 
+_MOST_WALKED = 512
+# By identity, with the node to keep that alive: each check of a spec asks about the same declarations again.
+_walked: dict[int, tuple[object, list[object]]] = {}
+
 
 @cache
 def _field_names(kind: type) -> tuple[str, ...] | None:
@@ -19,6 +23,15 @@ def walk(node: object) -> Iterator[object]:
 
     An explicit stack, because a deeply nested spec must not end in a recursion error here.
     """
+    known = _walked.get(id(node))
+    if known is None:
+        if len(_walked) >= _MOST_WALKED:
+            _walked.clear()
+        known = _walked[id(node)] = node, list(_beneath(node))
+    return iter(known[1])
+
+
+def _beneath(node: object) -> Iterator[object]:
     stack: list[Any] = [node]
     while stack:
         current = stack.pop()
