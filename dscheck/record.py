@@ -98,26 +98,20 @@ def _initialiser(made: Any) -> Callable[..., None]:
     """The `__init__` of a class: `def __init__(self, name, span=default): set_name(self, name) …`."""
     given: list[Any] = sorted(fields(made), key=attrgetter("kw_only"))  # those that are given by name only come last
     by_name = sum(each.kw_only for each in given)
-    setters = [getattr(made, each.name).__set__ for each in given]  # by the slot, since `self.name = …` is refused
-    factories = [(getattr(made, each.name), each.default_factory) for each in given if _has_factory(each)]
-    looks = getattr(made, "__post_init__", None)
-
-    def complete(self: object) -> None:
-        for slot, factory in factories:
-            if slot.__get__(self) is MISSING:
-                slot.__set__(self, factory())
-        if looks is not None:
-            looks(self)
-
-    values: dict[str, Any] = {f"set_{number}": setter for number, setter in enumerate(setters)}
-    code = _form(len(given), bool(factories or looks)).replace(
-        co_varnames=("self", *(each.name for each in given)),
+    values: dict[str, Any] = {"MISSING": MISSING}
+    for number, each in enumerate(given):  # by the slot, since `self.name = …` is refused
+        values |= {f"set_{number}": getattr(made, each.name).__set__, f"make_{number}": each.default_factory}
+    form = _form(tuple(map(_has_factory, given)), made.__hash__ is None, hasattr(made, "__post_init__"))
+    names = {f"_{number}": each.name for number, each in enumerate(given)}
+    code = form.replace(
+        co_varnames=("self", *names.values()),
+        co_names=tuple(names.get(each, each) for each in form.co_names),
         co_argcount=1 + len(given) - by_name,
         co_kwonlyargcount=by_name,
     )
     optional = {each.name: each.default for each in given if each.default is not MISSING or _has_factory(each)}
     defaults = tuple(optional[each.name] for each in given if each.name in optional and not each.kw_only)
-    initialise = FunctionType(code, values | {"complete": complete}, "__init__", defaults)
+    initialise = FunctionType(code, values, "__init__", defaults)
     initialise.__kwdefaults__ = optional
     initialise.__qualname__ = f"{made.__qualname__}.__init__"  # for the message when an argument is missing
     return initialise
@@ -129,11 +123,19 @@ def _has_factory(each: Any) -> bool:
 
 
 @cache
-def _form(count: int, completes: bool) -> CodeType:
-    """The code of an `__init__` with so many fields, which have numbers for names; with something to do afterwards?"""
-    names = [f"_{number}" for number in range(count)]
-    lines = [f" set{name}(self, {name})\n" for name in names]
-    lines.append(" complete(self)\n" if completes else " pass\n")
+def _form(factories: tuple[bool, ...], assigns: bool, completes: bool) -> CodeType:
+    """The code of an `__init__` whose fields have numbers for names.
+
+    Args:
+        factories: per field, whether its default is made for each object.
+        assigns: may fields be assigned to?
+        completes: is there something to do afterwards?
+    """
+    names, lines = [f"_{number}" for number in range(len(factories))], []
+    for name, has_factory in zip(names, factories, strict=True):
+        value = f"make{name}() if {name} is MISSING else {name}" if has_factory else name
+        lines.append(f" self.{name} = {value}\n" if assigns else f" set{name}(self, {value})\n")
+    lines.append(" self.__post_init__()\n" if completes else " pass\n")
     made: dict[str, Any] = {}
     exec(f"def __init__({', '.join(['self', *names])}):\n{''.join(lines)}", made)  # noqa: S102  (our own text)
     code: CodeType = made["__init__"].__code__

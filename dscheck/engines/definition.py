@@ -1,9 +1,9 @@
 """How does the definition of the semantics explore? Slowly; other engines are compared with it."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from dscheck.engines.precedence import Instance
-from dscheck.explore.stepper import Edge, Formulas
+from dscheck.explore.stepper import Edge, Formulas, OwingEdge
 from dscheck.model.domains import Value, holds_stamps
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import State, layout_of
@@ -34,29 +34,26 @@ class DefinitionStepper:
         """See `Stepper`."""
         return self.fair_edges(state)[0]
 
-    def edges_to(self, state: State, successor: State) -> Iterable[Edge]:  # noqa: ARG002
+    def edges_to(self, state: State, successor: State) -> Iterable[OwingEdge]:  # noqa: ARG002
         """See `Stepper`."""
-        return self.edges(state)
+        return zip(*self.fair_edges(state), strict=True)
 
-    def edges_by(self, state: State, instance: Instance) -> list[Edge]:
+    def edges_by(self, state: State, instance: Instance) -> Iterator[OwingEdge]:
         """Those of `edges` that belong to one instance of a rule."""
         rule, given = instance
-        return self._told(state, rule_transitions(self._system, rule, state, self._layout, given))[0]
+        return self._told(state, rule_transitions(self._system, rule, state, self._layout, given))
 
     def fair_edges(self, state: State) -> tuple[list[Edge], list[tuple[Owed, ...]]]:
         """See `Stepper`."""
-        return self._told(state, transitions(self._system, state, self._layout))
+        found = list(self._told(state, transitions(self._system, state, self._layout)))
+        return [edge for edge, _ in found], [owed for _, owed in found]
 
-    def _told(self, state: State, labels: Iterable[Transition]) -> tuple[list[Edge], list[tuple[Owed, ...]]]:
-        found: list[Edge] = []
-        owed: list[tuple[Owed, ...]] = []
+    def _told(self, state: State, labels: Iterable[Transition]) -> Iterator[OwingEdge]:
         for transition in labels:
             for branch in transition.branches:
                 self._branches[branch] = 1
-            weights = transition.weights(self._system)
-            found.append((transition.rule, transition.successor, weights, transition.failed))
-            owed.append(owed_by(self._system, state, transition, self._obligations) if self._formulas.fair else ())
-        return found, owed
+            edge = transition.rule, transition.successor, transition.weights(self._system), transition.failed
+            yield edge, owed_by(self._system, state, transition, self._obligations) if self._formulas.fair else ()
 
     def normalise(self, raw: State) -> State:
         """See `Stepper`."""

@@ -41,7 +41,7 @@ class ReducedStepper:
             for move in process.moves.get(tuple([state[slot] for slot in process.slots]), ()):
                 if move.channel < 0 or move.message in state[move.channel]:
                     instances = move.instances(self._system, process.number)
-                    if found := [edge for each in instances for edge in self._definition.edges_by(state, each)]:
+                    if found := [edge for each in instances for edge, _ in self._definition.edges_by(state, each)]:
                         return found
         return self._whole.edges(state)
 
@@ -79,7 +79,7 @@ class ReducedStepper:
 
     def _renamings(self, state: State, wanted: ScheduledStep, successor: State) -> list[NewIds]:
         """What has put the processes in order after a step."""
-        for rule, raw, counts, _ in self.edges_to(state, successor):
+        for (rule, raw, counts, _), _ in self.edges_to(state, successor):
             if rule == wanted.rule and raw is not None and wanted.counts in {None, counts}:
                 ordered, made = self._symmetry.canonical(raw)
                 if ordered == successor:

@@ -4,6 +4,7 @@ Reading a text, expanding its functions and writing the code for it are long loo
 may take for ever in one state. A thread watches the clock and the memory for them.
 """
 
+import _thread
 import threading
 import time
 from collections.abc import Iterator
@@ -82,7 +83,7 @@ def guarded(limits: Limits) -> Iterator[None]:
             over.wait(_AGAIN)
 
     try:
-        threading.Thread(target=watch, daemon=True).start()
+        _thread.start_new_thread(watch, ())  # `Thread.start` would wait for it, on a busy machine for milliseconds
         yield
     finally:
         with lock:

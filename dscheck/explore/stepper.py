@@ -19,6 +19,7 @@ from dscheck.semantics.fairness import Owed
 # `System.counters` or None when no bound is asked or the step failed, what failed or None). Engines make plain tuples:
 # there are millions.
 Edge = tuple[int, State | None, tuple[int, ...] | None, Failed | None]
+OwingEdge = tuple[Edge, tuple[Owed, ...]]  # with the obligations of its label
 
 
 @record
@@ -51,7 +52,7 @@ class Stepper(Protocol):
     def edges(self, state: State) -> list[Edge]:
         """Every label enabled in `state`, in a fixed order."""
 
-    def edges_to(self, state: State, successor: State) -> Iterable[Edge]:
+    def edges_to(self, state: State, successor: State) -> Iterable[OwingEdge]:
         """Those of `edges` that lead to the normalised `successor`, and perhaps others."""
 
     def fair_edges(self, state: State) -> tuple[list[Edge], list[tuple[Owed, ...]]]:

@@ -4,11 +4,11 @@ A store of fingerprints has forgotten the states of earlier levels: their runs a
 on, taking the step whose successor has the fingerprint that is known.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from dscheck.engines.native.asking import Packs
 from dscheck.engines.native.building.library import Search
-from dscheck.explore.stepper import Edge, Stepper
+from dscheck.explore.stepper import Edge, OwingEdge, Stepper
 from dscheck.model.layout import State
 from dscheck.model.system import Obligation
 from dscheck.record import record
@@ -97,7 +97,7 @@ class Schedules:
             NotConfirmed: the reference has no such step.
         """
         is_there = self._recogniser(position)
-        for (rule, raw, _, _), taken in zip(*self.stepper.fair_edges(state), strict=True):
+        for (rule, raw, _, _), taken in self._edges(state, position):
             if raw is not None and frozenset(identity(obligations, each) for each in taken) == owed:
                 successor = self.stepper.normalise(raw)
                 if is_there(successor):
@@ -106,15 +106,20 @@ class Schedules:
 
     def _step(self, state: State, position: int, counts: tuple[int, ...] | None) -> ScheduledStep:
         is_there = self._recogniser(position)
-        words = self.search.state(position)
-        edges = self.stepper.edges(state) if words is None else self.stepper.edges_to(state, self.packing.unpack(words))
-        for rule, raw, increments, _ in edges:
+        for (rule, raw, increments, _), _ in self._edges(state, position):
             if raw is None or (counts and increments != counts):
                 continue
             successor = self.stepper.normalise(raw)
             if is_there(successor):
                 return ScheduledStep(rule, successor, counts)
         raise _unknown_step(position)
+
+    def _edges(self, state: State, position: int) -> Iterable[OwingEdge]:
+        """At least those that lead to `position`."""
+        words = self.search.state(position)
+        if words is None:
+            return zip(*self.stepper.fair_edges(state), strict=True)
+        return self.stepper.edges_to(state, self.packing.unpack(words))
 
     def _recogniser(self, position: int) -> Callable[[State], bool]:
         """Says whether a state is the one at `position`."""

@@ -3,14 +3,14 @@
 The text of the compiled code depends on the system alone, byte by byte; `source_of` shows it.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any
 
 from dscheck.engines.python.emit_formulas import emit_formula, emit_violations
 from dscheck.engines.python.emit_normalise import emit_normalise
 from dscheck.engines.python.emit_rules import emit_edges
 from dscheck.engines.python.names import Names
-from dscheck.explore.stepper import Edge, Formulas
+from dscheck.explore.stepper import Edge, Formulas, OwingEdge
 from dscheck.model.domains import Value, holds_stamps
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
@@ -97,9 +97,9 @@ class ReferenceStepper:
         layout = layout_of(self._system)
         return list(dict.fromkeys(normalise(layout, each) for each in raw)), failures
 
-    def edges_to(self, state: State, successor: State) -> list[Edge]:  # noqa: ARG002
+    def edges_to(self, state: State, successor: State) -> Iterable[OwingEdge]:  # noqa: ARG002
         """See `Stepper`."""
-        return self.edges(state)
+        return zip(*self.fair_edges(state), strict=True)
 
     def always(self, number: int, state: State) -> bool:
         """See `Stepper`."""

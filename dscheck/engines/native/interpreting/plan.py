@@ -15,7 +15,7 @@ from dscheck.engines.precedence import Instance, Precedence
 from dscheck.engines.refusals import NotPackable
 from dscheck.engines.renaming import Symmetry
 from dscheck.explore.questions import Questions
-from dscheck.explore.stepper import Edge
+from dscheck.explore.stepper import OwingEdge
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Obligation, System
 from dscheck.semantics.fairness import Owed
@@ -164,7 +164,7 @@ class ProgramStepper(DefinitionStepper):
         super().__init__(plan.system, plan.questions.formulas)
         self._plan = plan
 
-    def edges_to(self, state: State, successor: State) -> Iterator[Edge]:
+    def edges_to(self, state: State, successor: State) -> Iterator[OwingEdge]:
         """See `Stepper`."""
         for instance in self._plan.instances_between(state, successor):
             yield from self.edges_by(state, instance)

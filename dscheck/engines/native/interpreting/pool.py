@@ -88,24 +88,23 @@ class Pool:
             NotPackable: it has none.
             UnknownLiteral: a literal has none yet.
         """
-        match domain:
-            case Optional(inner):
-                return NONE if value is None else self.number(inner, value)
-            case Bool() | Int() | Id() | Stamp():
-                return NONE if value is None else self.integer(int(value))
-            case Enum(literals):
-                if value is not None and value not in self.ranks:
-                    raise UnknownLiteral(literals)
-                return NONE if value is None else self.literal(value)
-        if value is None:  # a slot that an initial effect has yet to write
+        if value is None:
             return NONE
         known = self._numbers.get((id(domain), value))
         if known is None:
-            known = self._numbers[id(domain), value] = self._collection(domain, value), domain
+            known = self._numbers[id(domain), value] = self._number(domain, value), domain
         return known[0]
 
-    def _collection(self, domain: Domain, value: Value) -> int:
+    def _number(self, domain: Domain, value: Value) -> int:
         match domain:
+            case Optional(inner):
+                return self.number(inner, value)
+            case Bool() | Int() | Id() | Stamp():
+                return self.integer(int(value))
+            case Enum(literals):
+                if value not in self.ranks:
+                    raise UnknownLiteral(literals)
+                return self.literal(value)
             case Set(element) | Bag(element):
                 return self._put((self.number(element, item) for item in value), _SORTED)
             case List(element):
@@ -135,6 +134,12 @@ class Pool:
         """The value of `domain` that has this number."""
         if number == NONE:
             return None
+        known = self._values.get((id(domain), number))
+        if known is None:
+            known = self._values[id(domain), number] = self._decoded(domain, number), domain
+        return known[0]
+
+    def _decoded(self, domain: Domain, number: int) -> Value:
         match domain:
             case Optional(inner):
                 return self.value(inner, number)
@@ -144,10 +149,7 @@ class Pool:
                 return number - _ZERO
             case Enum():
                 return self._names[number - _ZERO]
-        known = self._values.get((id(domain), number))
-        if known is None:
-            known = self._values[id(domain), number] = self._value(domain, self._items(number)), domain
-        return known[0]
+        return self._value(domain, self._items(number))
 
     def _items(self, number: int) -> list[int]:
         count = ctypes.c_uint32()

@@ -223,7 +223,7 @@ class Program(Expressions):
         parameters: list[int] = []
         for number, parameter in enumerate(rule.parameters):
             sure = [] if any(overs[number:]) else self._simplifier.sure(guard, names)
-            guard = [part for part in guard if part not in sure]
+            guard = [part for part in guard if not any(part is each for each in sure)]
             conditions = self._list(self._expression(part, names) for part in sure)
             over = parameter.over
             way = DISTINCT if isinstance(over.domain, List) else WAYS[type(over.domain)]

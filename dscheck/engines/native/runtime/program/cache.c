@@ -4,13 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define MOST_NUMBERS ((uint32_t)1 << 20) /* of all paths */
+#define MOST_FORKS ((uint32_t)1 << 17)
+#define GROWTH 8
+
 bool cache_open(struct cache *cache, uint32_t questions)
 {
-    *cache = (struct cache){.questions = questions, .used = 1};
-    cache->paths = malloc(CACHE_NUMBERS * sizeof *cache->paths);
+    *cache = (struct cache){.questions = questions, .fork_mask = MOST_FORKS / (GROWTH * GROWTH * GROWTH) - 1};
+    cache->paths = malloc(MOST_NUMBERS * sizeof *cache->paths);
     cache->roots = calloc(questions + 1, sizeof *cache->roots);
-    cache->forks = calloc(CACHE_FORKS, sizeof *cache->forks);
-    return cache->paths && cache->roots && cache->forks;
+    cache->forks = malloc(MOST_FORKS * sizeof *cache->forks);
+    if (!cache->paths || !cache->roots || !cache->forks)
+        return false;
+    cache_empty(cache);
+    return true;
 }
 
 void cache_close(struct cache *cache)
@@ -23,7 +30,8 @@ void cache_close(struct cache *cache)
 void cache_empty(struct cache *cache)
 {
     memset(cache->roots, 0, cache->questions * sizeof *cache->roots);
-    memset(cache->forks, 0, CACHE_FORKS * sizeof *cache->forks);
+    cache->fork_mask = (GROWTH * (cache->fork_mask + 1) - 1) % MOST_FORKS;
+    memset(cache->forks, 0, (cache->fork_mask + 1) * sizeof *cache->forks);
     cache->used = 1;
     cache->fork_count = 0;
 }
@@ -31,7 +39,7 @@ void cache_empty(struct cache *cache)
 const uint32_t *cache_put(struct cache *cache, uint32_t question, const value *state, const uint32_t *slots,
                           uint32_t slot_count, const uint32_t *result, uint32_t length)
 {
-    if (cache->used + 2 * (uint64_t)slot_count + 1 + length > CACHE_NUMBERS || cache->fork_count == CACHE_FORKS / 2)
+    if (cache->used + 2 * (uint64_t)slot_count + 1 + length > MOST_NUMBERS || cache->fork_count == cache->fork_mask / 2)
         return NULL;
     uint32_t *link = &cache->roots[question], known = 0;
     for (uint32_t at = *link; at != 0; known++) {

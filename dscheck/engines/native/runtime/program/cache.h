@@ -8,9 +8,6 @@
 
 #include "program/pool.h"
 
-#define CACHE_NUMBERS ((uint32_t)1 << 20) /* of all paths; a full cache is emptied, for a search moves on */
-#define CACHE_FORK_BITS 17
-#define CACHE_FORKS ((uint32_t)1 << CACHE_FORK_BITS)
 #define LEAF UINT32_MAX
 
 /* Where a path goes on if the slot that stands at `from` has another value than it had the first time. */
@@ -24,11 +21,12 @@ struct cache {
     uint32_t *paths; /* each: slots and their values by turns, LEAF, the result */
     uint32_t *roots; /* per question, its first path */
     struct fork *forks;
-    uint32_t questions, used, fork_count;
+    uint32_t questions, used, fork_count, fork_mask;
 };
 
 bool cache_open(struct cache *, uint32_t questions);
 void cache_close(struct cache *);
+/* What a full one does, for a search moves on to other values; a small one has more room afterwards. */
 void cache_empty(struct cache *);
 
 /* Keep the result of a question that was not found, and read these slots of `state` in this order. Where it is kept; NULL if
@@ -39,9 +37,9 @@ const uint32_t *cache_put(struct cache *, uint32_t question, const value *state,
 /* That fork, or the empty place for it. */
 static inline struct fork *fork_of(const struct cache *cache, uint32_t from, value found)
 {
-    uint64_t at = ((uint64_t)from << 32 | found) * UINT64_C(0x9e3779b97f4a7c15) >> (64 - CACHE_FORK_BITS);
+    uint64_t at = ((uint64_t)from << 32 | found) * UINT64_C(0x9e3779b97f4a7c15) >> 40 & cache->fork_mask;
     while (cache->forks[at].to != 0 && (cache->forks[at].from != from || cache->forks[at].found != found))
-        at = (at + 1) % CACHE_FORKS;
+        at = (at + 1) & cache->fork_mask;
     return &cache->forks[at];
 }
 
