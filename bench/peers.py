@@ -25,7 +25,7 @@ from pathlib import Path
 
 from peer_models import ROWS, USUAL, Row
 from peer_tools import Tool, dscheck, jar_of_tlc, rumur, spin, tlc
-from processes import ProgramFailed, measured
+from processes import Cost, ProgramFailed, measured
 
 RATES = {"SPIN": 8, "Rumur": 10, "TLC": 50}  # dscheck's rate, as a multiple of theirs
 MEMORY = 0.5  # dscheck's bytes per state, of SPIN's
@@ -93,9 +93,14 @@ def one_round(tool: Tool, row: Row) -> Round:
         if answer.violated or answer.states != row.states or answer.transitions != row.transitions:
             raise ProgramFailed(f"{answer.states:,} states, {answer.transitions:,} transitions, {answer.violated=}")
         if ready.warm:
-            cost = measured(ready.command, folder, ready.environment)
-        start = measured(ready.start, folder, ready.environment).cpu if ready.start else 0.0
+            cost = _middle(ready.command, folder, ready.environment)
+        start = _middle(ready.start, folder, ready.environment).cpu if ready.start else 0.0
     return Round(answer.states, cost.cpu, start, cost.peak, verdict)
+
+
+def _middle(command: list[str | Path], folder: Path, environment: dict[str, str]) -> Cost:
+    """The median of five runs, for a difference of two short times is rough."""
+    return sorted((measured(command, folder, environment) for _ in range(5)), key=lambda each: each.cpu)[2]
 
 
 def figures_of(rounds: list[Round]) -> Figures:

@@ -23,6 +23,7 @@ from dscheck.model.expressions import (
 )
 from dscheck.model.rewriting import operands
 from dscheck.record import record
+from dscheck.semantics.evaluate import elements_of
 
 _TEXTS = {
     "not": "(not {0})", "iff": "({0} == {1})", "==": "({0} == {1})", "!=": "({0} != {1})", "<": "({0} < {1})",
@@ -115,6 +116,8 @@ class Expressions:
         match over:
             case Literal(value, Set(Id(_, size))) if len(value) == size:
                 return f"range({size})"
+            case Literal(value, Set(element)):
+                return self.names.literal(elements_of(value, over.domain), List(element, None))
         self._in_iterable += 1
         text = self.text(over, states)
         self._in_iterable -= 1

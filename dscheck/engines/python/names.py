@@ -9,7 +9,7 @@ import keyword
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any
 
 from dscheck.engines.python.runtime import FUNCTIONS, applied, fail_with
@@ -102,7 +102,7 @@ class Names:
     def key(self, domain: Domain) -> str:
         """The sort key of `domain`, or `None`."""
         key = order_key(domain)
-        return "None" if key is None else self._pool("key", ("key", domain), lambda: key)
+        return "None" if key is None else self._pool("key", ("key", domain), lambda: lru_cache(4096)(key))
 
     def literal(self, value: Value, domain: Domain) -> str:
         """Text for a constant of `domain`."""

@@ -127,13 +127,16 @@ INLINE CODE NAMED(table_put)(CODE table, unsigned width, word key, CODE entry)
     return (table & ~(NAMED(low_bits)(width) << width * key)) | entry << width * key;
 }
 
-/* How many of the `keys` possible keys are present? */
+/* The highest bit of each entry that is present, of `keys` possible ones: whatever is below it carries into it. */
+INLINE CODE NAMED(table_present)(CODE table, unsigned width, word keys)
+{
+    CODE lowest = NAMED(low_bits)(width * (unsigned)keys) / NAMED(low_bits)(width), highest = lowest << (width - 1);
+    return (((table & ~highest) + (highest - lowest)) | table) & highest;
+}
+
 INLINE word NAMED(table_length)(CODE table, unsigned width, word keys)
 {
-    word length = 0;
-    for (word key = 0; key < keys; key++)
-        length += NAMED(table_entry)(table, width, key) != 0;
-    return length;
+    return NAMED(mask_length)(NAMED(table_present)(table, width, keys));
 }
 
 /* --- vectors of `size` components of `width` bits --- */

@@ -124,10 +124,13 @@ def walk_entries(text: str, coding: Table, name: str, block: Block) -> Iterator[
     """A C loop over the present keys of a map; yields the codes of key and image."""
     ctype = code_type(coding.bits)
     table = block.once(ctype, f"{name} over", text)
-    key = block.fresh(f"{name} code")
-    with block.braces(f"for (word {key} = 0; {key} < {coding.key.codes}; {key}++)"):
+    left, present = (
+        block.fresh(f"{name} left"),
+        f"table_present_{ctype}({table}, {coding.entry_bits}, {coding.key.codes})",
+    )
+    with block.braces(f"for ({ctype} {left} = {present}; {left}; {left} &= {left} - 1)"):
+        key = block.keep("word", f"{name} code", f"mask_least_{ctype}({left}) / {coding.entry_bits}")
         entry = block.keep(ctype, f"{name} entry", f"table_entry_{ctype}({table}, {coding.entry_bits}, {key})")
-        block.put(f"if (!{entry}) continue;")
         yield key, f"({code_type(coding.image.bits)})({entry} - 1)"
 
 
