@@ -29,7 +29,7 @@ class Attempt:
     """One search with one choice of widths.
 
     Attributes:
-        seen: some of its states, where it was given up.
+        seen: some of its states, where the interpreter was given up.
     """
 
     plan: Plan
@@ -75,7 +75,7 @@ class Attempt:
             if end is None or watch.is_out_of_patience:
                 number: int = search.report().overflow
                 if watch.is_out_of_patience or not self.plan.is_long_channel(number):
-                    self.seen = self._some_states(search)
+                    self.seen = self._some_states(search) if searching.small else ()
                     return number
                 end = SearchEnd.LONG_CHANNEL
             schedules = Schedules(search, self.plan.packing, self.stepper, self.plan.initial)
