@@ -12,7 +12,7 @@ from dscheck.model.system import Definition, Instance, Parameter, Property, Rule
 _KINDS = frozenset(get_args(Expression))
 _HOLDERS = (*get_args(Effect), Rule, Parameter, Property, Instance, Definition)
 # Per kind of expression and effect, the fields that may hold expressions.
-_INSIDE = {
+_INSIDE: dict[type, list[str]] = {
     kind: [each.name for each in fields(kind) if each.name not in {"domain", "span", "failure"}]
     for kind in (*_KINDS, *get_args(Effect))
 } | {Literal: [], Bound: []}

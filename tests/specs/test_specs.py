@@ -124,10 +124,7 @@ SMALL_CHECKS = [each for each in CHECKS if states_on_record(*each) <= SMALL]
 
 @pytest.mark.parametrize(("name", "check"), one_in(3, SMALL_CHECKS, map("-".join, SMALL_CHECKS)))
 def test_the_definition_counts_the_same(name: str, check: str) -> None:
-    wanted = rows(name)[check]
-    if any("which process" in each for each in answer(name, check).notes):  # only C lets them change places
-        wanted = row(answer(name, check, "reference"))
-    assert row(answer(name, check, "definition")) == wanted
+    assert row(answer(name, check, "definition")) == rows(name)[check]
 
 
 @pytest.mark.parametrize("name", NAMES)
