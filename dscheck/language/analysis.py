@@ -31,7 +31,7 @@ DEEPEST_RECURSION = 50_000
 """frames of Python: fifty calls within calls, each in an expression as deep as the parser allows"""
 
 
-@lru_cache(maxsize=64)  # pytest asks for each check of a file by itself, and reading it takes longer than small checks
+@lru_cache(maxsize=256)  # pytest asks for each check of a file by itself, and reading takes longer than small checks
 def read_spec(source: SourceFile) -> CheckedSpec:
     """Parse and analyse a spec.
 
