@@ -16,6 +16,8 @@ settings.register_profile(
 )
 settings.load_profile("dscheck")
 
+gc.set_threshold(100_000)  # as the command does
+
 HERE = Path(__file__).parent
 GOLDEN = HERE / "golden"
 

@@ -89,17 +89,21 @@ def tree_of(path: Path) -> ast.Module:
     return ast.parse(path.read_text("utf-8"))
 
 
+def import_statements(node: ast.AST, *, inside: bool = False) -> Iterator[tuple[ast.stmt, bool]]:
+    """Each with whether it stands in a function."""
+    for child in ast.iter_child_nodes(node):
+        if isinstance(child, ast.Import | ast.ImportFrom):
+            yield child, inside
+        elif not isinstance(child, ast.expr):
+            yield from import_statements(
+                child, inside=inside or isinstance(child, ast.FunctionDef | ast.AsyncFunctionDef)
+            )
+
+
 def imports(path: Path, *, deferred: bool | None = None) -> Iterator[tuple[ast.stmt, str]]:
     """The modules that a file imports; `deferred` selects those inside (True) or outside (False) functions."""
-    tree = tree_of(path)
-    inside = {
-        id(node)
-        for function in ast.walk(tree)
-        if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef)
-        for node in ast.walk(function)
-    }
-    for node in ast.walk(tree):
-        if deferred is not None and (id(node) in inside) != deferred:
+    for node, inside in import_statements(tree_of(path)):
+        if deferred not in {None, inside}:
             continue
         if isinstance(node, ast.Import):
             for alias in node.names:

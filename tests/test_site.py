@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 from test_docs import PAGES, WALKED, blocks
 
+from dscheck.cli.commands import run as command_line
+
 ROOT = Path(__file__).resolve().parents[1]
 DOCS = ROOT / "docs"
 KINDS = re.compile(r"^```([^\s`]+).*\n.*?^```$", re.DOTALL | re.MULTILINE)
@@ -96,10 +98,7 @@ def commands():
 
 @pytest.mark.parametrize("words", list(commands()))
 def test_commands_on_the_pages_have_options_that_exist(words):
-    run = subprocess.run(
-        [sys.executable, "-m", "dscheck", *words, "--help"], capture_output=True, text=True, cwd=ROOT, check=False
-    )
-    assert run.returncode == 0, run.stderr
+    assert command_line([*words, "--help"]) == 0
 
 
 HERE = [(name, text) for name, text in blocks("python") if name.partition("-")[0] not in ("pytest.md", "hypothesis.md")]

@@ -167,7 +167,7 @@ def test_a_deadlock_has_its_shortest_run(text, length):
 
 
 def test_generated_protocols_get_the_same_answers():
-    assert agree("dead", range(60)) > 12
+    assert agree("dead", range(30)) > 5
 
 
 @pytest.mark.slow

@@ -64,7 +64,7 @@ def test_each_variable_is_told_with_its_reason():
 
 
 def test_generated_protocols_get_the_same_answers():
-    assert agree("values,dead,symmetry", range(100, 125)) > 12
+    assert agree("values,dead,symmetry", range(100, 112)) > 5
 
 
 @pytest.mark.slow

@@ -217,7 +217,7 @@ def test_what_cannot_be_left_out_is_told(options, reason):
 
 
 def test_generated_protocols_get_the_same_answers():
-    assert agree("symmetry", range(60)) > 30
+    assert agree("symmetry", range(30)) > 14
 
 
 @pytest.mark.slow

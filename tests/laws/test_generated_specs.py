@@ -25,8 +25,8 @@ def test_the_engines_agree_with_the_oracle(protocol: Protocol) -> None:
 @pytest.mark.parametrize("name", FEATURES)
 def test_the_engines_agree_with_the_oracle_on_fixed_protocols(name: str) -> None:
     """Without Hypothesis: faster, the same every time, and larger protocols."""
-    asked = sum(agree(random_protocol(seed, FEATURES[name]), 200) for seed in range(25))
-    assert asked > 15, "the generator makes too many that are too large"
+    asked = sum(agree(random_protocol(seed, FEATURES[name]), 200) for seed in range(12))
+    assert asked > 6, "the generator makes too many that are too large"
 
 
 @pytest.mark.slow

@@ -3,7 +3,7 @@
 import ctypes
 import subprocess
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -70,6 +70,13 @@ def compiled(cases: Sequence[Case], folder: Path, change: Callable[[str], str] =
     subprocess.run(command, cwd=folder, check=True, timeout=300)
     loaded = ctypes.CDLL(str(library))
     return [Model(loaded, f"case_{number}") for number in range(len(cases))]
+
+
+def spoilt(cases: Sequence[Case], folder: Path, change: Callable[[str], str]) -> Iterator[Model]:
+    """The same, each compiled when it is needed: one that shows the mistake is enough."""
+    for number, case in enumerate(cases):
+        (folder / str(number)).mkdir()
+        yield from compiled([case], folder / str(number), change)
 
 
 def explored(case: Case, model: Model, way: NativeOptions, limits: Limits) -> Exploration:

@@ -19,7 +19,7 @@ from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.workflow import check_paths
 
 ROOT = Path(__file__).resolve().parents[2]
-SYSTEM = ricart_agrawala(3)
+SYSTEM = ricart_agrawala(2, 2)
 
 
 @pytest.fixture

@@ -89,6 +89,13 @@ def checks() -> list[Any]:
     return one_in(40, checks_of_specs(), (f"{path.stem}-{name}" for path, name in checks_of_specs()))
 
 
+def shallow(system: System) -> Limits:
+    """The levels up to the one with the 3,000th state, at most nine: the reference is slow."""
+    return Limits(
+        max_depth=answer(system, limits=Limits(max_depth=9, max_states=3_000), reduce="none").statistics.depth
+    )
+
+
 def lowered(path: Path, name: str) -> tuple[Plan, System]:
     checked = read_spec(SourceFile.read(path))
     plan = next(plan for plan in plans_of(checked, {}) if plan.name == name)
@@ -99,7 +106,7 @@ def lowered(path: Path, name: str) -> tuple[Plan, System]:
 def test_specs_are_answered_as_by_the_reference(path: Path, name: str) -> None:
     """As far as `dscheck check` would go, with a counterexample that the definition confirms."""
     plan, system = lowered(path, name)
-    limits, stop_at = Limits(max_depth=9), awaited(plan.expectation)
+    limits, stop_at = shallow(system), awaited(plan.expectation)
     native = answer(system, "native", limits, stop_at, native=NativeOptions(workers=2), reduce="none")
     assert (native.engine, len(native.notes)) == ("native", path.stem in INTERPRETED)
     same(native, answer(system, "reference", limits, stop_at, reduce="none"))

@@ -9,7 +9,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from many import Case, cases_of, compiled, explored
+from many import Case, cases_of, compiled, explored, spoilt
 from sweeps import one_in
 from test_explore import same
 
@@ -105,7 +105,7 @@ def test_what_the_emitter_gets_wrong_is_seen(name, cases, tmp_path):
     pattern, replacement = MUTATIONS[name]
     touched = [case for case in cases if re.search(pattern, case.plan.text)]
     assert touched, "no generated text has what this mutation changes"
-    models = compiled(touched, tmp_path, lambda text: re.sub(pattern, replacement, text))
+    models = spoilt(touched, tmp_path, lambda text: re.sub(pattern, replacement, text))
     assert any(differs(case, model) for case, model in zip(touched, models, strict=True))
 
 

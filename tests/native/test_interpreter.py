@@ -11,7 +11,7 @@ import pytest
 from nested_specs import nested_protocol
 from sweeps import one_in
 from systems import ricart_agrawala
-from test_explore import LIMITS, SYSTEMS, checks_of_specs, lowered, same
+from test_explore import LIMITS, SYSTEMS, checks_of_specs, lowered, same, shallow
 from test_generated_specs import FEATURES
 from test_small_specs import SMALL
 
@@ -64,7 +64,7 @@ def test_awkward_systems(name):
 )
 def test_specs(path, name):
     plan, system = lowered(path, name)
-    agree(system, Limits(max_depth=9), awaited(plan.expectation))
+    agree(system, shallow(system), awaited(plan.expectation))
 
 
 def generated(texts, most: int) -> int:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from many import Case, cases_of, compiled, explored
+from many import Case, cases_of, compiled, explored, spoilt
 from runtime_library import MODELS, RUNTIME, WARNINGS
 from sweeps import one_in
 
@@ -166,7 +166,7 @@ def test_what_the_emitter_gets_wrong_is_seen(name: str, cases: list[Case], tmp_p
         (stamped,) = [each for each in CASES if each.stem == "progress_stamped_messages"]
         touched = cases_of([stamped.read_text("utf-8")], 100)
     assert touched, "no generated text has what this mutation changes"
-    models = compiled(touched, tmp_path, lambda text: re.sub(pattern, replacement, text))
+    models = spoilt(touched, tmp_path, lambda text: re.sub(pattern, replacement, text))
     assert any(differs(case, model) for case, model in zip(touched, models, strict=True))
 
 

@@ -186,7 +186,7 @@ def driver(tmp_path_factory) -> Path:
 
 @pytest.fixture(scope="module")
 def careful(tmp_path_factory) -> Path:
-    flags = ("-g", "-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
+    flags = ("-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
     return _compiled(tmp_path_factory.mktemp("careful"), *flags)
 
 

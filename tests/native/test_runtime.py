@@ -36,9 +36,7 @@ def runtimes(tmp_path_factory: pytest.TempPathFactory) -> dict[int, Runtime]:
     """Libraries by number of words."""
     folder = tmp_path_factory.mktemp("runtime")
     sizes = (1, 3, 5)
-    compile_all(
-        [compile_command(folder / f"{n}.so", n, "-O1", "-shared", "-fPIC", "-fvisibility=hidden") for n in sizes]
-    )
+    compile_all([compile_command(folder / f"{n}.so", n, "-shared", "-fPIC", "-fvisibility=hidden") for n in sizes])
     return {words: Runtime(folder / f"{words}.so", words) for words in sizes}
 
 
@@ -388,7 +386,7 @@ def test_parts_of_another_search_are_refused(runtime: Runtime) -> None:
 )
 def test_sanitizers(tmp_path: Path, sanitizers: str, workers: list[str]) -> None:
     program = tmp_path / "drive"
-    flags = ("-O1", "-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all")
+    flags = ("-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all")
     compile_all([compile_command(program, 3, *flags, main="drive.c")])
     ran = subprocess.run([program, *workers], capture_output=True, text=True, timeout=300, check=False)
     assert (ran.returncode, ran.stdout) == (0, "fine\n"), ran.stdout + ran.stderr

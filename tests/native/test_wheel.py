@@ -37,8 +37,16 @@ def sources(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder / archive.name.removesuffix(".tar.gz")
 
 
-def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path) -> None:
-    python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path))
+def hasty_compiler(folders: pytest.TempPathFactory) -> str:
+    """One that does not optimise, in a fifth of the time."""
+    program = folders.mktemp("compiler") / "hasty"
+    program.write_text('#!/bin/sh\nexec cc "$@" -O0\n')
+    program.chmod(0o755)
+    return str(program)
+
+
+def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, tmp_path_factory) -> None:
+    python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path), CC=hasty_compiler(tmp_path_factory))
     (wheel,) = tmp_path.iterdir()
     assert "-py3-none-" in wheel.name
     assert not wheel.name.endswith("-any.whl")

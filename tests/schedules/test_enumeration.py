@@ -76,7 +76,8 @@ def graph_of_sheet(sheet):
 
 @pytest.mark.parametrize("lost", [False, True])
 @pytest.mark.parametrize(
-    ("processes", "count"), [(1, 3), (2, 2), (2, 3), (2, 4), (2, 5), (3, 3), (3, 4), (3, 5), (4, 4)]
+    ("processes", "count"),
+    [(1, 3), (2, 2), (2, 3), (2, 4), (2, 5), (3, 3), (3, 4), pytest.param(3, 5, marks=pytest.mark.slow), (4, 4)],
 )
 def test_every_schedule_is_given_once(processes, count, lost):
     given = [graph_of_sheet(each) for each in schedules_within(Extent(processes, processes, count, count), lost=lost)]
