@@ -6,7 +6,7 @@ The file holds what it was made from, and is made again when that has changed.
 import json
 import os
 from contextlib import suppress
-from dataclasses import asdict, astuple
+from dataclasses import fields
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -30,8 +30,13 @@ def tables() -> Tables:
 
     made = tables_by_lark()
     if file is not None:
-        _save(file, {"sources": sources, **asdict(made), "rules": list(map(astuple, made.rules))})
+        _save(file, {"sources": sources, **_fields(made), "rules": [[*_fields(each).values()] for each in made.rules]})
     return made
+
+
+def _fields(of: Tables | Rule) -> dict[str, Any]:
+    """As `asdict`, which takes a tenth of a second to copy what is inside."""
+    return {each.name: getattr(of, each.name) for each in fields(of)}
 
 
 def _loaded(saved: dict[str, Any], sources: list[str]) -> Tables:
