@@ -100,7 +100,7 @@ def dscheck_command(spec: Path, settings: dict[str, int], engine: str, workers: 
 
 def dscheck_environment(cache: Path) -> dict[str, str]:
     """With a cache of its own."""
-    return {"PYTHONPATH": str(ROOT), "XDG_CACHE_HOME": str(cache)}
+    return {"PYTHONPATH": str(ROOT), "XDG_CACHE_HOME": str(cache), "DSCHECK_CACHE": str(cache / "dscheck")}
 
 
 def dscheck_report(cost: Cost, engine: str) -> dict[str, Any]:
@@ -138,8 +138,8 @@ def dscheck(engine: str) -> Tool:
 # --- SPIN ----------------------------------------------------------------------------------------
 
 
-def spin(peers: Path) -> Tool:
-    """SPIN without partial order and without search for cycles: the same states, compiled at -O3.
+def spin(peers: Path, *, reduces: bool = False) -> Tool:
+    """SPIN without search for cycles, and without partial order unless it `reduces`, compiled at -O3.
 
     Its stack and its hash table are allocated at the start and are part of its memory, hence both are given the size
     that the model needs: the depth of an unmeasured run, and about one slot per state.
@@ -149,7 +149,7 @@ def spin(peers: Path) -> Tool:
         _copied(peers / "promela" / f"{row.model}.pml", row, "SPIN", folder / "model.pml")
         settings = [f"-D{name}={value}" for name, value in row.settings.items()]
         generated = completed(["spin", *settings, "-a", "model.pml"], folder)
-        options = ["-DSAFETY", "-DNOREDUCE", "-DNOFAIR", "-DMEMLIM=14000", "-DVECTORSZ=2048"]
+        options = ["-DSAFETY", *["-DNOREDUCE"] * (not reduces), "-DNOFAIR", "-DMEMLIM=14000", "-DVECTORSZ=2048"]
         compiled = completed(["gcc", "-O3", "-march=native", *options, "-w", "-o", "pan", "pan.c"], folder)
         slots = f"-w{max(row.states, 1 << 16).bit_length()}"
         tried = measured([folder / "pan", "-E", f"-m{MOST_DEPTH}", slots], folder)
@@ -169,15 +169,16 @@ def spin(peers: Path) -> Tool:
 # --- Rumur ---------------------------------------------------------------------------------------
 
 
-def rumur(peers: Path) -> Tool:
-    """Rumur without symmetry, on one thread, its checker compiled at -O3."""
+def rumur(peers: Path, *, reduces: bool = False) -> Tool:
+    """Rumur without symmetry unless it `reduces`, on one thread, its checker compiled at -O3."""
 
     def prepare(row: Row, folder: Path) -> Ready:
         text = _copied(peers / "murphi" / f"{row.model}.m", row, "Rumur", folder / "model.m")
         for name, value in row.settings.items():
             text = re.sub(rf"(?m)^(\s*(?:const\s+)?{name}) : [^;]*;", rf"\g<1> : {value};", text)
         (folder / "model.m").write_text(text)
-        options = ["--threads", "1", "--deadlock-detection", "off", "--symmetry-reduction", "off"]
+        symmetry = "heuristic" if reduces else "off"
+        options = ["--threads", "1", "--deadlock-detection", "off", "--symmetry-reduction", symmetry]
         generated = completed(["rumur", "--quiet", *options, "--output", "model.c", "model.m"], folder)
         flags = ["-std=c11", "-O3", "-march=native", "-mcx16", "-w"]
         compiled = completed(["gcc", *flags, "-o", "checker", "model.c", "-lpthread"], folder)

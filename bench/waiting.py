@@ -12,6 +12,8 @@ import json
 import statistics
 import sys
 import tempfile
+from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 
 from processes import Cost, measured
@@ -26,13 +28,25 @@ def asked(python: str, arguments: list[str], cache: Path, output: Path) -> Cost:
     return measured(command, Path(tempfile.gettempdir()), {"DSCHECK_CACHE": str(cache)})
 
 
-def slowest(answer: Path, states: int) -> tuple[float, str]:
-    """The check of at most so many states that took longest: its seconds and its name."""
-    found: list[tuple[float, str]] = []
-    for file in json.loads(answer.read_text("utf-8"))["files"]:
-        checks = [check for check in file["checks"] if check["states"] <= states]
-        found += [(check["seconds"], f"{file['path']} {check['name']}") for check in checks]
-    return max(found)
+def slowest(answer: Path, states: int) -> list[list[str]]:
+    """Arguments for the five checks of at most so many states that took longest."""
+    files = json.loads(answer.read_text("utf-8"))["files"]
+    found = [(each, file["path"]) for file in files for each in file["checks"] if each["states"] <= states]
+    found.sort(key=lambda pair: -pair[0]["seconds"])
+    return [[path, "--check", check["name"]] for check, path in found[:5]]
+
+
+def one_round(python: str, specs: list[str], folder: Path) -> Iterator[tuple[str, Cost]]:
+    """What each question costs; the short ones come several times."""
+    cache, output = folder / "cache", folder / "answer.json"
+    yield "all, from nothing", asked(python, specs, cache, output)
+    yield "all, again", asked(python, specs, cache, output)
+    alone = [asked(python, each, cache, output) for each in slowest(output, 100_000)]
+    yield "longest of up to 100,000 states", max(alone, key=lambda each: each.cpu)
+    yield "a small check, from nothing", asked(python, list(SMALL), folder / "empty", output)
+    for _ in range(9):
+        yield "a small check", asked(python, list(SMALL), cache, output)
+        yield "Python with click", measured([python, "-c", "import click"])
 
 
 def main() -> None:
@@ -43,29 +57,17 @@ def main() -> None:
     parser.add_argument("--runs", type=int, default=3)
     options = parser.parse_args()
     pythons = [sys.executable, *([options.other] if options.other else [])]
-    times: dict[str, list[list[float]]] = {}
-    longest = ""
-    with tempfile.TemporaryDirectory() as folder:
-        for number in range(options.runs):
-            for place, python in enumerate(pythons):
-                cache, output = Path(folder) / f"{number}-{place}", Path(folder) / "answer.json"
-                for row, arguments in (
-                    ("all, from nothing", options.specs),
-                    ("all, again", options.specs),
-                    ("a small check", list(SMALL)),
-                ):
-                    cost = asked(python, arguments, cache, output)
-                    assert cost.status in {0, 1}, cost.end()
-                    times.setdefault(row, [[] for _ in pythons])[place].append(cost.wall)
-                    if row == "all, again" and place == 0:
-                        seconds, name = slowest(output, 100_000)
-                        longest = f"longest check of at most 100,000 states: {seconds:.2f} s, {name}"
-    print(f"seconds on the clock, medians of {options.runs}")
-    for row, both in times.items():
-        medians = [statistics.median(each) for each in both]
-        beside = f"{medians[1]:10.2f}{medians[1] / medians[0]:8.1f} times" if len(medians) > 1 else ""
-        print(f"{row:<20}{medians[0]:8.2f}{beside}")
-    print(longest)
+    costs: dict[str, dict[str, list[Cost]]] = {}
+    for python in pythons * options.runs:
+        with tempfile.TemporaryDirectory() as folder:
+            for row, cost in one_round(python, [str(Path(each).resolve()) for each in options.specs], Path(folder)):
+                assert cost.status in {0, 1}, cost.end()
+                costs.setdefault(row, {}).setdefault(python, []).append(cost)
+    print(f"{f'seconds, medians of {options.runs}':<32}" + f"{'clock':>9}{'CPU':>8}" * len(pythons))
+    for row, both in costs.items():
+        wall, cpu = ([statistics.median(map(attrgetter(of), each)) for each in both.values()] for of in ("wall", "cpu"))
+        cells = "".join(f"{one:9.2f}{other:8.2f}" for one, other in zip(wall, cpu, strict=True))
+        print(f"{row:<32}{cells}" + (f"{cpu[1] / cpu[0]:8.1f} times" if options.other else ""))
 
 
 if __name__ == "__main__":
