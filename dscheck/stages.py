@@ -1,12 +1,15 @@
 """What is a spec at each stage of its way? A tree, a transition system, generated code, the graph of all states."""
 
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from dscheck.answers.graph import StateGraph
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.engines.engine import engine_named, generated_text
 from dscheck.inputs import overrides_of
-from dscheck.language.analysis import read_spec
+from dscheck.language import syntax
+from dscheck.language.analysis import analyse, read_spec
 from dscheck.language.syntax.as_text import syntax_as_text
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -41,7 +44,28 @@ def show_reductions(path: Path, options: CheckOptions) -> str:
     """What a search may leave out of the first check that `options` selects, or why nothing."""
     from dscheck.engines.reductions.exploring import in_words
 
-    return "\n".join(in_words(_first_system(path, options)))
+    system = _first_system(path, options)
+    return "\n".join(in_words(system, partial(_why_ordered, system.source)))
+
+
+def _why_ordered(source: SourceFile, process: str) -> str:
+    """The first expression that would be a mistake if the set were not `ordered`."""
+    spec = read_spec(source).spec
+    declarations = tuple(
+        replace(each, modifiers=tuple(word for word in each.modifiers if word != "ordered"))
+        if isinstance(each, syntax.Process) and each.name.name == process
+        else each
+        for each in spec.declarations
+    )
+    try:
+        analyse(source, replace(spec, declarations=declarations))
+    except SpecError as error:
+        span = next(each.span for each in error.diagnostics if each.span and each.severity is Severity.ERROR)
+        return (
+            f": `{source.words(span)}` in line {source.line_of(span)} needs that. "
+            f"`one p in {process}` and `choose` single out a process without an order"
+        )
+    return ", but nothing needs that word: remove it"
 
 
 def graph_of(path: str, options: CheckOptions) -> StateGraph:

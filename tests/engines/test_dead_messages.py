@@ -1,10 +1,16 @@
 """Does a search without dead messages answer as one with them, and how much smaller is it?"""
 
+from functools import cache
+
 import pytest
 from racing import racing_protocol
 from reduced import agree, compared, systems
 
 from dscheck.engines import engine
+from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.reductions.dead_messages import dead_messages, without
+from dscheck.explore.stepper import Formulas
+from dscheck.model.layout import layout_of
 from dscheck.options import NativeOptions
 
 ELECTION = """
@@ -86,8 +92,37 @@ def test_an_election_is_explored_without_old_votes():
     )
 
 
+def graph_of(system):
+    stepper = ReferenceStepper(system, Formulas())
+    waiting, graph = stepper.initial()[0], {}
+    for state in waiting:
+        if state not in graph:
+            graph[state] = [edge[1] for edge in stepper.edges(state)]
+            waiting += graph[state]
+    return graph
+
+
+def test_the_states_are_those_of_the_whole_search_with_dead_messages_taken_out():
+    """Dead by brute force: no state can be reached in which the arrival of that message does more than take it off."""
+    (system,) = systems(ELECTION.replace("N = 3", "N = 2"))
+    whole = graph_of(system)
+    channels = [at for at, (of, _) in enumerate(layout_of(system).slots) if of.role == "channel"]
+
+    @cache
+    def is_live(state, slot, message):
+        taken_off = (*state[:slot], tuple(each for each in state[slot] if each != message), *state[slot + 1 :])
+        return any(is_live(to, slot, message) if message in to[slot] else to != taken_off for to in whole[state])
+
+    def cleared(state):
+        live = {slot: tuple(each for each in state[slot] if is_live(state, slot, each)) for slot in channels}
+        return tuple(live.get(slot, value) for slot, value in enumerate(state))
+
+    less = graph_of(without(system, dead_messages(system, None)))
+    assert less.keys() == set(map(cleared, whole)) != whole.keys()
+
+
 @pytest.mark.parametrize(
-    ("small", "tries", "states"), [(300, 250_000, 261), (300, 10, 24_249), (24_345, 250_000, 24_345)]
+    ("small", "tries", "states"), [(300, 250_000, 53), (300, 10, 24_249), (24_345, 250_000, 24_345)]
 )
 def test_only_large_searches_leave_something_out_by_themselves(small, tries, states, monkeypatch):
     monkeypatch.setattr(engine, "SMALL", small)

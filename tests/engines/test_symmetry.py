@@ -11,6 +11,7 @@ from dscheck.model.domains import Bag, Id, List, Map, Message, Optional, Record,
 from dscheck.model.layout import layout_of
 from dscheck.options import CheckOptions, NativeOptions
 from dscheck.semantics.step import initial_states, transitions
+from dscheck.stages import show_reductions
 
 PEERS = Path(__file__).resolve().parents[1] / "peer_semantics"
 
@@ -192,6 +193,15 @@ def test_the_order_of_starting_may_tell_processes_apart(keeps):
         "invariant nobody: who == none\n"
     )
     compared(system, "symmetry")
+
+
+@pytest.mark.parametrize(
+    ("asked", "told"), [("p.log == []", "nothing needs that word"), ("p == Node.first", "`Node.first` in line 8 needs")]
+)
+def test_what_needs_the_order_is_shown(asked, told, tmp_path):
+    spec = tmp_path / "ordered.dsc"
+    spec.write_text(FAILS.replace("[2]", "[2] ordered").replace("ASKED", asked))
+    assert told in show_reductions(spec, CheckOptions())
 
 
 # Rumur has as many of the first two with its scalarsets; the last has too many for any tool that sees each.

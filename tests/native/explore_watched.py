@@ -14,6 +14,7 @@ from dscheck.engines.native.building.library import Runtime
 from dscheck.engines.native.interpreting import explore
 from dscheck.explore.questions import questions_of
 from dscheck.options import Limits
+from tests.engines.test_reduced_engines import test_moves_go_first, test_workers_share_what_they_find
 from tests.laws.generated_specs import random_progress, random_protocol
 from tests.laws.protocol_model import text_of
 
@@ -33,6 +34,8 @@ def main(library: str, first: str, end: str) -> None:
         system = system_of(text)
         limits = Limits(max_states=1_000)
         explore.explore_at_once(system, questions_of(system), limits, lambda _: False, None, patience=0.1)
+    test_workers_share_what_they_find()
+    test_moves_go_first()
     print("fine")
 
 

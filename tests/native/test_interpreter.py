@@ -104,6 +104,19 @@ def test_small_specs():
 
 
 AWKWARD = {
+    "more steps and formulas than the first caches hold, and a write that may change nothing": """protocol P
+process A:
+    var x: 0..2999 = 0
+    var flag: bool = false
+    action more(k in 0..6):
+        x = (7 * x + k) % 3000
+    action lift:
+        flag = true
+    action drop when x % 2 == 0:
+        flag = false
+invariant low: A.x < 2400 or A.flag
+step even: A.x != old(A.x) + 2000
+""",
     "the left side of a comparison fails first": """protocol P
 process A:
     var x: 0..3 = 0

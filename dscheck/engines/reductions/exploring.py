@@ -22,6 +22,7 @@ from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep, repl
 from dscheck.semantics.step import rule_transitions
 
 Explore = Callable[[System], Exploration]
+_ORDERS_WITH_DEAD = 6  # enough where messages are dead: compiled C looks for them in each step, the interpreter once
 
 
 class Search(Protocol):
@@ -73,7 +74,7 @@ class Reducing:
                 case "dead":
                     return _without_dead_messages(system, self._dead_messages(system), rest)
                 case "symmetry":
-                    alike = symmetry.alike(system, self.orders)
+                    alike = symmetry.alike(system, min(self.orders, _ORDERS_WITH_DEAD) if self.dead else self.orders)
                     return _up_to_symmetry(system, alike, lambda each: self.search(each, alike))
         except Refused as reason:
             self.refusals[names[0]] = reason
@@ -234,8 +235,11 @@ def _arrivals(system: System, schedule: Schedule) -> Iterator[ScheduledStep]:
         yield ScheduledStep(taken.rule, state, taken.weights(system))
 
 
-def in_words(system: System) -> Iterator[str]:
-    """What each reduction leaves out of `system`, or why nothing: lines under four headings."""
+def in_words(system: System, why_ordered: Callable[[str], str] = lambda _: "") -> Iterator[str]:
+    """What each reduction leaves out of `system`, or why nothing: lines under four headings.
+
+    `why_ordered` ends the sentence about a process set that is `ordered`.
+    """
     try:
         smaller = dead_values.with_resets(system, dead_values.dead_values(system))
     except Refused:
@@ -255,7 +259,7 @@ def in_words(system: System) -> Iterator[str]:
                 yield f"{kind} to {process} always arrives: it may have an effect, or wait for its `when`"
 
     def sets() -> Iterator[str]:
-        return symmetry.judged_sets(system)
+        return symmetry.judged_sets(system, why_ordered)
 
     def orders() -> Iterator[str]:
         yield from order.order_of(smaller).sentences

@@ -73,7 +73,7 @@ def with_liars_last(system: System, explore: Callable[[System], Exploration]) ->
     return explore(system)
 
 
-def judged_sets(system: System) -> Iterator[str]:
+def judged_sets(system: System, why_ordered: Callable[[str], str]) -> Iterator[str]:
     """A sentence for each set of several processes.
 
     Raises:
@@ -84,7 +84,7 @@ def judged_sets(system: System) -> Iterator[str]:
     _refuse_loops_that_hide_failures(system, found)
     for name in several:
         if name not in found:
-            yield f"{name} is `ordered` and keeps its places; without that word, errors show what needs the order"
+            yield f"{name} is `ordered` and keeps its places{why_ordered(name)}"
         else:
             yield f"the processes of {name} {'move round their ring' if name in system.rings else 'change places'}"
 
