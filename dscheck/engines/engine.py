@@ -32,7 +32,7 @@ ORDERS_WITH_LIARS = 24  # the same where all lies are tried in each state, which
 SMALL_WITH_LIARS = 60_000  # states up to which that is so: beyond them the compiler has paid for itself
 FEW_TRIES = 250_000  # of one step of one process, to find out what can be left out: some seconds
 MANY_TRIES = 5_000_000  # the same where the memory does not hold every state
-PATIENCE = 1.0  # seconds of the interpreter: about as long as compiling takes, after which C is five times as fast
+PATIENCE = 1.0  # seconds of the interpreter: about as long as compiling takes, after which C is some times as fast
 
 
 class EngineEntry(NamedTuple):

@@ -7,7 +7,7 @@ from dscheck.explore.finding import SearchEnd
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from dscheck.options import Limits
+from dscheck.options import Limits, reductions_in
 from dscheck.semantics.replay import replay
 from dscheck.source import SourceFile
 
@@ -29,11 +29,18 @@ def compared(system, reduce, most=None, **how):
             assert {name: steps(run) for name, run in one.items()} == {name: steps(run) for name, run in other.items()}
         for rule, one, other in zip(system.rules, less.fired, whole.fired, strict=True):
             assert rule.is_fault or (one > 0) == (other > 0), rule.name  # nobody asks whether a fault never happened
-        assert less.branches == whole.branches
+        assert written_branches(system, less) == written_branches(system, whole)
+        assert less.branches == whole.branches or "dead" in reductions_in(reduce)
         assert less.unexercised == whole.unexercised
     for run in (*less.violations.values(), *less.witnesses.values()):
         replay(system, getattr(run, "schedule", run))
     return whole, less
+
+
+def written_branches(system, found):
+    """Which were taken; of an `else` that is not in the text, that shows only where the `if` was never true."""
+    pairs = zip(system.branches, found.branches[::2], found.branches[1::2], strict=True)
+    return [(then, otherwise or (then and spans is not None and spans[1] is None)) for spans, then, otherwise in pairs]
 
 
 def steps(run):

@@ -167,6 +167,24 @@ def test_a_loop_fails_if_it_does_in_some_order(body, violated, sign):
     assert compared(system, "symmetry")[1].violations.keys() == violated
 
 
+@pytest.mark.parametrize("reduce", ["order,symmetry", "values,dead,symmetry", "all"])
+@pytest.mark.parametrize("kind", ["", "ring"])
+def test_a_failure_that_is_put_off_comes_although_processes_change_places(reduce, kind):
+    (system,) = systems(f"""protocol Early
+message Hello
+process Node[3] {kind}:
+    var heard: map[Node, bool] = {{}}
+    on start:
+        send Hello to Node
+    on Hello from q:
+        heard[q] = true
+    action look when exists p in Node: heard[p]:
+        pass
+final: true
+""")
+    assert compared(system, reduce)[1].violations.keys() == {"absent"}
+
+
 def test_a_quantifier_fails_that_would_ask_a_liar_first():
     (system,) = systems("""protocol L
 message M(n: 0..1) kept

@@ -96,15 +96,20 @@ class Reducing:
         def explore(asked: System, first: Sequence[Precedence], stop_at: StopAt | None) -> Exploration:
             return replace(self, search=partial(self.search, first=first, stop_at=stop_at)).explore(asked, names)
 
-        def keeping(marks: int) -> order.Order:
+        def keeping(asked: System, marks: int) -> order.Order:
             with guarded(self.limits()):
-                return order.order_of(system, marks)
+                return order.order_of(asked, marks)
 
         if self.limits().max_depth is not None:
             raise Refused("a step that goes first may push a violation beyond the limit of depth")
+        # A move may put off a failure; it must still come after processes have changed places.
+        sets = system.symmetric | system.rings if "symmetry" in self.wanted else ()
         try:
-            return in_fewer_orders(system, keeping, explore)
+            return symmetry.in_one_order(
+                system, sets, lambda each: in_fewer_orders(each, partial(keeping, each), explore)
+            )
         except Refused:
+            self.dead.clear()
             for name in names:  # they were refused with it, and may be possible without
                 self.refusals.pop(name, None)
             raise

@@ -183,7 +183,8 @@ def _end_cycles(graphs: Sequence["_LocalGraph"]) -> None:
 
 def _nameless(system: System, domains: Iterable[Domain]) -> Callable[[Iterable[Value]], Local]:
     """What stays of values of these domains when processes change places: of one with their ids, at most its size."""
-    moving = [any(isinstance(part, Id) and part.process in system.symmetric for part in parts(of)) for of in domains]
+    alike = system.symmetric | system.rings
+    moving = [any(isinstance(part, Id) and part.process in alike for part in parts(of)) for of in domains]
     return lambda values: tuple(
         (len(value) if isinstance(value, Sized) else value is None) if moves else value
         for moves, value in zip(moving, values, strict=False)
@@ -309,7 +310,7 @@ class _LocalGraph:
     def edges(self) -> Iterator[_Edge]:
         """Of the moves that go first."""
         system, process, slots = self._system, self.process, layout_of(self._system).slots
-        who = process.name, process.name in system.symmetric or process.number
+        who = process.name, process.name in system.symmetric | system.rings or process.number
         nameless = _nameless(system, (slots[slot][0].domain for slot in process.own))
         states = [(who, nameless(local)) for local in self._states]
 
