@@ -5,8 +5,8 @@ import json
 import sys
 from pathlib import Path
 
-import jsonschema
 import pytest
+from schemas import validate
 
 import dscheck as package
 
@@ -77,7 +77,7 @@ def test_json(spec, dscheck):
     for arguments, expected in ((["specs/mutex.dsc"], 1), (["specs/mutex.dsc", "nosuch.dsc"], 2)):
         code, out, err = dscheck("check", *arguments, "--format", "json")
         assert (code, err) == (expected, "")
-        jsonschema.validate(json.loads(out), SCHEMA)
+        validate(json.loads(out), SCHEMA)
 
 
 def test_mistakes_are_all_told_with_their_places(spec, dscheck):

@@ -7,8 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-import jsonschema
 import pytest
+from schemas import validate
 
 ROOT = Path(__file__).parents[2]
 SCHEMA = json.loads((ROOT / "docs" / "verify-report.schema.json").read_text("utf-8"))
@@ -269,7 +269,7 @@ def test_a_pipe(trace):
 def test_json(trace, dscheck):
     code, out, _ = dscheck("verify", trace(CLOCKS), trace(WRONG_CLOCKS, "wrong.jsonl"), "gone", "--format", "json")
     data = json.loads(out)
-    jsonschema.validate(data, SCHEMA)
+    validate(data, SCHEMA)
     assert code == 2
     assert data["verdict"] == "rejected"
     assert [each["verdict"] for each in data["traces"]] == ["accepted", "rejected"]
@@ -289,7 +289,7 @@ def test_a_fault_takes_no_other_answer_with_it(where, trace, dscheck, monkeypatc
     monkeypatch.setattr(f"{room}.{name}", fails)
     code, out, _ = dscheck("verify", trace(CLOCKS, "wrong.jsonl"), trace(CLOCKS, "right.jsonl"), "--format", "json")
     data = json.loads(out)
-    jsonschema.validate(data, SCHEMA)
+    validate(data, SCHEMA)
     assert code == 4
     assert {"name": "causality", "outcome": "accepted"}.items() <= data["checks"][-7].items()
     assert "a fault in dscheck, not in your trace: ZeroDivisionError" in data["errors"][0]["message"]

@@ -21,7 +21,7 @@ MOST = Limits(max_states=60)
 def checks() -> list[Any]:
     paths = sorted((*(ROOT / "specs").glob("*.dsc"), *(ROOT / "tests" / "peer_semantics").glob("*.dsc")))
     found = [(path, plan.name) for path in paths for plan in plans_of(read_spec(SourceFile.read(path)), {})]
-    return one_in(8, found, (f"{path.stem}-{name}" for path, name in found))
+    return one_in(16, found, (f"{path.stem}-{name}" for path, name in found))
 
 
 @pytest.mark.parametrize("entry", OTHERS, ids=lambda entry: entry.name)

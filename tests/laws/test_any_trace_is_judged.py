@@ -6,9 +6,9 @@ from contextlib import redirect_stdout
 from dataclasses import replace
 from pathlib import Path
 
-import jsonschema
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from schemas import validate
 
 from dscheck.report.saved.answers import answer_as_json
 from dscheck.report.text.columns import WIDTH, display_width
@@ -103,7 +103,7 @@ def test_any_trace_is_judged(header, events, asked):
             assert finding.reason
             assert finding.outcome != "rejected" or finding.events or finding.core
     data = json.loads(answer_as_json(report))
-    jsonschema.validate(data, SCHEMA)
+    validate(data, SCHEMA)
     for everything in (False, True):
         told = traces_as_text(report, TextOptions(full_runs=everything))
         for line in told.splitlines():

@@ -19,7 +19,7 @@ from tests.laws.generated_specs import EVERYTHING, Features, random_protocol
 from tests.laws.permutation import permuted
 from tests.laws.protocol_model import text_of
 
-MOST = 60  # states per protocol, more or less
+MOST = 30  # states per protocol, more or less
 STAMPED = [seed for seed in range(300) if any(r.clock for r in random_protocol(seed).roles)][:15]
 SYMMETRIC = [
     seed

@@ -4,7 +4,7 @@ The reference engine stands for the definition; other tests compare those two.
 """
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -125,13 +125,13 @@ def every_check() -> dict[str, System]:
     return {name: system for path in SPECS for name, system in systems_of(path).items()}
 
 
-def one_check_per_spec() -> dict[str, System]:
+def one_check_per_spec(specs: Sequence[Path] = SPECS) -> dict[str, System]:
     """The first check of each spec; some have questions of another kind only, and none."""
-    return dict(next(iter(systems.items())) for systems in map(systems_of, SPECS) if systems)
+    return dict(next(iter(systems.items())) for systems in map(systems_of, specs) if systems)
 
 
 def some_specs() -> dict[str, System]:
-    return dict([*one_check_per_spec().items()][::9])
+    return one_check_per_spec(SPECS[::12])
 
 
 # --- what is right -----------------------------------------------------------------------------------

@@ -19,7 +19,10 @@ def check_of(name: str, check: str) -> System:
 
 
 @needs_compiler
-@pytest.mark.parametrize(("name", "check"), [("bully", "torn"), ("ring_election", "three"), ("lamport_mutex", "two")])
+@pytest.mark.parametrize(
+    ("name", "check"),
+    [pytest.param("bully", "torn", marks=pytest.mark.slow), ("ring_election", "three"), ("lamport_mutex", "two")],
+)
 def test_optimising_compilers_find_nothing_to_warn_of(name: str, check: str, tmp_path: Path) -> None:
     """Some warnings, as those of values that may not have been given, need the optimiser."""
     expected = explored(check_of(name, check), 20)

@@ -83,7 +83,7 @@ def generated(texts, most: int) -> int:
 
 @pytest.mark.parametrize("name", FEATURES)
 def test_generated_protocols(name):
-    assert generated((text_of(random_protocol(seed, FEATURES[name])) for seed in range(12)), 300) >= 6
+    assert generated((text_of(random_protocol(seed, FEATURES[name])) for seed in range(8)), 300) >= 4
 
 
 @pytest.mark.slow

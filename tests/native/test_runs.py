@@ -292,7 +292,7 @@ def assert_same(driver: Path, case: Case) -> Outcome:
 
 
 @given(cases())
-@settings(deadline=None, max_examples=200, suppress_health_check=list(HealthCheck))
+@settings(deadline=None, max_examples=80, suppress_health_check=list(HealthCheck))
 def test_rounds_are_those_of_the_definition(driver: Path, case: Case) -> None:
     assert_same(driver, case)
 

@@ -5,11 +5,11 @@ import re
 from dataclasses import replace
 from xml.etree import ElementTree
 
-import jsonschema
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from samples import MUTEX_RUN
+from schemas import validate
 from trace_samples import REPORTS
 
 import dscheck
@@ -37,7 +37,7 @@ def test_traces_too(name, form):
     if form == "junit":
         assert_junit(text)
     elif form == "sarif":
-        jsonschema.validate(json.loads(text), SARIF)
+        validate(json.loads(text), SARIF)
 
 
 # --- junit -------------------------------------------------------------------------------------
@@ -223,7 +223,7 @@ SARIF = {
 @pytest.mark.parametrize("name", [*NAMES, "green", "many", "sheet"])
 def test_sarif_is_what_the_standard_demands(name, samples):
     data = json.loads(rendered(samples[name], "sarif"))
-    jsonschema.validate(data, SARIF)
+    validate(data, SARIF)
     (run,) = data["runs"]
     for result in run["results"]:
         assert run["tool"]["driver"]["rules"][result["ruleIndex"]]["id"] == result["ruleId"]

@@ -12,6 +12,7 @@ from diagrams import FAULTS
 from hypothesis import given
 from hypothesis import strategies as st
 from samples import SAMPLES
+from schemas import validate
 from trace_samples import REPORTS
 
 from dscheck.api.checks import check_text
@@ -52,7 +53,7 @@ def test_an_answer_comes_back_whole_and_is_what_its_schema_says(name):
     again = answer_from(text, "saved.json")
     assert again == ANSWERS[name]
     assert answer_as_json(again) == text  # with its times, which are not compared
-    jsonschema.validate(json.loads(text), SCHEMAS["verify" if name in REPORTS else "check"])
+    validate(json.loads(text), SCHEMAS["verify" if name in REPORTS else "check"])
 
 
 @pytest.mark.parametrize("name", SCHEMAS)
@@ -67,7 +68,7 @@ def test_a_closed_schema_rejects_what_is_not_described():
     data = told(SAMPLES["green"])
     data["files"][0]["checks"][0]["surprise"] = 1
     with pytest.raises(jsonschema.ValidationError):
-        jsonschema.validate(data, SCHEMAS["check"])
+        validate(data, SCHEMAS["check"])
 
 
 def test_a_diagram_with_every_fault_comes_back():

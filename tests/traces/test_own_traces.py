@@ -4,8 +4,8 @@ import json
 import re
 from pathlib import Path
 
-import jsonschema
 import pytest
+from schemas import validate
 
 from dscheck.cli.commands import run
 from dscheck.report.saved import answers
@@ -47,7 +47,7 @@ def test_verdict(command, verdict, check, capsys, monkeypatch):
 @pytest.mark.parametrize("path", sorted((ROOT / "traces").glob("*.jsonl")), ids=lambda path: path.name)
 def test_lines_keep_to_the_schema(path):
     for line in path.read_text("utf-8").splitlines():
-        jsonschema.validate(json.loads(line), SCHEMA)
+        validate(json.loads(line), SCHEMA)
 
 
 @pytest.mark.parametrize(("path", "command"), SIMULATED)
