@@ -17,6 +17,11 @@ from processes import Cost, ProgramFailed, completed, measured
 ROOT = Path(__file__).resolve().parents[1]
 SPECS = ROOT / "tests" / "peer_semantics"
 MOST_DEPTH = 4_000_000  # of SPIN's stack, while the depth of a model is not known
+# The search has threads of its own. One that a limit cuts at once would not tell the start: it looks for what grows.
+NOTING_THE_START = """import atexit, pathlib, time
+from dscheck.cli.main import main
+atexit.register(lambda: pathlib.Path("start").write_text(str(time.thread_time())))
+main()"""
 
 
 @dataclass(frozen=True)
@@ -28,14 +33,14 @@ class Ready:
         build: seconds that it took to make it ready, on the clock.
         environment: what the command needs besides.
         warm: is running it again a different thing, since something was kept?
-        start: the same without exploring, for tools whose start is no part of their search.
+        start: the file in which it notes the CPU seconds that were no part of its search, if there are any.
     """
 
     command: list[str | Path]
     build: float = 0.0
     environment: dict[str, str] = field(default_factory=dict)
     warm: bool = False
-    start: list[str | Path] | None = None
+    start: Path | None = None
 
 
 @dataclass(frozen=True)
@@ -126,7 +131,10 @@ def dscheck(engine: str) -> Tool:
         _copied(SPECS / f"{row.model}.dsc", row, "dscheck", spec)
         command = dscheck_command(spec, row.settings, engine, 1)
         environment = dscheck_environment(folder / "cache")
-        return Ready(command, environment=environment, warm=True, start=[*command, "--max-states", "1"])
+        command[1:3] = "-c", NOTING_THE_START
+        return Ready(
+            command, environment=environment, warm=True, start=folder / "start" if engine != "reference" else None
+        )
 
     def answer(cost: Cost) -> Answer:
         check = dscheck_report(cost, engine)

@@ -8,9 +8,8 @@ rounds.
 
 What is measured:
 - The rate is states per CPU second of the process that searches. Generating and compiling a checker is not part of it,
-  and for dscheck neither is the start of the interpreter, reading and emitting: the CPU seconds of the same command
-  with `--max-states 1` are taken off, both with a filled cache. In brackets: nothing taken off. A search of less than a
-  tenth of a second has no rate.
+  and for dscheck neither is the start of the interpreter, reading and emitting: the CPU seconds of Python's own thread
+  are taken off, with a filled cache. In brackets: nothing taken off. A search of less than 0.05 s has no rate.
 - Memory is the peak of resident bytes of that process, all of it (at least the 17 MB of the Python that started it).
 - The time to the verdict is on the clock, from the models to the answer, with everything that has to be compiled.
 """
@@ -25,11 +24,11 @@ from pathlib import Path
 
 from peer_models import ROWS, USUAL, Row
 from peer_tools import Tool, dscheck, jar_of_tlc, rumur, spin, tlc
-from processes import Cost, ProgramFailed, measured
+from processes import ProgramFailed, measured
 
 RATES = {"SPIN": 8, "Rumur": 10, "TLC": 50}  # dscheck's rate, as a multiple of theirs
 MEMORY = 0.5  # dscheck's bytes per state, of SPIN's
-SHORTEST = 0.1  # CPU seconds of a search that can be told from a start that varies by some hundredths
+SHORTEST = 0.05  # CPU seconds of a search that can be told from the end of its process
 
 
 @dataclass(frozen=True)
@@ -93,14 +92,9 @@ def one_round(tool: Tool, row: Row) -> Round:
         if answer.violated or answer.states != row.states or answer.transitions != row.transitions:
             raise ProgramFailed(f"{answer.states:,} states, {answer.transitions:,} transitions, {answer.violated=}")
         if ready.warm:
-            cost = _middle(ready.command, folder, ready.environment)
-        start = _middle(ready.start, folder, ready.environment).cpu if ready.start else 0.0
+            cost = measured(ready.command, folder, ready.environment)
+        start = float(ready.start.read_text()) if ready.start else 0.0
     return Round(answer.states, cost.cpu, start, cost.peak, verdict)
-
-
-def _middle(command: list[str | Path], folder: Path, environment: dict[str, str]) -> Cost:
-    """The median of five runs, for a difference of two short times is rough."""
-    return sorted((measured(command, folder, environment) for _ in range(5)), key=lambda each: each.cpu)[2]
 
 
 def figures_of(rounds: list[Round]) -> Figures:
