@@ -1,5 +1,6 @@
 """How far may a check go, and which checks are asked? One definition, read by command line, pytest and API."""
 
+import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, field, replace
@@ -8,8 +9,9 @@ from typing import Literal, get_args
 
 from dscheck.record import record
 
-StoreKind = Literal["plain", "tree", "fingerprint"]
+StoreKind = Literal["auto", "plain", "compact", "tree", "fingerprint"]
 STORES: tuple[StoreKind, ...] = get_args(StoreKind)
+_CLUSTER = r"auto|local:[1-9][0-9]?|(?!local:)([\w.-]+|\[[0-9a-fA-F:]+\]):[0-9]{1,5}"
 REDUCTIONS = ("values", "order", "dead", "symmetry")  # in the order in which they are applied
 
 
@@ -59,25 +61,35 @@ class NativeOptions:
 
     Attributes:
         workers: threads; None for one per core that the process may use.
-        store: how states are kept: as they are, compressed, or (inexact) as fingerprints.
+        store: how states are kept: `plain`, as they are; `compact`, also called `tree`; `auto`, the first until the
+            memory is full and then the second; or, which is not exact, each as a `fingerprint`.
         checkpoint: the folder that a check is saved in after every level, and goes on from; None for none.
+        disk: the folder in which the compact store keeps its states; None for the memory.
+        cluster: the Ray cluster that explores: `HOST:PORT`, `auto` for the one that this machine is in, or `local:N` to
+            start N workers here; None for this process.
     """
 
     _: KW_ONLY
     workers: int | None = None
-    store: StoreKind = "plain"
+    store: StoreKind = "auto"
     checkpoint: Path | None = None
+    disk: Path | None = None
+    cluster: str | None = None
 
     def __post_init__(self) -> None:
         if self.workers is not None and self.workers < 1:
             raise ValueError(f"workers is a number from 1, or None; not {self.workers!r}")
         if self.store not in STORES:
             raise ValueError(f"store is one of {', '.join(STORES)}; not {self.store!r}")
+        if self.cluster is not None and not re.fullmatch(_CLUSTER, self.cluster):
+            raise ValueError(f"cluster is HOST:PORT, auto, or local:N with N from 1 to 99; not {self.cluster!r}")
+        if self.store in {"plain", "fingerprint"} and (self.disk or self.cluster):
+            raise ValueError(f"on a disk and on a cluster the store is `compact`, not `{self.store}`")
 
     @property
     def needed(self) -> bool:
         """Does it ask for something that only the native engine can do?"""
-        return self.store != "plain" or self.checkpoint is not None
+        return self.store not in {"auto", "plain"} or self.checkpoint is not None or self.cluster is not None
 
 
 @record
@@ -134,8 +146,8 @@ class CheckOptions:
         wanted = reductions_in(self.reduce)
         if wanted and self.native.checkpoint is not None:
             raise ValueError("a search that is saved leaves nothing out")
-        if self.native.needed and self.engine not in {"auto", "native"}:
-            raise ValueError(f"stores and checkpoints are those of the native engine, not of `{self.engine}`")
+        if (self.native.needed or self.native.disk) and self.engine not in {"auto", "native"}:
+            raise ValueError(f"stores, clusters and checkpoints are those of the native engine, not of `{self.engine}`")
 
     def asks_for(self, name: str) -> bool:
         """Is this check asked for, by its own name or by that of its sweep?"""

@@ -17,7 +17,7 @@ from dscheck.answers.graph import GraphTooLarge
 from dscheck.answers.verdict import BlockResult, CheckResult, FileResult, Report
 from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.engines.engine import UnknownEngine, answer
-from dscheck.engines.refusals import CheckpointError
+from dscheck.engines.refusals import CheckpointError, PlaceError, usable_disk
 from dscheck.explore.finding import SearchEnd, Violation
 from dscheck.explore.guard import end_of, guarded
 from dscheck.explore.side_by_side import side_by_side
@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 
 MOST_WARNINGS = 20
 NOT_ASKED = "not asked: interrupted before"
-_TOLD_BY_THE_CALLER = (CheckpointError, GraphTooLarge, UnknownEngine)
+_TOLD_BY_THE_CALLER = (CheckpointError, GraphTooLarge, PlaceError, UnknownEngine)
 
 
 def check_paths(
@@ -59,7 +59,8 @@ def check_paths(
     """
     found = list(sources(paths))
     with _checkpoints(found, options) as folder:
-        return _check_sources(found, options, observer, folder, copies=copies if folder is None else 0)
+        is_alone = folder is not None or options.native.cluster is not None
+        return _check_sources(found, options, observer, folder, copies=0 if is_alone else copies)
 
 
 def answer_paths(paths: Sequence[Path | str], options: CheckOptions, *, observer: Observer = quiet) -> Report:
@@ -107,6 +108,8 @@ def _check_sources(
     blocks_only: bool = False,
     copies: int = 0,
 ) -> Report:
+    if options.native.disk is not None and options.native.cluster is None:
+        usable_disk(options.native.disk)  # now, and not when the memory is full
     files = list(found)
     stopped = Event()
 

@@ -48,7 +48,7 @@ def test_options(function, asked):
         constants={"N": "3", "EARLY": "true", "network.order": "fifo"},
         engine="python",
         limits=Limits(max_states=1, max_depth=2, timeout=3.0, max_memory=4),
-        native=NativeOptions(workers=5),
+        native=NativeOptions(workers=5, store="plain"),
     )
 
 

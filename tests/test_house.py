@@ -60,6 +60,8 @@ DEFERRED_MODULES = {
     ): "most runs search with the library of the last",
     ("dscheck.engines.native.interpreting.explore", "dscheck.explore.search"): "most systems can begin",
     ("dscheck.engines.native.attempt", "dscheck.engines.native.liveness"): "most checks ask for no progress",
+    ("dscheck.engines.native.stores", "dscheck.engines.native.large.compactly"): "most searches fit into the memory",
+    ("dscheck.engines.native.large.compactly", "dscheck.engines.native.large.cluster"): "only a cluster needs Ray",
     ("dscheck.cli.answering", "dscheck.cli.report_formats"): "most answers are text on a terminal",
     ("dscheck.cli.main", "dscheck.cli.commands"): "the collector of garbage waits first",
     ("dscheck.cli.commands", "dscheck.cli.fault"): "most runs have no fault to write down",
@@ -240,7 +242,9 @@ def test_checking_a_spec_loads_nothing_heavy(tmp_path: Path) -> None:
     assert "dscheck.language.grammar.shift_reduce" in loaded
     assert "dscheck.clocks" not in loaded, "its dataclasses would cost each run as much as all records together"
     deferred = {module for _, module in DEFERRED_MODULES} - {"dscheck", "dscheck.cli.commands"}
-    assert not loaded & (deferred | DEFERRED_LIBRARIES | {"hypothesis", "lark", "hashlib", "subprocess", "random"})
+    assert not loaded & (
+        deferred | DEFERRED_LIBRARIES | {"hypothesis", "lark", "ray", "hashlib", "subprocess", "random"}
+    )
 
 
 @pytest.mark.parametrize(

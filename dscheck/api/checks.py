@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from os import PathLike, fspath
+from pathlib import Path
 
 from dscheck import workflow
 from dscheck.answers.verdict import Report
@@ -23,8 +24,10 @@ def check(
     timeout: float | None = None,
     max_memory: int | None = None,
     workers: int | None = None,
-    store: StoreKind = "plain",
+    store: StoreKind = "auto",
     reduce: str = "auto",
+    disk: str | PathLike[str] | None = None,
+    cluster: str | None = None,
 ) -> Report:
     """Explore every interleaving of one or more specs and judge their checks; answer schedules and timing blocks.
 
@@ -43,19 +46,23 @@ def check(
         timeout: seconds after which to stop each check; the answer is then unknown.
         max_memory: bytes that the process may take before a check stops; the answer is then unknown.
         workers: threads of the native engine; one per core when None.
-        store: how the native engine keeps states: `plain`, `tree` or `fingerprint`.
+        store: how the native engine keeps states: `auto`, `plain`, `compact` or `fingerprint`.
         reduce: what a search may leave out: `auto`, `none`, `all`, or some of `values,dead,order,symmetry`.
+        disk: a folder to keep the states in when the memory is full.
+        cluster: a Ray cluster to explore on: `HOST:PORT`, `auto`, or `local:N`.
 
     Returns:
         The answers; printing the report reads as the command line does. Errors in a spec are in it too.
 
     Raises:
+        PlaceError: disk or cluster cannot be used.
         UnknownEngine: no engine has that name.
         ValueError: no spec has a check or block of one of these names, or the store is not one of the engine.
     """
     paths = [path] if isinstance(path, str | PathLike) else list(path)
     limits = Limits(max_states=max_states, max_depth=max_depth, timeout=timeout, max_memory=max_memory)
-    options = _options(checks, constants, engine, limits, NativeOptions(workers=workers, store=store), reduce)
+    native = NativeOptions(workers=workers, store=store, disk=None if disk is None else Path(disk), cluster=cluster)
+    options = _options(checks, constants, engine, limits, native, reduce)
     return _printable(workflow.check_paths([fspath(each) for each in paths], options), options)
 
 
@@ -70,8 +77,10 @@ def check_text(
     timeout: float | None = None,
     max_memory: int | None = None,
     workers: int | None = None,
-    store: StoreKind = "plain",
+    store: StoreKind = "auto",
     reduce: str = "auto",
+    disk: str | PathLike[str] | None = None,
+    cluster: str | None = None,
 ) -> Report:
     """The same as `check`, for the text of a spec.
 
@@ -85,15 +94,19 @@ def check_text(
         timeout: seconds after which to stop each check; the answer is then unknown.
         max_memory: bytes that the process may take before a check stops; the answer is then unknown.
         workers: threads of the native engine; one per core when None.
-        store: how the native engine keeps states: `plain`, `tree` or `fingerprint`.
+        store: how the native engine keeps states: `auto`, `plain`, `compact` or `fingerprint`.
         reduce: what a search may leave out: `auto`, `none`, `all`, or some of `values,dead,order,symmetry`.
+        disk: a folder to keep the states in when the memory is full.
+        cluster: a Ray cluster to explore on: `HOST:PORT`, `auto`, or `local:N`.
 
     Raises:
+        PlaceError: disk or cluster cannot be used.
         UnknownEngine: no engine has that name.
         ValueError: no spec has a check or block of one of these names, or the store is not one of the engine.
     """
     limits = Limits(max_states=max_states, max_depth=max_depth, timeout=timeout, max_memory=max_memory)
-    options = _options(checks, constants, engine, limits, NativeOptions(workers=workers, store=store), reduce)
+    native = NativeOptions(workers=workers, store=store, disk=None if disk is None else Path(disk), cluster=cluster)
+    options = _options(checks, constants, engine, limits, native, reduce)
     return _printable(workflow.check_text(source, options), options)
 
 

@@ -5,6 +5,7 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from math import inf
+from pathlib import Path
 from typing import Any, TypeVar
 
 import click
@@ -73,6 +74,17 @@ SET_OPTION = click.option(
     callback=_overrides,
     metavar="CONST=VALUE",
     help="Override a constant or setting that the check does not set itself.",
+)
+DISK_OPTION = click.option(
+    "--disk",
+    metavar="DIR",
+    type=click.Path(path_type=Path),
+    help="When the memory is full, keep the states in DIR.",
+)
+CLUSTER_OPTION = click.option(
+    "--cluster",
+    metavar="ADDRESS",
+    help="Explore on a Ray cluster: HOST:PORT, auto, or local:N to start N workers here.",
 )
 TIMEOUT_OPTION = click.option(
     "--timeout",

@@ -9,7 +9,15 @@ import click
 
 from dscheck import workflow
 from dscheck.answers.verdict import EXIT_INTERRUPTED, Report
-from dscheck.cli.answering import SET_OPTION, known_names, limits_from, shared_options, tell
+from dscheck.cli.answering import (
+    CLUSTER_OPTION,
+    DISK_OPTION,
+    SET_OPTION,
+    known_names,
+    limits_from,
+    shared_options,
+    tell,
+)
 from dscheck.cli.completing import check_names
 from dscheck.cli.console import complain, remark
 from dscheck.diagnostics import Complaint
@@ -58,10 +66,14 @@ def _engines(_context: click.Context, _option: click.Parameter, incomplete: str)
 @click.option(
     "--store",
     type=click.Choice(STORES),
-    default="plain",
+    metavar="NAME",
+    default="auto",
     show_default=True,
-    help="How the native engine keeps states: as they are, compressed, or as fingerprints, which is not exact.",
+    help="How states are kept: plain, compact (or tree), or by fingerprint, which is not exact; auto is plain until "
+    "the memory is full, then compact.",
 )
+@DISK_OPTION
+@CLUSTER_OPTION
 @click.option(
     "--checkpoint",
     metavar="DIR",
@@ -97,6 +109,8 @@ def check(
     engine: str,
     store: StoreKind,
     checkpoint: Path | None,
+    disk: Path | None,
+    cluster: str | None,
     graph: bool,
     watch: bool,
     certify: bool,
@@ -131,7 +145,9 @@ def check(
             counterexamples=counterexamples,
             witnesses=given["verbose"],
             graph=graph or given["form"] == "dot",
-            native=NativeOptions(workers=given["workers"], store=store, checkpoint=checkpoint),
+            native=NativeOptions(
+                workers=given["workers"], store=store, checkpoint=checkpoint, disk=disk, cluster=cluster
+            ),
         )
     except ValueError as error:
         raise click.UsageError(str(error)) from error

@@ -6,14 +6,16 @@ from typing import Any
 import click
 
 from dscheck import workflow
-from dscheck.cli.answering import limits_from, shared_options, tell
+from dscheck.cli.answering import CLUSTER_OPTION, DISK_OPTION, limits_from, shared_options, tell
 from dscheck.options import CheckOptions, NativeOptions
 
 
 @click.command()
 @click.argument("folder", metavar="DIR", type=click.Path(path_type=Path))
+@DISK_OPTION
+@CLUSTER_OPTION
 @shared_options
-def resume(folder: Path, **given: Any) -> int:
+def resume(folder: Path, disk: Path | None, cluster: str | None, **given: Any) -> int:
     """\b
     dscheck resume saved
     dscheck resume saved --timeout 3600
@@ -23,5 +25,9 @@ def resume(folder: Path, **given: Any) -> int:
     The specs and settings are those of then. Its limits are not: the search goes on until it is decided, or until a
     limit that is given now. What is found is saved in DIR again.
     """
-    options = CheckOptions(limits=limits_from(given), native=NativeOptions(workers=given["workers"]))
+    try:
+        native = NativeOptions(workers=given["workers"], disk=disk, cluster=cluster)
+    except ValueError as error:
+        raise click.UsageError(str(error)) from error
+    options = CheckOptions(limits=limits_from(given), native=native)
     return tell(lambda observer: workflow.resume(folder, options, observer=observer), given)

@@ -13,6 +13,7 @@ import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -177,6 +178,7 @@ def command_of(found: Sequence[Found], options: CheckOptions) -> dict[str, Any]:
         "constants": dict(options.constants),
         "workers": options.native.workers,
         "store": options.native.store,
+        "disk": options.native.disk and str(options.native.disk.absolute()),
     }
 
 
@@ -207,22 +209,30 @@ def options_of(folder: CheckpointFolder, now: CheckOptions) -> CheckOptions:
 
     Args:
         folder: has the command.
-        now: has the limits; workers that are given now come first.
+        now: has the limits and the cluster; workers and a disk that are given now come first.
 
     Raises:
         CheckpointError: the document is damaged.
     """
     with _damage_told(folder):
         command = folder.command
-        return CheckOptions(
+        then = CheckOptions(
             checks=tuple(command["checks"]),
             constants=dict(command["constants"]),
             engine="native",
             limits=now.limits,
             native=NativeOptions(
-                workers=now.native.workers or command["workers"], store=command["store"], checkpoint=folder.path
+                workers=now.native.workers or command["workers"],
+                store=command["store"],
+                checkpoint=folder.path,
+                disk=command.get("disk") and Path(command["disk"]),
             ),
         )
+    try:
+        native = replace(then.native, disk=now.native.disk or then.native.disk, cluster=now.native.cluster)
+    except ValueError as problem:
+        raise CheckpointError(f"{folder.path} cannot go on there: {problem}") from problem
+    return replace(then, native=native)
 
 
 @contextmanager

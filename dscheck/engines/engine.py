@@ -51,7 +51,7 @@ class EngineEntry(NamedTuple):
     about: str
 
 
-_NOT_BY_ITSELF = "a search that is saved, or has another store, is not reduced by itself"
+_NOT_BY_ITSELF = "a search that is saved, runs on a cluster, or has another store, is not reduced by itself"
 _REFERENCE = "dscheck.engines.python.reference"
 _NATIVE = "dscheck.engines.native"
 _REDUCING = "dscheck.engines.reductions.exploring"
@@ -217,7 +217,9 @@ def _natively(asked: _Asked, seen: Sequence[State] = (), started: float | None =
     except Refused as reason:
         if asked.options.checkpoint is not None:
             raise CheckpointError(f"{reason}; and only the native engine keeps checkpoints") from reason
-        return _instead(asked, str(reason), begun)
+        return _instead(
+            asked, f"{reason}; so the cluster was not used" if asked.options.cluster else str(reason), begun
+        )
     return found
 
 
@@ -240,7 +242,7 @@ def _interpreted(
     explore_at_once = _loaded(f"{_NATIVE}.interpreting.explore:explore_at_once")
     # One thread shows the same run each time, and small searches gain little by more.
     is_small = patience is not None or (asked.limits.max_states or LARGE) <= SMALL
-    options = NativeOptions(workers=1 if is_small else asked.options.workers, store=asked.options.store)
+    options = replace(asked.options, workers=1 if is_small else asked.options.workers, cluster=None)
     try:
         found: Exploration | Sequence[State] = explore_at_once(
             *asked[:-2], options, started=begun, patience=patience, symmetry=symmetry, first=first
@@ -345,6 +347,8 @@ def _with_less(
             return _stepwise(smaller, symmetry, first)
         if asked.options.checkpoint is not None:
             raise Refused("the search is saved")
+        if asked.options.cluster is not None:
+            raise Refused("only compiled C runs on a cluster")
         found = _interpreted(smaller, time.monotonic(), None, symmetry, first)
         if not isinstance(found, Exploration):
             raise Refused("the interpreter cannot explore it")

@@ -1,5 +1,7 @@
 """What can an engine not do? Reasons that are no fault of anybody, told before or instead of an answer."""
 
+from pathlib import Path
+
 from dscheck.diagnostics import Complaint
 
 
@@ -13,6 +15,27 @@ class TakesLong(Refused):
 
 class CheckpointError(Complaint):
     """A search that was to be saved, or to go on from a folder, cannot; the message says why and in which folder."""
+
+
+class PlaceError(Complaint):
+    """The disk or the cluster that a search was given cannot be used; the message says why."""
+
+
+def usable_disk(folder: Path) -> Path:
+    """The folder, which is made if it is not there.
+
+    Raises:
+        PlaceError: no file can be made in it.
+    """
+    import tempfile
+
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        tempfile.TemporaryFile(dir=folder).close()
+    except OSError as problem:
+        why = "it is no folder" if isinstance(problem, FileExistsError) else str(problem.strerror).lower()
+        raise PlaceError(f"states cannot be kept in {folder}: {why}", "give --disk a folder to write in") from problem
+    return folder
 
 
 class CompilerProblem(Refused):

@@ -30,6 +30,7 @@ class SearchEnd(StrEnum):
     LONG_CHANNEL = "long channel"
     TIMEOUT = "timeout"
     MAX_MEMORY = "max memory"
+    FULL_DISK = "full disk"
     INTERRUPTED = "interrupted"
 
 

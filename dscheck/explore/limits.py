@@ -20,6 +20,15 @@ def resident_bytes() -> int:
     return pages * os.sysconf("SC_PAGE_SIZE")
 
 
+def resident_bytes_without_files() -> int:
+    """The same without mapped files, whose pages the system takes back as it needs them; 0 where it does not tell."""
+    try:
+        _, pages, of_files, *_ = map(int, _STATM.read_text().split())
+    except OSError:
+        return 0
+    return (pages - of_files) * os.sysconf("SC_PAGE_SIZE")
+
+
 def peak_resident_bytes() -> int:
     """The most memory that this process ever had in use."""
     most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss

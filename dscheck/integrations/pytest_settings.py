@@ -21,7 +21,7 @@ def add_settings(parser: pytest.Parser) -> None:
         "dscheck_cache", "keep green verdicts until spec, settings or dscheck change", type="bool", default=True
     )
     parser.addini("dscheck_workers", "threads of the native engine; default: all cores, with xdist a share", default="")
-    parser.addini("dscheck_store", "how the native engine keeps states: plain, tree or fingerprint", default="plain")
+    parser.addini("dscheck_store", "how states are kept: auto, plain, compact or fingerprint", default="auto")
 
 
 def refuse_nonsense(config: pytest.Config) -> None:

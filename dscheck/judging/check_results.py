@@ -107,7 +107,8 @@ def going_on(result: CheckResult, options: CheckOptions) -> CheckResult:
     """The same; a check that is saved and not decided is not asked again but goes on."""
     if options.native.checkpoint is None or result.outcome is not Outcome.UNKNOWN:
         return result
-    return replace(result, replay=shlex.join(["dscheck", "resume", str(options.native.checkpoint)]))
+    cluster = ("--cluster", options.native.cluster) if options.native.cluster else ()
+    return replace(result, replay=shlex.join(["dscheck", "resume", str(options.native.checkpoint), *cluster]))
 
 
 def replay_command(checked: CheckedSpec, plan: Plan, options: CheckOptions) -> str:

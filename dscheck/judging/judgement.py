@@ -190,6 +190,8 @@ def end_text(end: SearchEnd, limits: Limits) -> str:
             return f"stopped after {limits.timeout:g} seconds"
         case SearchEnd.MAX_MEMORY:
             return f"stopped at {memory_limit_text()}"
+        case SearchEnd.FULL_DISK:
+            return "stopped where the disk took no more"
         case SearchEnd.SAMPLED:
             return "random runs found nothing, which proves nothing"
         case SearchEnd.FOUND:

@@ -12,6 +12,7 @@ from dscheck.engines.native.building.library import Model, runtime_library
 from dscheck.engines.native.emitting.slots import RUNTIME
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.native.preparing import Prepared, prepare
+from dscheck.engines.native.stores import in_a_store_that_holds_it
 from dscheck.engines.native.watching import Watch
 from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.engines.refusals import Refused
@@ -69,7 +70,7 @@ def compiled(cases: Sequence[Case], folder: Path, change: Callable[[str], str] =
     command = ["gcc", "-O0", "-std=c11", "-shared", "-fPIC", "-I", str(RUNTIME), "-o", str(library), *sources]
     subprocess.run(command, cwd=folder, check=True, timeout=300)
     loaded = ctypes.CDLL(str(library))
-    return [Model(loaded, f"case_{number}") for number in range(len(cases))]
+    return [Model(loaded, f"case_{number}", case.plan.text) for number, case in enumerate(cases)]
 
 
 def spoilt(cases: Sequence[Case], folder: Path, change: Callable[[str], str]) -> Iterator[Model]:
@@ -89,7 +90,7 @@ def explored(case: Case, model: Model, way: NativeOptions, limits: Limits) -> Ex
     stepper = ReferenceStepper(case.system, case.questions.formulas)
     failures = stepper.initial()[1]
     attempt = Attempt(case.plan, stepper, runtime, lambda _: False, failures, way)
-    found = attempt.run(model, Watch(limits, None, time.monotonic()))
+    found = in_a_store_that_holds_it(attempt, model, Watch(limits, None, time.monotonic()))
     if isinstance(found, Exploration):
         return found
     return explore_natively(case.system, case.questions, limits, lambda _: False, None, way)

@@ -22,7 +22,7 @@ UNLIMITED = 2**64 - 1
 
 
 class Store(IntEnum):
-    PLAIN, TREE, FINGERPRINT = range(3)
+    PLAIN, FINGERPRINT = range(2)
 
 
 class Status(IntEnum):
@@ -72,7 +72,7 @@ class Options(ctypes.Structure):
 
 
 class Finding(ctypes.Structure):
-    _fields_ = (("found", U32), ("position", U32), ("failure", U32), ("depth", U32))
+    _fields_ = (("found", U32), ("length", U32), ("position", U64), ("failure", U32), ("depth", U32))
 
 
 class Report(ctypes.Structure):
@@ -143,7 +143,9 @@ def compile_all(commands: Sequence[Sequence[str]]) -> None:
 
 def compile_command(output: Path, words: int, *more: str, main: str = "") -> list[str]:
     """Compile the runtime, the grid, and a program around it if `main` names one."""
-    sources = sorted(RUNTIME.glob("*/*.c")) + [MODELS / "grid.c"] + ([MODELS / main] if main else [])
+    rooms = ("store", "graph", "search", *(("compact", "share", "program") if main else ()))
+    sources = [path for room in rooms for path in sorted(RUNTIME.glob(f"{room}/*.c"))]
+    sources += [MODELS / "grid.c"] + ([MODELS / main] if main else [])
     folders = ("-I", str(RUNTIME), "-I", str(MODELS))
     return ["gcc", *WARNINGS, f"-DWORDS={words}", *more, *folders, "-o", str(output), *map(str, sources)]
 

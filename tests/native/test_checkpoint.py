@@ -78,7 +78,7 @@ def answer(kept: Path) -> list[dict[str, object]]:
     return told(resume(kept))
 
 
-@pytest.fixture(scope="module", params=["plain", "tree", "fingerprint"])
+@pytest.fixture(scope="module", params=["plain", "compact", "fingerprint"])
 def whole(request, tmp_path_factory) -> tuple[str, list[dict[str, object]], int]:
     """A store, the answer of a search that nobody ended, and how often it changed files."""
     process = start(tmp_path_factory.mktemp("whole"), "--store", request.param)

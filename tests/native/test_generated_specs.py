@@ -32,8 +32,8 @@ FEATURES = {
 WAYS = [
     NativeOptions(workers=1),
     NativeOptions(workers=2),
-    NativeOptions(workers=1, store="tree"),
-    NativeOptions(workers=2, store="tree"),
+    NativeOptions(workers=1, store="compact"),
+    NativeOptions(workers=2, store="compact"),
     NativeOptions(workers=1, store="fingerprint"),
 ]
 MOST = 3_000  # states that a spoilt model may reach before it is given up

@@ -21,6 +21,7 @@ from dscheck.engines.native.building.structs import (
     Store,
     questions_struct,
 )
+from dscheck.engines.native.large import share
 from dscheck.engines.refusals import CompilerProblem
 
 STRUCTS = {
@@ -38,6 +39,9 @@ STRUCTS = {
     "loop_question": structs.LoopQuestionStruct,
     "loop_step": structs.LoopStepStruct,
     "loop": structs.LoopStruct,
+    "piece": share.PieceStruct,
+    "share_options": share.ShareOptionsStruct,
+    "tally": share.Tally,
 }
 ENUMS = {"store_kind": (Store, "STORE_"), "search_status": (Status, "SEARCH_")}
 CONSTANTS = {
@@ -46,6 +50,7 @@ CONSTANTS = {
     "SEARCH_PARTS": structs.MOST_PARTS,
     "PENDING_QUIET": structs.QUIET,
     "FAIR_COLUMNS": structs.FAIR_COLUMNS,
+    "ORDINAL_BITS": share.ORDINAL_BITS,
     "LOOP_LOST": structs.LOOP_LOST,
 }
 
@@ -132,7 +137,7 @@ def told(cache_of_module):
     rows = [row for struct, mirror in STRUCTS.items() for row in rows_of(struct, mirror)]
     rows += [f"(size_t){name}" for name in CONSTANTS]
     rows += [f"(size_t){prefix}{each.name}" for mirror, prefix in ENUMS.values() for each in mirror]
-    text = '#include "search.h"\nconst size_t told[] = {' + ", ".join(rows) + "};\n"
+    text = '#include "share.h"\nconst size_t told[] = {' + ", ".join(rows) + "};\n"
     (library,) = libraries([Recipe("layout", (("layout.c", text),), texts("*.h"), ("-fPIC",))])
     return dict(zip(rows, (ctypes.c_size_t * len(rows)).in_dll(library, "told"), strict=True))
 
@@ -187,7 +192,7 @@ class TestModels:
 
 
 class TestSearch:
-    @pytest.mark.parametrize("store", [Store.PLAIN, Store.TREE])
+    @pytest.mark.parametrize("store", [Store.PLAIN, Store.FINGERPRINT])
     def test_the_whole_grid(self, store, grid):
         runtime, model = grid
         with Search(runtime, model, questions(), SearchOptions(workers=2, store=store)) as search:

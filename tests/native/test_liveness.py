@@ -38,7 +38,6 @@ pytestmark = pytest.mark.skipif(shutil.which("gcc") is None, reason="there is no
 WAYS = [
     NativeOptions(workers=1),
     NativeOptions(workers=3),
-    NativeOptions(workers=2, store="tree"),
     NativeOptions(workers=2, store="fingerprint"),
 ]
 FEATURES = {
@@ -322,7 +321,7 @@ def checks(process: subprocess.CompletedProcess[str]) -> list[object]:
 
 
 @pytest.mark.parametrize(
-    "store", ["plain", *(pytest.param(name, marks=pytest.mark.slow) for name in ("tree", "fingerprint"))]
+    "store", ["plain", *(pytest.param(name, marks=pytest.mark.slow) for name in ("compact", "fingerprint"))]
 )
 def test_a_search_that_was_killed_goes_on_and_finds_the_same(store: str, tmp_path: Path) -> None:
     text = LOCK.read_text("utf-8").replace(

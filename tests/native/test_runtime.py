@@ -70,10 +70,9 @@ def test_counts(runtimes: dict[int, Runtime], words: int, store: int, workers: i
 
 
 @WORKERS
-@pytest.mark.parametrize("store", [Store.PLAIN, Store.TREE])
-def test_parents_lead_to_the_initial_state_by_shortest_runs(runtime: Runtime, store: int, workers: int) -> None:
+def test_parents_lead_to_the_initial_state_by_shortest_runs(runtime: Runtime, workers: int) -> None:
     runtime.set_grid(6, 6, wraps=True, false_at=17)
-    with Search(runtime, Asked(store=store, workers=workers)) as search:
+    with Search(runtime, Asked(workers=workers)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         position = search.findings[Group.ALWAYS_FALSE].position
@@ -366,7 +365,12 @@ def test_parts_of_another_search_are_refused(runtime: Runtime) -> None:
         assert search.next_level() == Status.AT_LEVEL
         copy.update(search.parts())
     parts = copy.as_parts()
-    for other in (Asked(store=Store.TREE), Asked(pending=[0]), Asked(runs=[(False, (1, 0))]), Asked(max_states=2)):
+    for other in (
+        Asked(store=Store.FINGERPRINT),
+        Asked(pending=[0]),
+        Asked(runs=[(False, (1, 0))]),
+        Asked(max_states=2),
+    ):
         with Search(runtime, other) as search:
             assert search.restore(parts) == 0
     for missing in range(len(parts)):
@@ -388,5 +392,5 @@ def test_sanitizers(tmp_path: Path, sanitizers: str, workers: list[str]) -> None
     program = tmp_path / "drive"
     flags = ("-g", f"-fsanitize={sanitizers}", "-fno-sanitize-recover=all")
     compile_all([compile_command(program, 3, *flags, main="drive.c")])
-    ran = subprocess.run([program, *workers], capture_output=True, text=True, timeout=300, check=False)
+    ran = subprocess.run([program, *workers], cwd=tmp_path, capture_output=True, text=True, timeout=300, check=False)
     assert (ran.returncode, ran.stdout) == (0, "fine\n"), ran.stdout + ran.stderr

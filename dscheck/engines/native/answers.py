@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dscheck.engines.native.building.library import NativeFinding, Search
 from dscheck.engines.native.building.structs import RunState
-from dscheck.engines.native.schedules import Schedules
+from dscheck.engines.native.schedules import Schedules, Traced
 from dscheck.explore.finding import Answers
 from dscheck.explore.questions import DEADLOCK, ProgressQuestion, PropertyKind, Questions, RunQuestion
 from dscheck.explore.stepper import Edge
@@ -21,7 +21,7 @@ _FAILURES = tuple(FAILURES)  # by number
 
 
 def answers_of(
-    system: System, questions: Questions, search: Search, schedules: Schedules, failures: Sequence[Failed]
+    system: System, questions: Questions, search: Search | Traced, schedules: Schedules, failures: Sequence[Failed]
 ) -> Answers:
     """The answers of a search that has ended.
 
@@ -76,7 +76,7 @@ class _Formula(NamedTuple):
 
 
 class _Reader:
-    def __init__(self, system: System, questions: Questions, search: Search, schedules: Schedules) -> None:
+    def __init__(self, system: System, questions: Questions, search: Search | Traced, schedules: Schedules) -> None:
         self.system = system
         self.questions = questions
         self.search = search
@@ -184,6 +184,7 @@ class _Reader:
 
     def _run(self, number: int) -> None:
         question = self.questions.runs[number]
+        assert isinstance(self.search, Search), "runs are judged on a recorded graph"
         match self.search.run_state(number):
             case RunState.ANSWERED:
                 schedule, _ = self.schedules.through(*self.search.run(number))

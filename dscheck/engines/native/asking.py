@@ -9,12 +9,15 @@ from dscheck.engines.refusals import Refused
 from dscheck.explore.questions import DEADLOCK, Questions
 from dscheck.model.expressions import FAILURES
 from dscheck.model.layout import State
-from dscheck.model.system import Obligation, System
+from dscheck.model.system import Obligation, System, Variable
 from dscheck.semantics.fairness import Owed
 
 PARTS = 8  # bits of the first item of each obligation in a list, for the number of parts; the others tell which it is
 _QUIET = 1 << 31  # PENDING_QUIET of search.h
 _LARGEST_COEFFICIENT = 2**31 - 1  # of a counter in a bound: an int32_t of search.h, into which ctypes would cut it
+
+# A variable with its indices, and the mask of its bits in all words of a state, the first word lowest.
+SlotBits = tuple[tuple[Variable, tuple[int, ...]], int]
 
 
 class Packs(Protocol):
@@ -25,6 +28,9 @@ class Packs(Protocol):
 
     def unpack(self, words: tuple[int, ...]) -> State:
         """The state that has these words."""
+
+    def slot_bits(self) -> Iterator[SlotBits]:
+        """Where each slot stands; all other bits are zero."""
 
     def owed(self, obligations: Sequence[Obligation], items: Sequence[int]) -> Iterator[Owed]:
         """The obligations that a list stands for, as the model told them; `obligations` are those of the system."""

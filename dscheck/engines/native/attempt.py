@@ -1,13 +1,14 @@
 """What does one native search find? The questions of a plan, answered by C and told in the terms of the system."""
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from dscheck.answers.verdict import Statistics
 from dscheck.engines.native.answers import answers_of
 from dscheck.engines.native.asking import Plan, native_questions
 from dscheck.engines.native.building.folder import place
 from dscheck.engines.native.building.library import HasStruct, Runtime, Search
-from dscheck.engines.native.building.structs import SearchOptions, Status, Store
+from dscheck.engines.native.building.structs import ReportStruct, SearchOptions, Status, Store
 from dscheck.engines.native.schedules import Schedules
 from dscheck.engines.native.watching import Saves, Watch
 from dscheck.explore.cores import usable_cores
@@ -40,8 +41,15 @@ class Attempt:
     options: NativeOptions
     seen: Sequence[State] = ()
 
+    @property
+    def of_the_graph(self) -> tuple[str, ...]:
+        """Names of the properties that are judged on the recorded graph: bounds and progress."""
+        questions = self.plan.questions
+        names = [each.property.name for each in questions.runs] + [each.property.name for each in questions.progress]
+        return tuple(dict.fromkeys(names))
+
     def run(self, model: HasStruct, watch: Watch, saving: Saves | None = None) -> Exploration | int:
-        """What was found; if the search was given up, the number of the width that was too small.
+        """What is found in the plain store, or by fingerprints; if it is given up, the number of a width too small.
 
         Args:
             model: of the plan.
@@ -51,7 +59,7 @@ class Attempt:
         questions = native_questions(self.plan.questions, self.stop_at)
         searching = SearchOptions(
             workers=self.options.workers or usable_cores(),
-            store=Store[self.options.store.upper()],
+            store=Store.FINGERPRINT if self.options.store == "fingerprint" else Store.PLAIN,
             pause_at_levels=saving is not None and saving.wanted,
             keep_edges=bool(questions.runs),
             small=watch.patience is not None,
@@ -62,7 +70,7 @@ class Attempt:
         try:
             search = Search(self.runtime, model, questions, searching)
         except MemoryError:
-            return self._exploration(SearchEnd.MAX_MEMORY, None, Answers(), watch)
+            return self.exploration(SearchEnd.MAX_MEMORY, ReportStruct(), Answers(), watch)
         with search:
             if saving is not None:
                 saving.begin(search)
@@ -85,7 +93,8 @@ class Attempt:
 
                 progress = NativeProgress(self.plan, search, schedules, watch)
                 end = progress.judge(answers) or end
-            return self._exploration(end, search, answers, watch)
+            found = self.exploration(end, search.report(), answers, watch)
+            return replace(found, fired=tuple(search.fired()), branches=bytes(search.branches()))
 
     def _seeded(self, search: Search, watch: Watch) -> tuple[SearchEnd | None, Status]:
         """Put the initial states in; why that was given up, if it was: each is judged, which may take long."""
@@ -99,10 +108,9 @@ class Attempt:
         found = (search.state(position) for position in range(0, count, max(1, count // _MOST_SEEN)))
         return [self.plan.packing.unpack(words) for words in found if words is not None and any(words)]
 
-    def _exploration(self, end: SearchEnd, search: Search | None, answers: Answers, watch: Watch) -> Exploration:
-        questions, system = self.plan.questions, self.plan.system
-        report = None if search is None else search.report()
-        states = 0 if report is None else report.states
+    def exploration(self, end: SearchEnd, report: ReportStruct, answers: Answers, watch: Watch) -> Exploration:
+        """What a search found that ended so and got so far, as yet without the rules and branches that it took."""
+        questions, system, states = self.plan.questions, self.plan.system, report.states
         notes = [place().remark] if place().remark else []
         if end is SearchEnd.MAX_MEMORY and not states:
             own = resident_bytes() / 1e6
@@ -112,14 +120,14 @@ class Attempt:
             end,
             Statistics(
                 states=states,
-                transitions=0 if report is None else report.transitions,
-                depth=0 if report is None else report.depth,
+                transitions=report.transitions,
+                depth=report.depth,
                 seconds=watch.seconds,
                 peak_memory_bytes=peak_resident_bytes(),
                 complete=end is SearchEnd.EXHAUSTED,
             ),
-            fired=(0,) * len(system.rules) if search is None else tuple(search.fired()),
-            branches=bytes(2 * len(system.branches)) if search is None else bytes(search.branches()),
+            fired=(0,) * len(system.rules),
+            branches=bytes(2 * len(system.branches)),
             engine=NAME,
             notes=tuple(notes),
             assumptions=(missed_text(states),) if self.options.store == "fingerprint" else (),

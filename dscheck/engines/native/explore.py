@@ -10,6 +10,7 @@ from dataclasses import replace
 from dscheck.engines.native.attempt import NAME, Attempt
 from dscheck.engines.native.preparing import prepare, remember
 from dscheck.engines.native.saving import Saving
+from dscheck.engines.native.stores import in_a_store_that_holds_it
 from dscheck.engines.native.watching import Watch
 from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.explore.finding import Exploration
@@ -64,7 +65,7 @@ def explore_natively(
             runtime, model = plan.compiled(watch.seconds_left)
             attempt = Attempt(plan, stepper, runtime, stop_at, failures, options)
             saving.identify(plan, options)
-            found = attempt.run(model, watch, saving)
+            found = in_a_store_that_holds_it(attempt, model, watch, saving)
             if isinstance(found, Exploration):
                 remember(plan)
                 return replace(found, notes=(*found.notes, saving.remark)) if saving.remark else found

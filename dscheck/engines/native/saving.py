@@ -2,6 +2,7 @@
 
     FOLDER/state.json      which files, how much of each, with checksums; and what has to be the same to go on
     FOLDER/PART.NUMBER     the bytes of one part of the search
+    FOLDER/levels/         of the compact store: a `state.json` of its own, and a journal that each share writes
 
 Files only grow: a level adds what is new at their ends, and `state.json` is replaced when that is on the disk. So what
 the old `state.json` tells of is untouched whenever the process ends. A part that has been written several times over
@@ -12,7 +13,7 @@ import mmap
 import os
 import time
 import zlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import field
 from hashlib import blake2b
@@ -22,6 +23,7 @@ from typing import Any
 from dscheck.engines.checkpoints import read_whole, sync_folder, told, write_whole
 from dscheck.engines.native.building.library import Buffer, Part, Search
 from dscheck.engines.native.preparing import Prepared, prepare_with
+from dscheck.engines.native.watching import SavedLevels
 from dscheck.engines.refusals import CheckpointError
 from dscheck.explore.questions import Questions
 from dscheck.model.layout import State
@@ -30,8 +32,9 @@ from dscheck.options import NativeOptions
 from dscheck.record import mutable, record
 from dscheck.version import version
 
-FORMAT = 1
+FORMAT = 2
 STATE = "state.json"
+LEVELS = "levels"
 _PIECE = 1 << 24  # bytes written, or checked, at once
 _MOST_WASTE = 3  # a file may be so many times as long as what it stands for
 _LONGEST_PAUSE = 1.0  # seconds of work that may be lost where levels are shorter than it takes to save them
@@ -79,6 +82,7 @@ class Saving:
         restored: does the search go on from one?
         remark: why it does not, although there is one; empty when it does.
         seconds_before: time that earlier processes took for it.
+        levels: what is kept of it in the compact store; None for nothing.
     """
 
     def __init__(self, folder: Path | None) -> None:
@@ -86,9 +90,12 @@ class Saving:
         self.restored = False
         self.remark = ""
         self.seconds_before = 0.0
+        self.levels: SavedLevels | None = None
+        self._known_levels: dict[str, Any] | None = None
         self._kept: dict[str, _Kept] = {}
         self._known: dict[str, Any] | None = None
         self._identity: dict[str, Any] = {}
+        self._has_graph = False
         self._number = 0  # of the files
         self._last_end = self._last_took = 0.0
 
@@ -103,6 +110,8 @@ class Saving:
         saving = Saving(folder)
         if folder is not None and (folder / STATE).exists():
             saving._known = read_whole(folder / STATE)
+        if folder is not None and (folder / LEVELS / STATE).exists():
+            saving._known_levels = read_whole(folder / LEVELS / STATE)
         yield saving
 
     @property
@@ -118,13 +127,21 @@ class Saving:
         Raises:
             Refused: it cannot be packed any more.
         """
-        if self._known is None:
+        known = self._known or self._known_levels
+        if known is None:
             return None
-        widths = self._known.get("widths")
+        widths = known.get("widths")
         return prepare_with(system, questions, initial, widths if isinstance(widths, dict) else {})
 
     def identify(self, plan: Prepared, options: NativeOptions) -> None:
-        """Say which search is going to be saved: one with another plan could not go on from what is kept."""
+        """Say which search is going to be saved.
+
+        What another version kept, or this one when it packed the states differently, is given up.
+
+        Raises:
+            CheckpointError: what is kept is damaged.
+        """
+        self._has_graph = bool(plan.questions.runs or plan.questions.progress)
         self._identity = {
             "dscheck": version(),
             "format": FORMAT,
@@ -132,21 +149,24 @@ class Saving:
             "store": options.store,
             "widths": dict(plan.widths),
         }
+        if any(known and known | self._identity != known for known in (self._known, self._known_levels)):
+            self.remark = f"what {self.folder} holds does not fit the search of this dscheck, which began again"
+            self.forget()
+        if known := self._known_levels:
+            try:
+                marks = [(int(length), int(checksum)) for length, checksum in known["marks"]]
+                self.levels = SavedLevels(bool(known["numbered"]), marks, float(known["seconds"]))
+            except (KeyError, TypeError, ValueError) as problem:
+                raise CheckpointError(f"{self.journals() / STATE} is damaged") from problem
 
     def begin(self, search: Search) -> None:
         """Get ready to save `search`, which has not begun, after filling it with what is kept.
-
-        What another version kept, or this one when it packed the states differently, is given up.
 
         Raises:
             CheckpointError: what is kept is damaged, or there is no room for it.
         """
         known = self._known
         if self.folder is None or known is None:
-            return
-        if {key: known.get(key) for key in self._identity} != self._identity:
-            self.remark = f"what {self.folder} holds does not fit the search of this dscheck, which began again"
-            self.forget()
             return
         try:
             self._number, self.seconds_before = int(known["number"]), float(known["seconds"])
@@ -161,6 +181,10 @@ class Saving:
 
     def forget(self) -> None:
         """What is kept has become useless: the search starts again with other widths."""
+        self.forget_levels()
+        self._forget_parts()
+
+    def _forget_parts(self) -> None:
         self.restored = False
         self._known = None
         self._kept = {}
@@ -168,6 +192,13 @@ class Saving:
             with told(self.folder):
                 (self.folder / STATE).unlink(missing_ok=True)
                 self._remove_others()
+
+    def forget_levels(self) -> None:
+        """See `Saves`."""
+        self.levels = self._known_levels = None
+        if self.folder is not None:
+            with told(self.folder):
+                (self.folder / LEVELS / STATE).unlink(missing_ok=True)
 
     def _part(self, name: str, kept: _Kept) -> Part:
         """The bytes that are kept, as one array.
@@ -215,7 +246,7 @@ class Saving:
         Raises:
             CheckpointError: it cannot be written; what was kept before still is.
         """
-        if self.folder is None or time.monotonic() - self._last_end < min(_LONGEST_PAUSE, 4 * self._last_took):
+        if self.folder is None or not self._is_due():
             return
         begun = time.monotonic()
         parts = search.parts()
@@ -230,6 +261,32 @@ class Saving:
                 self._remove_others()  # half of what would have been kept takes room, most likely where none is left
             raise
         self._last_end = time.monotonic()
+        self._last_took = self._last_end - begun
+
+    def _is_due(self) -> bool:
+        return time.monotonic() - self._last_end >= min(_LONGEST_PAUSE, 4 * self._last_took)
+
+    def journals(self) -> Path:
+        """See `Saves`; it is made if it is not there."""
+        assert self.folder is not None
+        with told(self.folder):
+            (self.folder / LEVELS).mkdir(exist_ok=True)
+        return self.folder.absolute() / LEVELS
+
+    def save_levels(self, marked: Callable[[], SavedLevels]) -> None:
+        """See `Saves`."""
+        if self.levels is not None and not self._is_due():
+            return
+        begun, folder, levels = time.monotonic(), self.journals(), marked()
+        kept = {"numbered": levels.numbered, "marks": levels.marks, "seconds": levels.seconds}
+        with told(folder):
+            sync_folder(folder)
+            write_whole(folder / STATE, self._identity | kept)
+        if self.levels is None and not self._has_graph:  # the plain store will not be asked again
+            if self._known is not None and not self.restored:
+                self.remark = f"what {self.folder} holds is of the plain store, so the cluster began again"
+            self._forget_parts()
+        self.levels, self._last_end = levels, time.monotonic()
         self._last_took = self._last_end - begun
 
     def _write_all(self, search: Search, parts: Sequence[Part], seconds: float) -> None:

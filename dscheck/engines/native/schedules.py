@@ -7,13 +7,46 @@ on, taking the step whose successor has the fingerprint that is known.
 from collections.abc import Callable, Iterable, Sequence
 
 from dscheck.engines.native.asking import Packs
-from dscheck.engines.native.building.library import Search
+from dscheck.engines.native.building.library import NativeFinding, Search
 from dscheck.explore.stepper import Edge, OwingEdge, Stepper
 from dscheck.model.layout import State
 from dscheck.model.system import Obligation
 from dscheck.record import record
 from dscheck.semantics.fairness import Identity, identity
 from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
+
+
+class Traced:
+    """What is left of a search whose store has no positions: the runs to its findings, told as a `Search` tells them.
+
+    Attributes:
+        found: the findings, by their numbers.
+    """
+
+    def __init__(self, initial: Sequence[tuple[int, ...]], findings: int) -> None:
+        self.found: list[NativeFinding | None] = [None] * findings
+        self._states = list(initial)
+        self._parents: list[int | None] = [None] * len(initial)
+
+    def add(self, position: int, states: Sequence[tuple[int, ...]]) -> int:
+        """Keep a run from `position` through these states; the position of its end."""
+        for state in states:
+            self._parents.append(position)
+            position = len(self._states)
+            self._states.append(state)
+        return position
+
+    def findings(self) -> list[NativeFinding | None]:
+        """See `Search`."""
+        return self.found
+
+    def state(self, position: int) -> tuple[int, ...]:
+        """See `Search`."""
+        return self._states[position]
+
+    def parent(self, position: int) -> int | None:
+        """See `Search`."""
+        return self._parents[position]
 
 
 @record
@@ -27,7 +60,7 @@ class Schedules:
         initial: the initial states, which have the first positions.
     """
 
-    search: Search
+    search: Search | Traced
     packing: Packs
     stepper: Stepper
     initial: Sequence[State]
@@ -127,8 +160,10 @@ class Schedules:
         if words is not None:
             there = self.packing.unpack(words)
             return lambda state: state == there
-        mark = self.search.fingerprint(position)
-        return lambda state: self.search.fingerprint_of(self.packing.pack(state)) == mark
+        search = self.search
+        assert isinstance(search, Search), "only fingerprints stand for states"
+        mark = search.fingerprint(position)
+        return lambda state: search.fingerprint_of(self.packing.pack(state)) == mark
 
 
 def _unknown_step(position: int) -> NotConfirmed:

@@ -2,15 +2,17 @@
 
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Protocol
 
 from dscheck.engines.native.building.library import Search
-from dscheck.engines.native.building.structs import Status
+from dscheck.engines.native.building.structs import ReportStruct, Status
 from dscheck.explore.finding import SearchEnd
 from dscheck.explore.limits import memory_limit, resident_bytes
 from dscheck.options import Limits
 from dscheck.progress import Observer, Progress
+from dscheck.record import record
 
 _SLICE = 50  # milliseconds that a wait may take: as long may Ctrl-C and the clock be unheard
 _TELL_EVERY = 0.2  # seconds between two looks at the memory and two calls of the observer
@@ -22,7 +24,31 @@ _ENDS = {
     Status.MAX_DEPTH: SearchEnd.MAX_DEPTH,
     Status.MAX_MEMORY: SearchEnd.MAX_MEMORY,
     Status.NO_MEMORY: SearchEnd.MAX_MEMORY,  # the system refused before the limit was reached
+    Status.NO_DISK: SearchEnd.FULL_DISK,
 }
+
+
+class Watched(Protocol):
+    """What is needed of a `Search` to stand by a long call of it."""
+
+    in_use: threading.Lock
+
+    def report(self) -> ReportStruct: ...  # noqa: D102
+
+
+@record
+class SavedLevels:
+    """How far the journals of a search in the compact store can be relied on.
+
+    Attributes:
+        numbered: have the values of parts numbers there?
+        marks: per share, the length of its journal in bytes, and their checksum.
+        seconds: that the search took so far.
+    """
+
+    numbered: bool
+    marks: Sequence[tuple[int, int]]
+    seconds: float
 
 
 class Saves(Protocol):
@@ -32,10 +58,12 @@ class Saves(Protocol):
         wanted: is it to be kept?
         restored: does it go on from what was kept?
         seconds_before: time that earlier processes took for it.
+        levels: what is kept of it in the compact store; None for nothing.
     """
 
     restored: bool
     seconds_before: float
+    levels: SavedLevels | None
 
     @property
     def wanted(self) -> bool: ...  # noqa: D102
@@ -46,6 +74,15 @@ class Saves(Protocol):
     def save(self, search: Search, seconds: float) -> None:
         """Keep a search that is paused between two levels, and took so many seconds."""
 
+    def journals(self) -> Path:
+        """The folder in which the shares of the compact store keep their levels."""
+
+    def save_levels(self, marked: Callable[[], SavedLevels]) -> None:
+        """Keep how far they have come, unless that was done a moment ago; `marked` makes their journals last."""
+
+    def forget_levels(self) -> None:
+        """The journals are going to be emptied."""
+
 
 class Watch:
     """Stands by a search until it ends.
@@ -53,6 +90,8 @@ class Watch:
     Attributes:
         limits: when to end it early.
         most_memory: bytes that the process may take.
+        memory: tells how many it takes.
+        seconds_before: time that earlier processes took for the search.
         patience: seconds after which a search is given up, although it reached no limit; None for never.
         is_out_of_patience: was one given up?
     """
@@ -72,12 +111,13 @@ class Watch:
         self._started = started
         self._told = time.monotonic()
         self.most_memory = memory_limit(limits.max_memory)
-        self._before = 0.0
+        self.memory: Callable[[], int] = resident_bytes
+        self.seconds_before = 0.0
 
     @property
     def seconds(self) -> float:
         """Since the check began, in this process and in those that it goes on from."""
-        return self._before + time.monotonic() - self._started
+        return self.seconds_before + time.monotonic() - self._started
 
     @property
     def seconds_left(self) -> float | None:
@@ -87,7 +127,7 @@ class Watch:
 
     def run(self, search: Search, saving: Saves | None) -> SearchEnd | None:
         """Why the search ended; None when a width was too small."""
-        self._before = 0.0 if saving is None else saving.seconds_before
+        self.seconds_before = 0.0 if saving is None else saving.seconds_before
         try:
             end = self.glance(search)  # a small search would be over before it is looked at
             if end is not None:
@@ -112,7 +152,7 @@ class Watch:
         """What it means that a search ended by itself in `status`; None when a width was too small."""
         return None if status is Status.OVERFLOW else _ENDS[status]
 
-    def follow(self, search: Search, job: Callable[[], None], give_up: Callable[[], None]) -> SearchEnd | None:
+    def follow(self, search: Watched, job: Callable[[], None], give_up: Callable[[], None]) -> SearchEnd | None:
         """Run `job`, a long call of `search`, in a thread; why it had to be given up, if it had to.
 
         Args:
@@ -158,7 +198,7 @@ class Watch:
         # A width that was too small just before would let the search start again, although nobody waits for it.
         return end if status in {Status.STOPPED, Status.OVERFLOW} else self.end_of(status)
 
-    def glance(self, search: Search) -> SearchEnd | None:
+    def glance(self, search: Watched) -> SearchEnd | None:
         """Why the limits end what is being done; None when they do not."""
         now = time.monotonic()
         if self.seconds_left == 0:
@@ -169,7 +209,7 @@ class Watch:
         if now - self._told < _TELL_EVERY:
             return None
         self._told = now
-        memory = resident_bytes()
+        memory = self.memory()
         if self._observer is not None:
             report = search.report()
             self._observer(
@@ -179,7 +219,7 @@ class Watch:
                     queue=report.queue,
                     depth=report.depth,
                     seconds=self.seconds,
-                    memory_bytes=memory,
+                    memory_bytes=max(memory, report.bytes),
                 )
             )
         return SearchEnd.MAX_MEMORY if memory > self.most_memory else None

@@ -48,9 +48,11 @@ class Model:
 
     Attributes:
         struct: its C struct, which lives as long as this.
+        text: the C that it was made of, for other machines.
     """
 
-    def __init__(self, library: ctypes.CDLL, symbol: str = SYMBOL) -> None:
+    def __init__(self, library: ctypes.CDLL, symbol: str = SYMBOL, text: str = "") -> None:
+        self.text = text
         try:
             self.struct = ModelStruct.in_dll(library, symbol)
         except ValueError as problem:
@@ -107,7 +109,7 @@ def both_libraries(text: str, seconds: float | None = None) -> tuple[Runtime, Mo
         CompilerProblem: why they cannot be had.
     """
     runtime, model = _libraries([runtime_recipe(), model_recipe(text)], seconds)
-    return Runtime(runtime), Model(model)
+    return Runtime(runtime), Model(model, text=text)
 
 
 def _libraries(recipes: Sequence[Recipe], seconds: float | None = None) -> list[ctypes.CDLL]:

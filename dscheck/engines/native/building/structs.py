@@ -84,8 +84,8 @@ class Store(IntEnum):
     """`enum store_kind`"""
 
     PLAIN = 0
-    TREE = 1
-    FINGERPRINT = 2
+    FINGERPRINT = 1
+    NONE = 2
 
 
 class Status(IntEnum):
@@ -101,6 +101,7 @@ class Status(IntEnum):
     STOPPED = 7
     OVERFLOW = 8
     NO_MEMORY = 9
+    NO_DISK = 10
 
 
 class RunState(IntEnum):
@@ -161,7 +162,8 @@ class FindingStruct(ctypes.Structure):
 
     _fields_ = (
         ("found", ctypes.c_uint32),
-        ("position", ctypes.c_uint32),
+        ("length", ctypes.c_uint32),
+        ("position", ctypes.c_uint64),
         ("failure", ctypes.c_uint32),
         ("depth", ctypes.c_uint32),
     )

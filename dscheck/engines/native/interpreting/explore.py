@@ -9,6 +9,7 @@ from dscheck.engines.definition import DefinitionStepper
 from dscheck.engines.native.attempt import NAME, Attempt
 from dscheck.engines.native.building.library import runtime_library
 from dscheck.engines.native.interpreting.plan import Interpreted, ProgramStepper
+from dscheck.engines.native.stores import in_a_store_that_holds_it
 from dscheck.engines.native.watching import Watch
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reduced_stepper import ReducedStepper
@@ -45,7 +46,7 @@ def explore_at_once(
         limits: when to stop early.
         stop_at: as for `explore.search.explore`.
         observer: told about five times a second how far the search is.
-        options: threads and store; None for one thread.
+        options: threads, store and disk; None for one thread.
         patience: seconds after which to give up, for compiled C is worth its wait; None for never.
         started: when the clock of the check began to run (`time.monotonic`); None for now.
         symmetry: how processes may change places.
@@ -77,7 +78,7 @@ def explore_at_once(
     reduced = ReducedStepper(stepper, system, symmetry) if symmetry else None
     attempt = Attempt(plan, reduced or stepper, runtime, stop_at, failures, options or NativeOptions(workers=1))
     try:
-        found = attempt.run(plan, watch)
+        found = in_a_store_that_holds_it(attempt, plan, watch)
     except NotPackable:  # an initial state holds a value that the program itself does not name
         return initial
     if isinstance(found, Exploration) and (patience is None or found.end is not SearchEnd.MAX_MEMORY):

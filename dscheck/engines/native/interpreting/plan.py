@@ -6,7 +6,7 @@ from array import array
 from collections.abc import Iterator, Sequence
 
 from dscheck.engines.definition import DefinitionStepper
-from dscheck.engines.native.asking import PARTS, apart
+from dscheck.engines.native.asking import PARTS, SlotBits, apart
 from dscheck.engines.native.building.library import Runtime
 from dscheck.engines.native.building.structs import ModelStruct
 from dscheck.engines.native.interpreting.pool import Pool, UnknownLiteral, literals_in
@@ -25,8 +25,13 @@ class Rows:
     """How the states of a program are packed: as rows of the numbers of their values."""
 
     def __init__(self, system: System, pool: Pool) -> None:
-        self._domains = [variable.domain for variable, _ in layout_of(system).slots]
+        self._slots = layout_of(system).slots
+        self._domains = [variable.domain for variable, _ in self._slots]
         self._pool = pool
+
+    def slot_bits(self) -> Iterator[SlotBits]:
+        """See `Packs`."""
+        return ((slot, 0xFFFFFFFF << 32 * at) for at, slot in enumerate(self._slots))
 
     def pack(self, state: State) -> tuple[int, ...]:
         """See `Packs`."""

@@ -7,7 +7,7 @@ lowest bit of a word and goes on in the next; others may share what is left of t
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from dscheck.engines.native.asking import PARTS
+from dscheck.engines.native.asking import PARTS, SlotBits
 from dscheck.engines.native.packing.arrays import Arrays
 from dscheck.engines.native.packing.codec import decode, encode
 from dscheck.engines.native.packing.coding import WORD, Codings, Widths
@@ -107,6 +107,11 @@ class Packing:
             words[place.word] |= code & _WORD_MASK
             words[place.word + 1] |= code >> WORD
         return tuple(words[: self.words])
+
+    def slot_bits(self) -> Iterator[SlotBits]:
+        """See `Packs`."""
+        for slot, place in zip(self.layout.slots, self.places, strict=True):
+            yield slot, ((1 << place.bits) - 1) << (WORD * place.word + place.shift)
 
     def owed(self, obligations: Sequence[Obligation], items: Sequence[int]) -> Iterator[Owed]:
         """See `Packs`; `emitting.obligations` writes what tells them."""

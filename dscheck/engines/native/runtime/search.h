@@ -8,7 +8,8 @@
 
 #include "model.h"
 
-enum store_kind { STORE_PLAIN, STORE_TREE, STORE_FINGERPRINT };
+/* With STORE_NONE a search only expands and judges, for one who keeps the states: see share.h. */
+enum store_kind { STORE_PLAIN, STORE_FINGERPRINT, STORE_NONE };
 
 enum search_status {
     SEARCH_RUNNING,
@@ -21,6 +22,7 @@ enum search_status {
     SEARCH_STOPPED,       /* search_stop was called */
     SEARCH_OVERFLOW,      /* an internal width was too small: `report.overflow` says which */
     SEARCH_NO_MEMORY,     /* the system refused memory below the limit, or 2^32 - 2 positions are in use */
+    SEARCH_NO_DISK,       /* the system refused a file */
 };
 
 /* A bound on weights of runs, or whether it is tight; weight of a step: sum of coefficients[c] * counts[c]. */
@@ -74,7 +76,8 @@ struct search_options {
 
 struct finding {
     uint32_t found;                   /* 0 or 1 */
-    uint32_t position;                /* of the state: the one judged, the one the step starts in, the last of a run */
+    uint32_t length;                  /* by which findings of one number are compared: the least is kept */
+    uint64_t position;                /* of the state: the one judged, the one the step starts in, the last of a run */
     uint32_t failure;                 /* enum failure, for "has no value" */
     uint32_t depth;                   /* level of `position` */
 };

@@ -12,8 +12,8 @@ struct head {
     uint64_t magic, words, kind, rules, branches, counters, always, asked, steps, findings, pending, runs, edges_kept,
         fair, progress;
     uint64_t depth, initial, stored, transitions, expanded, probes;
-    uint64_t positions, nodes, edges, weights, owed, owed_items, marked, marked_items;
-    uint64_t level_ranges, holes, node_holes, history_ranges, history_levels;
+    uint64_t positions, edges, weights, owed, owed_items, marked, marked_items;
+    uint64_t level_ranges, holes, history_ranges, history_levels;
 };
 
 static struct head describe(struct search *search)
@@ -29,7 +29,7 @@ static struct head describe(struct search *search)
         .fair = model->fair, .progress = search->questions.progress_count,
         .depth = report.depth, .initial = search->initial, .stored = report.states,
         .transitions = report.transitions, .expanded = report.states - report.queue, .probes = report.probes,
-        .positions = atomic_load(&search->states.next), .nodes = atomic_load(&search->nodes.next),
+        .positions = atomic_load(&search->states.next),
         .edges = search->record.next, .weights = search->record.increments.count,
         .owed = search->owed.count, .owed_items = search->owed.used,
         .marked = search->marked.count, .marked_items = search->marked.used,
@@ -57,9 +57,8 @@ static uint32_t list_kept(struct search *search, const struct head *head, struct
         bool there;
         struct kept array;
     } all[] = {
-        {true, {search->kind == STORE_PLAIN ? "states" : "roots", &search->states.keys, positions, least}},
+        {true, {search->kind == STORE_PLAIN ? "states" : "fingerprints", &search->states.keys, positions, least}},
         {true, {"parents", &search->parents, positions, least}},
-        {search->kind == STORE_TREE, {"nodes", &search->nodes.keys, head->nodes, search->kept_nodes}},
         {search->kind == STORE_FINGERPRINT, {"frontier", &search->frontier, positions, expanded}},
         {edges, {"first", &record->first, positions, expanded}},
         {edges, {"degree", &record->degree, positions, expanded}},
@@ -92,12 +91,11 @@ static bool put(struct search *search, const void *data, size_t bytes)
 }
 
 /* Positions handed out but not in use: holes, and the rest of each worker's piece. */
-static bool unused_positions(struct search *search, bool of_states, struct spans *unused)
+static bool unused_positions(struct search *search, struct spans *unused)
 {
-    const struct store *store = of_states ? &search->states : &search->nodes;
-    bool noted = spans_add_all(unused, &store->holes);
+    bool noted = spans_add_all(unused, &search->states.holes);
     for (unsigned i = 0; i < search->workers; i++) {
-        const struct cursor *cursor = of_states ? &search->crew[i]->states : &search->crew[i]->nodes;
+        const struct cursor *cursor = &search->crew[i]->states;
         noted = noted && spans_add(unused, cursor->next, cursor->end);
     }
     return noted && spans_order(unused);
@@ -108,11 +106,9 @@ static bool put_ranges(struct search *search, const struct spans *spans)
     return put(search, spans->ranges, spans->count * sizeof *spans->ranges);
 }
 
-static bool summarise(struct search *search, struct head *head, const struct spans *holes,
-                      const struct spans *node_holes)
+static bool summarise(struct search *search, struct head *head, const struct spans *holes)
 {
     head->holes = holes->count;
-    head->node_holes = node_holes->count;
     search->summary_bytes = 0;
     return put(search, head, sizeof *head) &&
            put(search, search->findings, search->numbers.count * sizeof *search->findings) &&
@@ -120,8 +116,7 @@ static bool summarise(struct search *search, struct head *head, const struct spa
            put(search, search_fired(search), search->model->rules * sizeof *search->fired) &&
            put(search, search_branches(search), 2 * (size_t)search->model->branches) &&
            put(search, search->history_ends.data, search->history_levels * sizeof(uint64_t)) &&
-           put_ranges(search, &search->level) && put_ranges(search, holes) && put_ranges(search, node_holes) &&
-           put_ranges(search, &search->history);
+           put_ranges(search, &search->level) && put_ranges(search, holes) && put_ranges(search, &search->history);
 }
 
 static uint64_t settled(const struct spans *unused, uint64_t next)
@@ -133,12 +128,11 @@ uint32_t search_parts(struct search *search, struct part *parts, uint32_t room)
 {
     if (search->runs && search->kind == STORE_FINGERPRINT)
         return 0;
-    struct spans holes = {0}, node_holes = {0};
+    struct spans holes = {0};
     struct head head = describe(search);
     struct kept kept[SEARCH_PARTS];
     uint32_t count = 0;
-    if (unused_positions(search, true, &holes) && unused_positions(search, false, &node_holes) &&
-        summarise(search, &head, &holes, &node_holes)) {
+    if (unused_positions(search, &holes) && summarise(search, &head, &holes)) {
         for (uint32_t arrays = list_kept(search, &head, kept); count < arrays && count < room; count++) {
             const struct kept *each = &kept[count];
             parts[count] = (struct part){each->name, each->region->item_bytes, each->items,
@@ -147,7 +141,6 @@ uint32_t search_parts(struct search *search, struct part *parts, uint32_t room)
         if (count < room)
             parts[count++] = (struct part){SUMMARY, 1, search->summary_bytes, 0, search->summary.data};
         search->kept_positions = settled(&holes, head.positions);
-        search->kept_nodes = settled(&node_holes, head.nodes);
         search->kept_level = search->level.count > 0 ? search->level.ranges[0].begin : search->kept_positions;
         search->kept_weights = head.weights;
         search->kept_edges = head.edges;
@@ -159,7 +152,6 @@ uint32_t search_parts(struct search *search, struct part *parts, uint32_t room)
                 search->kept_edges = search->crew[i]->pen.next;
     }
     spans_free(&holes);
-    spans_free(&node_holes);
     return count;
 }
 
@@ -210,7 +202,7 @@ static void take_over_findings(struct search *search)
 {
     for (uint32_t number = 0; number < search->numbers.count; number++)
         if (search->findings[number].found)
-            atomic_store(&search->finding_lengths[number], search->findings[number].depth);
+            atomic_store(&search->finding_lengths[number], search->findings[number].length);
     uint32_t pending = 0;
     for (uint32_t i = 0; i < search->questions.pending_count; i++)
         pending += !atomic_load(&search->reached[i]);
@@ -222,7 +214,7 @@ static bool read_summary(struct search *search, struct reader *reader, struct he
     struct head own = describe(search);
     if (!get(reader, head, 1, sizeof *head) ||
         memcmp(head, &own, offsetof(struct head, depth)) != 0 || head->positions > search->states.keys.items ||
-        head->nodes > search->nodes.keys.items || head->weights > UINT32_MAX || head->owed > UINT32_MAX ||
+        head->weights > UINT32_MAX || head->owed > UINT32_MAX ||
         head->marked > UINT32_MAX)
         return false;
     struct worker *worker = search->crew[0];
@@ -233,7 +225,6 @@ static bool read_summary(struct search *search, struct reader *reader, struct he
         !get_history(search, reader, head) ||
         !get_ranges(reader, &search->level, head->level_ranges, head->positions) ||
         !get_ranges(reader, &search->states.holes, head->holes, head->positions) ||
-        !get_ranges(reader, &search->nodes.holes, head->node_holes, head->nodes) ||
         !get_ranges(reader, &search->history, head->history_ranges, head->positions) ||
         !spans_add_all(&search->restored, &search->level))
         return false;
@@ -309,7 +300,6 @@ int search_restore(struct search *search, const struct part *parts, uint32_t cou
             return 0;
     }
     atomic_store(&search->states.next, head.positions);
-    atomic_store(&search->nodes.next, head.nodes);
     search->record.next = head.edges;
     if (search->options.keep_edges && !record_restore_weights(&search->record, (uint32_t)head.weights))
         return 0;
@@ -318,8 +308,5 @@ int search_restore(struct search *search, const struct part *parts, uint32_t cou
         return 0;
     search->restored_positions = head.positions;
     search->replay = search->runs != NULL;
-    bool indexed = store_index(&search->states) == SEARCH_RUNNING && store_fill(&search->states, NULL, 0);
-    if (search->kind == STORE_TREE)
-        indexed = indexed && store_index(&search->nodes) == SEARCH_RUNNING && store_fill(&search->nodes, NULL, 0);
-    return indexed;
+    return store_index(&search->states) == SEARCH_RUNNING && store_fill(&search->states, NULL, 0);
 }

@@ -74,12 +74,6 @@ bool make_batches(struct worker *worker)
         if (!enlarge(batch, FIRST_ROOM))
             return false;
         atomic_fetch_add(&search->memory.used, FIRST_ROOM * bytes_per_successor(worker, &batch->labels));
-        if (search->kind == STORE_TREE) {
-            batch->decoded = malloc((size_t)SLICE * search->words * sizeof *batch->decoded);
-            batch->ids = malloc((size_t)SLICE * tree_nodes(search->words) * sizeof *batch->ids);
-            if (!batch->decoded || !batch->ids)
-                return false;
-        }
     }
     return true;
 }
@@ -91,8 +85,6 @@ void free_batches(struct worker *worker)
         free(batch->labels.successors);
         free(batch->labels.counts);
         free(batch->hashes);
-        free(batch->decoded);
-        free(batch->ids);
     }
 }
 
@@ -112,41 +104,21 @@ static unsigned gather(struct worker *worker, uint32_t *first)
     return range.end - range.begin;
 }
 
-/* `count` states from a position on, one after the other; those of roots are decoded into the batch. */
-static const word *states_from(struct worker *worker, struct batch *batch, uint32_t first, unsigned count)
+/* The states from a position on, one after the other. */
+static const word *states_from(const struct search *search, uint32_t first)
 {
-    struct search *search = worker->search;
-    const unsigned words = search->words;
-    const word *keys = search->states.keys.data;
-    switch (search->kind) {
-    case STORE_TREE: {
-        word *decoded = batch->decoded + (size_t)batch->states * words;
-        uint32_t *ids = batch->ids + (size_t)batch->states * tree_nodes(words);
-        tree_decode(&search->nodes, keys + first, count, words, decoded, ids);
-        return decoded;
-    }
-    case STORE_FINGERPRINT:
-        return (const word *)search->frontier.data + (uint64_t)first * words;
-    default:
-        return keys + (uint64_t)first * words;
-    }
+    return item_at(search->kind == STORE_PLAIN ? &search->states.keys : &search->frontier, first);
 }
 
 const word *state_at(struct search *search, uint32_t position)
 {
-    const word *keys = search->states.keys.data;
     if (search->kind == STORE_PLAIN)
-        return keys + (uint64_t)position * search->words;
-    if (search->kind == STORE_TREE) {
-        const struct batch *room = &search->crew[0]->batches[0];
-        tree_decode(&search->nodes, keys + position, 1, search->words, room->decoded, room->ids);
-        return room->decoded;
-    }
+        return states_from(search, position);
     if (search->dropped[position / DROP_BLOCK] == DROP_BLOCK)
         return NULL;
     if (position < search->restored_positions && !spans_contain(&search->restored, position))
         return NULL;
-    return (const word *)search->frontier.data + (uint64_t)position * search->words;
+    return states_from(search, position);
 }
 
 /* Everything but what only counts up; `count` goes on through the batch. */
@@ -206,17 +178,15 @@ static void hash_successors(struct search *search, struct batch *batch)
             batch->hashes[j] = hash_words(successor, width);
             store_prefetch(&search->states, batch->hashes[j]);
         }
-    } else if (search->kind == STORE_FINGERPRINT) {
+    } else {
         for (size_t j = 0; j < count; j++, successor += width)
             batch->hashes[j] = fingerprint_words(successor, width);
     }
 }
 
-/* Expand one state into the batch. False when the search has to end. */
-static bool expand_state(struct worker *worker, struct batch *batch, uint32_t position, const word *state)
+bool take_steps(struct worker *worker, struct labels *labels, uint64_t position, const word *state)
 {
     struct search *search = worker->search;
-    struct labels *labels = &batch->labels;
     size_t before = labels->count;
     clear_labels(labels);
     search->model->expand(state, labels);
@@ -226,14 +196,22 @@ static bool expand_state(struct worker *worker, struct batch *batch, uint32_t po
     }
     if (labels->count < before)
         return false; /* no memory: see `grow` */
-    batch->positions[batch->states] = position;
-    batch->upto[batch->states++] = (uint32_t)labels->count;
     count_up(&worker->transitions, labels->labels);
     if (wrong_steps(labels))
         judge_steps(worker, position, labels);
     if (search->questions.judges_final && !labels->progress)
         judge_final(worker, position, state);
-    if (search->model->fair)
+    return true;
+}
+
+/* Expand one state into the batch. False when the search has to end. */
+static bool expand_state(struct worker *worker, struct batch *batch, uint32_t position, const word *state)
+{
+    if (!take_steps(worker, &batch->labels, position, state))
+        return false;
+    batch->positions[batch->states] = position;
+    batch->upto[batch->states++] = (uint32_t)batch->labels.count;
+    if (worker->search->model->fair)
         mark_state(worker, position, state);
     return true;
 }
@@ -264,7 +242,7 @@ static bool fill(struct worker *worker, struct batch *batch)
         unsigned count = gather(worker, &first);
         if (count == 0)
             break;
-        const word *states = states_from(worker, batch, first, count);
+        const word *states = states_from(search, first);
         for (unsigned i = 0; i < count; i++)
             if (!expand_state(worker, batch, first + i, states + (size_t)i * search->words))
                 return false;
@@ -301,37 +279,43 @@ void expand_level(struct worker *worker)
     note_positions(worker);
 }
 
-/* The states at the greatest depth may be wrong final states, and may have labels; nothing is explored from them, and
- * nothing is counted. */
+const struct labels *peek_steps(struct worker *worker, const word *state)
+{
+    struct labels *labels = &worker->batches[0].labels;
+    labels->fired = worker->fired_nowhere;
+    labels->branches = worker->branches_nowhere;
+    labels->count = 0;
+    clear_labels(labels);
+    worker->search->model->expand(state, labels);
+    labels->fired = worker->fired;
+    labels->branches = worker->branches;
+    worker->enabled_count = 0;
+    return labels;
+}
+
+bool judge_at_edge(struct worker *worker, uint64_t position, const word *state)
+{
+    const struct labels *labels = peek_steps(worker, state);
+    if (labels->overflow)
+        halt_overflow(worker->search, labels);
+    if (labels->labels)
+        atomic_store_explicit(&worker->search->edge_has_labels, true, memory_order_relaxed);
+    if (!labels->progress)
+        judge_final(worker, position, state);
+    return labels->labels != 0;
+}
+
+/* Nothing is explored from the states at the greatest depth, and nothing is counted. */
 void judge_edge(struct worker *worker)
 {
     struct search *search = worker->search;
-    struct batch *batch = &worker->batches[0];
-    struct labels *labels = &batch->labels;
-    labels->fired = worker->fired_nowhere;
-    labels->branches = worker->branches_nowhere;
     uint32_t first;
     unsigned count;
     while (!halted(search) && (count = gather(worker, &first)) > 0) {
-        empty(batch);
-        const word *states = states_from(worker, batch, first, count);
-        for (unsigned i = 0; i < count && !halted(search); i++) {
-            const word *state = states + (size_t)i * search->words;
-            labels->count = 0;
-            clear_labels(labels);
-            search->model->expand(state, labels);
-            if (labels->overflow)
-                halt_overflow(search, labels);
-            if (labels->labels)
-                atomic_store_explicit(&search->edge_has_labels, true, memory_order_relaxed);
-            if (!labels->progress)
-                judge_final(worker, first + i, state);
-            if (search->model->fair && !labels->labels)
-                mark_state(worker, first + i, state); /* all its steps are known: there are none */
-            worker->enabled_count = 0;
+        for (uint32_t position = first; position < first + count && !halted(search); position++) {
+            const word *state = states_from(search, position);
+            if (!judge_at_edge(worker, position, state) && search->model->fair)
+                mark_state(worker, position, state); /* all its steps are known: there are none */
         }
     }
-    empty(batch);
-    labels->fired = worker->fired;
-    labels->branches = worker->branches;
 }

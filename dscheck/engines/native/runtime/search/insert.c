@@ -54,7 +54,7 @@ ALWAYS_INLINE bool store_slice(struct worker *worker, struct batch *batch, size_
             if (sought == NEED_PIECE) {
                 judge_fresh(worker, batch, from, fresh); /* a model may refuse to once the search is over */
                 fresh = 0;
-                if (!next_piece(worker, store, &worker->states))
+                if (!next_piece(worker))
                     return false;
                 j--; /* again, from the beginning: the index may have changed */
                 continue;
@@ -73,73 +73,6 @@ ALWAYS_INLINE bool store_slice(struct worker *worker, struct batch *batch, size_
     return !halted(search);
 }
 
-/* --- roots ------------------------------------------------------------------------------------------------------- */
-
-static bool number_words(struct worker *worker, unsigned count, const word *words, unsigned node)
-{
-    struct search *search = worker->search;
-    struct store *store = &search->nodes;
-    const bool alone = search->workers == 1 || search->solo;
-    for (unsigned i = 0; i < count; i++)
-        worker->hints[i] = store_hint(store, worker->hashes[i], 1);
-    for (unsigned i = 0; i < count; i++) {
-        uint32_t *id = worker->ids + (size_t)worker->waiting[i] * tree_nodes(search->words) + node;
-        *id = worker->hints[i] - 1;
-        if (worker->hints[i] && same_key(store_key(store, *id, 1), words + i, 1))
-            continue;
-        while (store_seek(store, words + i, worker->hashes[i], 1, alone, &worker->nodes, id) == NEED_PIECE)
-            if (!next_piece(worker, store, &worker->nodes))
-                return false;
-    }
-    return true;
-}
-
-/* The roots of `count` successors, in worker->keys. What a successor has in common with its source has its number. */
-static bool encode_slice(struct worker *worker, const struct batch *batch, size_t from, unsigned count)
-{
-    const unsigned width = worker->search->words, numbered = tree_nodes(width);
-    const word *successors = batch->labels.successors + from * width;
-    word words[SLICE];
-    uint32_t owners[SLICE]; /* per successor, the number of its source within the batch */
-    for (unsigned j = 0, state = 0; j < count && !batch->initial; j++) {
-        while (from + j >= batch->upto[state])
-            state++;
-        owners[j] = state;
-    }
-    for (unsigned node = 0; node < numbered; node++) {
-        unsigned waiting = 0;
-        for (unsigned j = 0; j < count; j++) {
-            uint32_t *own = worker->ids + (size_t)j * numbered;
-            const uint32_t *source = batch->initial ? NULL : batch->ids + (size_t)owners[j] * numbered;
-            word content;
-            if (node < width) {
-                content = successors[(size_t)j * width + node];
-                if (source && content == batch->decoded[(size_t)owners[j] * width + node]) {
-                    own[node] = source[node];
-                    continue;
-                }
-            } else {
-                content = tree_pair(own, node - width);
-                if (source && content == tree_pair(source, node - width)) {
-                    own[node] = source[node];
-                    continue;
-                }
-            }
-            words[waiting] = content;
-            worker->waiting[waiting] = j;
-            worker->hashes[waiting] = hash_words(&content, 1);
-            store_prefetch(&worker->search->nodes, worker->hashes[waiting++]);
-        }
-        if (!number_words(worker, waiting, words, node))
-            return false;
-    }
-    for (unsigned j = 0; j < count; j++)
-        worker->keys[j] = tree_pair(worker->ids + (size_t)j * numbered, width - 2);
-    return true;
-}
-
-/* --- all stores -------------------------------------------------------------------------------------------------- */
-
 static void hash_keys(struct worker *worker, const word *keys, unsigned count)
 {
     for (unsigned j = 0; j < count; j++) {
@@ -152,20 +85,12 @@ static bool insert_slice(struct worker *worker, struct batch *batch, size_t from
 {
     const unsigned width = worker->search->words;
     const uint64_t *hashes = batch->hashes + from;
-    const word *keys;
-    switch (worker->search->kind) {
-    case STORE_TREE:
-        if (!encode_slice(worker, batch, from, count))
-            return false;
-        hash_keys(worker, worker->keys, count);
-        return store_slice(worker, batch, from, count, worker->keys, worker->hashes, false, 1);
-    case STORE_FINGERPRINT:
+    if (worker->search->kind == STORE_FINGERPRINT) {
         hash_keys(worker, hashes, count);
         return store_slice(worker, batch, from, count, hashes, worker->hashes, true, 1);
-    default:
-        keys = batch->labels.successors + from * width;
-        return WITH_WIDTH(width, store_slice, worker, batch, from, count, keys, hashes, false);
     }
+    const word *keys = batch->labels.successors + from * width;
+    return WITH_WIDTH(width, store_slice, worker, batch, from, count, keys, hashes, false);
 }
 
 bool insert_batch(struct worker *worker, struct batch *batch)

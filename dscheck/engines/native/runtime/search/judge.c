@@ -2,7 +2,7 @@
 #include "search/machine.h"
 
 /* The shortest run wins; among equals, the first. `length` is that of the run that shows it. */
-static void note(struct search *search, uint32_t number, uint32_t position, uint64_t depth, uint32_t failure,
+static void note(struct search *search, uint32_t number, uint64_t position, uint64_t depth, uint32_t failure,
                  uint64_t length)
 {
     _Atomic uint32_t *best = &search->finding_lengths[number];
@@ -11,20 +11,29 @@ static void note(struct search *search, uint32_t number, uint32_t position, uint
     pthread_mutex_lock(&search->finding_mutex);
     if (length < atomic_load_explicit(best, memory_order_relaxed)) {
         atomic_store_explicit(best, (uint32_t)length, memory_order_relaxed);
-        search->findings[number] = (struct finding){1, position, failure, (uint32_t)depth};
+        search->findings[number] = (struct finding){1, (uint32_t)length, position, failure, (uint32_t)depth};
     }
     pthread_mutex_unlock(&search->finding_mutex);
 }
 
 /* Findings of one number are all of states, or all of steps, so that the depth of the position decides. */
-void note_finding(struct search *search, uint32_t number, uint32_t position, uint64_t depth, uint32_t failure)
+void note_finding(struct search *search, uint32_t number, uint64_t position, uint64_t depth, uint32_t failure)
 {
     note(search, number, position, depth, failure, depth);
 }
 
+void learn_findings(struct search *search, const struct finding *findings)
+{
+    for (uint32_t number = 0; number < search->numbers.count; number++) {
+        struct finding each = findings[number];
+        if (each.found)
+            note(search, number, each.position, each.depth, each.failure, each.length);
+    }
+}
+
 /* Formula `number` (of findings) has no value, in a state or (`steps` is 1) for a step from it. By its failure, it is
  * compared with formulas of both kinds: a step makes the run longer. */
-static void note_failed(struct search *search, uint32_t number, uint32_t position, uint64_t depth, uint32_t failure,
+static void note_failed(struct search *search, uint32_t number, uint64_t position, uint64_t depth, uint32_t failure,
                         uint64_t steps)
 {
     note_finding(search, number, position, depth, failure);
@@ -53,7 +62,7 @@ int ask_whether(struct worker *worker, uint32_t k, const word *state)
     return answer == ANSWER_TRUE && value == 0 ? ANSWER_FALSE : answer;
 }
 
-static void judge_always(struct worker *worker, uint32_t position, const word *state, uint64_t depth)
+static void judge_always(struct worker *worker, uint64_t position, const word *state, uint64_t depth)
 {
     struct search *search = worker->search;
     for (uint32_t k = 0; k < search->model->always; k++) {
@@ -67,7 +76,7 @@ static void judge_always(struct worker *worker, uint32_t position, const word *s
     }
 }
 
-static void judge_pending(struct worker *worker, uint32_t position, const word *state, uint64_t depth)
+static void judge_pending(struct worker *worker, uint64_t position, const word *state, uint64_t depth)
 {
     struct search *search = worker->search;
     for (uint32_t i = 0; i < search->questions.pending_count; i++) {
@@ -96,7 +105,7 @@ void settle_reached(struct search *search)
     }
 }
 
-void judge_state(struct worker *worker, uint32_t position, const word *state, uint64_t depth)
+void judge_state(struct worker *worker, uint64_t position, const word *state, uint64_t depth)
 {
     struct search *search = worker->search;
     if (search->model->always > 0 && search->model->violations(state, fresh_labels(worker)) != 0)
@@ -106,7 +115,7 @@ void judge_state(struct worker *worker, uint32_t position, const word *state, ui
 }
 
 /* The steps from the state at `position`, which is in the level that is being expanded. */
-void judge_steps(struct worker *worker, uint32_t position, const struct labels *labels)
+void judge_steps(struct worker *worker, uint64_t position, const struct labels *labels)
 {
     struct search *search = worker->search;
     uint64_t depth = atomic_load_explicit(&search->depth, memory_order_relaxed);
@@ -120,7 +129,7 @@ void judge_steps(struct worker *worker, uint32_t position, const struct labels *
 }
 
 /* A final state: no rule that is no fault goes on from it. */
-void judge_final(struct worker *worker, uint32_t position, const word *state)
+void judge_final(struct worker *worker, uint64_t position, const word *state)
 {
     struct search *search = worker->search;
     uint64_t depth = atomic_load_explicit(&search->depth, memory_order_relaxed);

@@ -8,11 +8,11 @@
 #include "graph/record.h"
 #include "graph/runs.h"
 #include "store/store.h"
-#include "store/tree.h"
 
 /* How much is done at once: enough look-ups to hide the memory behind each other, few enough to stay in the cache. */
 #define SLICE 256
-#define GROUP 16 /* states taken, and decoded, together */
+#define STACK_BYTES ((size_t)8 << 20) /* generated code may have large frames; musl gives 128 KiB by default */
+#define GROUP 16 /* states taken together */
 
 /* function(…, width) with a constant in place of the usual widths: then nothing loops over the words of a state. */
 #define MOST_USUAL_WIDTH 4
@@ -37,13 +37,11 @@ struct batch {
     uint32_t source;                    /* while they are stored: the state that the successor belongs to */
     uint64_t first_edge;
     bool initial;                       /* the successors are initial states, and the one state is none */
-    word *decoded;                      /* the states, when the store keeps roots */
-    uint32_t *ids;                      /* and the numbers of their nodes */
 };
 
 struct worker {
     _Alignas(64) struct search *search;
-    struct cursor states, nodes;
+    struct cursor states;
     struct pen pen;
     uint32_t mark;                      /* positions from here up to states.next are new and not in `found` */
     struct spans found;                 /* new positions of this level */
@@ -56,11 +54,8 @@ struct worker {
     uint32_t *enabled;                  /* of the state that is being expanded: lists of enabled labels, after room for truths */
     uint32_t enabled_count, enabled_room;
     /* of the slice that is being stored */
-    word keys[SLICE];
     uint64_t hashes[SLICE];
     uint32_t fresh[SLICE], fresh_positions[SLICE];
-    uint32_t *ids;                      /* SLICE times those of a state */
-    uint32_t waiting[SLICE];            /* for a number of a node */
     uint32_t hints[SLICE];
     /* counted by the worker, read by anybody */
     _Alignas(64) _Atomic uint64_t stored;
@@ -93,10 +88,9 @@ struct search {
     struct memory memory;
     unsigned words;                     /* of a state */
     unsigned enough;                    /* successors, or states, for a batch to be full: at most SLICE */
-    unsigned kind;                      /* enum store_kind; a state of one word needs no tree */
+    unsigned kind;                      /* enum store_kind */
 
-    struct store states;                /* keys: states, roots or fingerprints */
-    struct store nodes;                 /* for roots */
+    struct store states;                /* keys: states or fingerprints */
     struct region parents, frontier;    /* frontier: states by position, for fingerprints */
     uint32_t *dropped;                  /* per block of the frontier: states that are not needed any more */
     struct record record;
@@ -147,7 +141,7 @@ struct search {
     /* checkpoints */
     struct array summary;
     size_t summary_bytes;
-    uint64_t kept_positions, kept_level, kept_nodes, kept_edges, kept_weights;
+    uint64_t kept_positions, kept_level, kept_edges, kept_weights;
     uint64_t kept_owed, kept_owed_items, kept_marked, kept_marked_items;
     uint64_t restored_positions;        /* of these, only the states in `restored` are there (fingerprints) */
     struct spans restored;
@@ -206,12 +200,14 @@ void mark_state(struct worker *, uint32_t position, const word *state);
 
 /* judge.c */
 void settle_reached(struct search *);
-void judge_state(struct worker *, uint32_t position, const word *state, uint64_t depth);
-void judge_steps(struct worker *, uint32_t position, const struct labels *);
-void judge_final(struct worker *, uint32_t position, const word *state);
+void judge_state(struct worker *, uint64_t position, const word *state, uint64_t depth);
+void judge_steps(struct worker *, uint64_t position, const struct labels *);
+void judge_final(struct worker *, uint64_t position, const word *state);
 /* ANSWER_TRUE when asked formula k has a nonzero value. */
 int ask_whether(struct worker *, uint32_t k, const word *state);
-void note_finding(struct search *, uint32_t number, uint32_t position, uint64_t depth, uint32_t failure);
+void note_finding(struct search *, uint32_t number, uint64_t position, uint64_t depth, uint32_t failure);
+/* What was found elsewhere, or earlier: one for each number. */
+void learn_findings(struct search *, const struct finding *);
 bool waited_for(struct search *);
 
 /* insert.c: store the successors of a batch. False when the search has to end. */
@@ -220,9 +216,15 @@ bool insert_batch(struct worker *, struct batch *);
 /* expand.c */
 bool make_batches(struct worker *);
 void free_batches(struct worker *);
+/* Add the successors of a state to `labels`, count its steps and judge them. False when the search has to end. */
+bool take_steps(struct worker *, struct labels *, uint64_t position, const word *state);
+/* The successors of a state in the worker's first batch; nothing is counted or judged. */
+const struct labels *peek_steps(struct worker *, const word *state);
+/* A state at the greatest depth may be a wrong final state, and may have labels: has it? */
+bool judge_at_edge(struct worker *, uint64_t position, const word *state);
 void expand_level(struct worker *);
 void judge_edge(struct worker *);
-/* The state at a position, valid until the next is asked for. NULL: not kept. Only while no worker expands. */
+/* The state at a position. NULL: not kept. Only while no worker expands. */
 const word *state_at(struct search *, uint32_t position);
 
 /* meet.c */
@@ -232,7 +234,7 @@ bool attend(struct worker *);
 void dismiss(struct meeting *);
 /* A new piece of positions. It may take a meeting, and then the index may be another one. False when the search has to
  * end. */
-bool next_piece(struct worker *, struct store *, struct cursor *);
+bool next_piece(struct worker *);
 /* Positions that the worker has filled since `mark` belong to the new level. */
 void note_positions(struct worker *);
 

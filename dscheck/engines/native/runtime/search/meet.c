@@ -10,18 +10,16 @@ void note_positions(struct worker *worker)
 }
 
 /* Take back the unused positions of all workers; they are handed out again in smaller pieces. */
-static void share_positions(struct search *search, struct store *store, bool of_states)
+static void share_positions(struct search *search, struct store *store)
 {
     if (atomic_load(&store->next) < store->capacity || store->holes.count > 0)
         return;
     for (unsigned i = 0; i < search->workers; i++) {
         struct worker *worker = search->crew[i];
-        if (of_states)
-            note_positions(worker);
-        if (!store_return(store, of_states ? &worker->states : &worker->nodes))
+        note_positions(worker);
+        if (!store_return(store, &worker->states))
             halt(search, SEARCH_NO_MEMORY);
-        if (of_states)
-            worker->mark = worker->states.next;
+        worker->mark = worker->states.next;
     }
     uint64_t left = 0;
     for (size_t i = 0; i < store->holes.count; i++)
@@ -33,7 +31,7 @@ static void share_positions(struct search *search, struct store *store, bool of_
         store->piece = piece > 1 ? (uint32_t)piece : 1;
 }
 
-static void grow_index(struct search *search, struct store *store, bool of_states)
+static void grow_index(struct search *search, struct store *store)
 {
     int status = store_grow(store);
     if (status != SEARCH_RUNNING) {
@@ -44,7 +42,7 @@ static void grow_index(struct search *search, struct store *store, bool of_state
         return;
     const struct cursor *cursors[search->workers];
     for (unsigned i = 0; i < search->workers; i++)
-        cursors[i] = of_states ? &search->crew[i]->states : &search->crew[i]->nodes;
+        cursors[i] = &search->crew[i]->states;
     if (!store_fill(store, cursors, search->workers))
         halt(search, SEARCH_NO_MEMORY);
 }
@@ -53,23 +51,16 @@ static void grow_index(struct search *search, struct store *store, bool of_state
 static bool serve(struct search *search)
 {
     if (search->task == TASK_REFILL) {
-        search->states.rebuilding = search->nodes.rebuilding = false;
+        search->states.rebuilding = false;
         search->task = search->resumed;
         return search->task != TASK_START;
     }
     unsigned asked = atomic_exchange(&search->asked, 0);
-    bool tree = search->kind == STORE_TREE;
-    if (asked & ASK_SHARE) {
-        share_positions(search, &search->states, true);
-        if (tree)
-            share_positions(search, &search->nodes, false);
-    }
-    if (asked & ASK_GROW && !halted(search)) {
-        grow_index(search, &search->states, true);
-        if (tree && !halted(search))
-            grow_index(search, &search->nodes, false);
-    }
-    if ((search->states.rebuilding || search->nodes.rebuilding) && !halted(search)) {
+    if (asked & ASK_SHARE)
+        share_positions(search, &search->states);
+    if (asked & ASK_GROW && !halted(search))
+        grow_index(search, &search->states);
+    if (search->states.rebuilding && !halted(search)) {
         search->resumed = search->task;
         search->task = TASK_REFILL;
         return true;
@@ -110,26 +101,19 @@ bool attend(struct worker *worker)
                 return true;
             dismiss(&search->meeting);
         }
-        if (search->task == TASK_REFILL) {
-            if (search->states.rebuilding)
-                store_refill(&search->states);
-            if (search->nodes.rebuilding)
-                store_refill(&search->nodes);
-        }
+        if (search->task == TASK_REFILL)
+            store_refill(&search->states);
     } while (search->task == TASK_REFILL);
     return false;
 }
 
-bool next_piece(struct worker *worker, struct store *store, struct cursor *cursor)
+bool next_piece(struct worker *worker)
 {
     struct search *search = worker->search;
-    bool of_states = store == &search->states;
     while (!halted(search)) {
-        if (of_states)
-            note_positions(worker);
-        enum taken taken = store_take(store, cursor);
-        if (of_states)
-            worker->mark = cursor->next;
+        note_positions(worker);
+        enum taken taken = store_take(&search->states, &worker->states);
+        worker->mark = worker->states.next;
         switch (taken) {
         case TAKEN:
             return true;

@@ -29,7 +29,7 @@ bool make_owing(struct worker *worker)
 
 void free_owing(struct search *search)
 {
-    if (!search->model->fair)
+    if (!search->model->fair || search->kind == STORE_NONE)
         return;
     loops_free(search->loops);
     lists_close(&search->owed);
@@ -43,6 +43,8 @@ static uint32_t owe(struct labels *labels, const uint32_t *items, uint32_t lengt
 {
     struct worker *worker = ((struct batch *)(void *)labels)->worker;
     uint32_t list = 0;
+    if (worker->search->kind == STORE_NONE)
+        return list; /* without a graph, nobody asks */
     int status = lists_number(&worker->search->owed, worker->known_owed, items, length, &list);
     if (status != SEARCH_RUNNING)
         halt(worker->search, status);

@@ -31,7 +31,7 @@ void search_get_report(struct search *search, struct search_report *report)
     report->bytes = atomic_load_explicit(&search->memory.used, memory_order_relaxed) +
                     atomic_load_explicit(&search->runs_bytes, memory_order_relaxed);
     report->positions = atomic_load_explicit(&search->states.next, memory_order_relaxed);
-    report->slots = slots_of(&search->states) + slots_of(&search->nodes);
+    report->slots = slots_of(&search->states);
     report->probes = sum(search, offsetof(struct worker, probes));
 }
 

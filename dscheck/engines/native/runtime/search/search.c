@@ -6,8 +6,6 @@
 
 #include "search/machine.h"
 
-#define STACK_BYTES ((size_t)8 << 20) /* generated code may have large frames; musl gives 128 KiB by default */
-
 /* --- making ---------------------------------------------------------------------------------------------------- */
 
 static void *copy(const void *data, size_t count, size_t item_bytes)
@@ -64,7 +62,7 @@ static bool copy_questions(struct search *search, const struct questions *questi
         if (!search->runs)
             return false;
     }
-    if (search->model->fair)
+    if (search->model->fair && search->kind != STORE_NONE)
         search->options.keep_edges = 1;
     return true;
 }
@@ -78,7 +76,7 @@ static void free_worker(struct worker *worker)
     free(worker->fired), free(worker->fired_nowhere);
     free(worker->branches), free(worker->branches_nowhere);
     free(worker->known_owed), free(worker->known_marks), free(worker->enabled);
-    free(worker->ids), free(worker);
+    free(worker);
 }
 
 static struct worker *make_worker(struct search *search)
@@ -94,14 +92,12 @@ static struct worker *make_worker(struct search *search)
     worker->fired_nowhere = calloc(model->rules + 1, sizeof *worker->fired);
     worker->branches = calloc(2 * (size_t)model->branches + 1, 1);
     worker->branches_nowhere = calloc(2 * (size_t)model->branches + 1, 1);
-    size_t ids = search->kind == STORE_TREE ? (size_t)SLICE * tree_nodes(search->words) : 1;
-    worker->ids = malloc(ids * sizeof *worker->ids);
     worker->asking.model = search->model;
     worker->asking.halt = &search->halt;
     worker->asking.fired = worker->fired_nowhere;
     worker->asking.branches = worker->branches_nowhere;
     atomic_fetch_add(&search->memory.used, bytes);
-    if (!worker->fired || !worker->fired_nowhere || !worker->branches || !worker->branches_nowhere || !worker->ids ||
+    if (!worker->fired || !worker->fired_nowhere || !worker->branches || !worker->branches_nowhere ||
         !make_owing(worker) || !make_batches(worker)) {
         free_worker(worker);
         return NULL;
@@ -116,9 +112,6 @@ static int open_stores(struct search *search)
     struct store *states = &search->states;
     unsigned width = search->kind == STORE_PLAIN ? search->words : 1;
     int status = store_open(states, &search->memory, width, options->max_states, SEARCH_MAX_STATES, options->workers,
-                            options->small);
-    if (status == SEARCH_RUNNING && search->kind == STORE_TREE)
-        status = store_open(&search->nodes, &search->memory, 1, UINT64_MAX, SEARCH_NO_MEMORY, options->workers,
                             options->small);
     if (status != SEARCH_RUNNING)
         return status;
@@ -183,7 +176,7 @@ struct search *search_new(const struct model *model, const struct questions *que
     search->workers = search->options.workers;
     search->words = model->words;
     search->enough = search->words <= 32 ? SLICE : 64;
-    search->kind = search->words == 1 && options->store == STORE_TREE ? STORE_PLAIN : options->store;
+    search->kind = options->store;
     search->memory.most = options->max_bytes;
     search->status = SEARCH_RUNNING;
     search->crew = calloc(search->workers, sizeof *search->crew);
@@ -192,7 +185,7 @@ struct search *search_new(const struct model *model, const struct questions *que
         search->crew[i] = make_worker(search);
         made = search->crew[i] != NULL;
     }
-    if (made)
+    if (made && search->kind != STORE_NONE)
         search->status = open_stores(search);
     if (!made) {
         search_free(search);
@@ -220,8 +213,6 @@ void search_free(struct search *search)
         free_worker(search->crew[i]);
     free(search->crew);
     store_close(&search->states);
-    if (search->kind == STORE_TREE)
-        store_close(&search->nodes);
     region_free(&search->parents);
     region_free(&search->frontier);
     if (search->options.keep_edges)

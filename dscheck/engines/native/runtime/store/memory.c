@@ -13,7 +13,6 @@
 #define MAP_NORESERVE 0
 #endif
 
-#define HUGE_PAGE ((uint64_t)2 << 20)
 #define REGIONS 16 /* more than a search has: threads and the program itself need addresses too */
 #define MOST_AT_ONCE ((uint64_t)32 << 20) /* that a region commits ahead of need */
 
@@ -39,7 +38,7 @@ void memory_give(struct memory *memory, uint64_t bytes)
 }
 
 /* Without huge pages most random accesses also miss the table of page addresses: 15 to 40 % of the speed. */
-static void prefer_huge_pages(void *data, uint64_t bytes)
+void prefer_huge_pages(void *data, uint64_t bytes)
 {
 #ifdef MADV_HUGEPAGE
     (void)madvise(data, bytes, MADV_HUGEPAGE); /* refused: only slower */

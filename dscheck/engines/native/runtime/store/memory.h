@@ -16,6 +16,9 @@ struct memory {
 bool memory_take(struct memory *, uint64_t bytes);
 void memory_give(struct memory *, uint64_t bytes);
 
+#define HUGE_PAGE ((uint64_t)2 << 20)
+void prefer_huge_pages(void *data, uint64_t bytes);
+
 /* Zeroed memory of its own, in huge pages where the system has them. NULL: `*status` says why. */
 void *memory_map(struct memory *, uint64_t bytes, int *status);
 void memory_unmap(struct memory *, void *data, uint64_t bytes);

@@ -1,0 +1,120 @@
+/* Which states may be new? The successors of the level; each is offered to the share that owns it. */
+#include "share/lanes.h"
+
+#define CLAIMED 128 /* states that a thread takes at once */
+
+static uint32_t owner_of(const struct share *share, uint64_t hash)
+{
+    return (uint32_t)((hash >> 32) * share->options.shares >> 32);
+}
+
+void share_seed(struct share *share, const word *states, uint32_t count)
+{
+    struct lane *lane = share->lanes;
+    const unsigned words = share->search->words;
+    for (uint32_t i = 0; i < count && !halted(share->search); i++, states += words)
+        if (owner_of(share, hash_words(states, words)) == share->options.number &&
+            codes_encode(&share->codes, states, NULL, lane->code))
+            (void)add_candidate(lane, lane->code, (struct origin){NO_SOURCE, i});
+}
+
+static bool post(struct lane *lane, struct mailbag *bag, const word *state, struct origin origin)
+{
+    const size_t bytes = letter_bytes(lane->share);
+    if (!space_extend(&lane->share->supply, &bag->space, bag->bytes + bytes))
+        return false;
+    unsigned char *letter = (unsigned char *)bag->space.data + bag->bytes;
+    memcpy(letter, &origin, sizeof origin);
+    memcpy(letter + sizeof origin, state, bytes - sizeof origin);
+    bag->bytes += bytes;
+    lane->mailed += bytes;
+    return true;
+}
+
+/* States side by side have successors in common, and it is cheaper to sort these out here than to look them up. */
+ALWAYS_INLINE bool is_twin(struct lane *lane, const word *state, uint64_t hash, unsigned words)
+{
+    word *twin = (word *)lane->twins.data + (hash & (lane->share->twins - 1)) * (words + 1);
+    if (twin[0] == (hash | 1) && same_key(twin + 1, state, words))
+        return true;
+    twin[0] = hash | 1;
+    memcpy(twin + 1, state, words * sizeof(word));
+    return false;
+}
+
+ALWAYS_INLINE bool offer_successors(struct lane *lane, const struct labels *labels, uint64_t source, unsigned words)
+{
+    struct share *share = lane->share;
+    const word *successor = labels->successors;
+    for (struct origin origin = {source, 0}; origin.step < labels->count; origin.step++, successor += words) {
+        uint64_t hash = hash_words(successor, words);
+        if (is_twin(lane, successor, hash, words))
+            continue;
+        uint32_t owner = owner_of(share, hash);
+        if (owner != share->options.number) {
+            if (!post(lane, &lane->mailbags[owner], successor, origin))
+                return false;
+            continue;
+        }
+        memcpy(lane->next_code, lane->code, words * sizeof(word));
+        if (!codes_encode(&share->codes, successor, lane->state, lane->next_code) ||
+            !add_candidate(lane, lane->next_code, origin))
+            return false;
+    }
+    return true;
+}
+
+/* The next states of the level, from ordinal `*begin` up to `*end`, and their block. NULL: none is left. */
+static const struct block *claim(struct share *share, uint64_t *begin, uint64_t *end)
+{
+    const struct block *block = NULL;
+    pthread_mutex_lock(&share->mutex);
+    if (share->expanded < share->level_end) {
+        block = tape_find(&share->queue, *begin = share->expanded);
+        uint64_t left = block->first + block->count - *begin;
+        *end = share->expanded += left < CLAIMED ? left : CLAIMED;
+    }
+    pthread_mutex_unlock(&share->mutex);
+    return block;
+}
+
+static void expand_some(struct lane *lane)
+{
+    struct share *share = lane->share;
+    struct labels *labels = &lane->worker->batches[0].labels;
+    const uint64_t most = round_bytes(share);
+    const struct block *block;
+    uint64_t ordinal, end;
+    while (lane->count * candidate_bytes(lane) + lane->mailed <= most && (block = claim(share, &ordinal, &end))) {
+        for (const unsigned bytes = block->bytes / block->count; ordinal < end; ordinal++) {
+            const uint64_t position = position_of(share, ordinal);
+            read_code(lane, block->data + (ordinal - block->first) * bytes, bytes);
+            codes_decode(&share->codes, lane->code, lane->state);
+            labels->count = 0;
+            if (share->at_edge)
+                (void)judge_at_edge(lane->worker, position, lane->state);
+            else if (take_steps(lane->worker, labels, position, lane->state))
+                (void)WITH_WIDTH(share->search->words, offer_successors, lane, labels, position);
+            if (halted(share->search))
+                return;
+        }
+    }
+}
+
+void share_expand(struct share *share, uint32_t at_edge)
+{
+    for (struct lane *lane = share->lanes; lane < share->lanes + share->options.threads; lane++) {
+        lane->mailed = 0;
+        for (uint32_t to = 0; to < share->options.shares; to++)
+            lane->mailbags[to].bytes = 0;
+    }
+    share->at_edge = at_edge;
+    in_all_lanes(share, expand_some, share->level_end - share->expanded);
+    tape_forget(&share->supply, &share->queue, share->expanded);
+}
+
+const void *share_mail(struct share *share, uint32_t thread, uint32_t to, uint64_t *bytes)
+{
+    *bytes = share->lanes[thread].mailbags[to].bytes;
+    return share->lanes[thread].mailbags[to].space.data;
+}

@@ -1,0 +1,24 @@
+"""Do the tests of `on_ray.py` pass? They run in a network namespace that has nothing but the loopback device."""
+
+import os
+import shutil
+import subprocess
+import sys
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+
+ALONE = ["unshare", "-n", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+QUIET = {"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0", "RAY_USAGE_STATS_ENABLED": "0"}
+
+
+@pytest.mark.parametrize("chosen", ["not slow", pytest.param("slow", marks=pytest.mark.slow)])
+def test_on_ray(chosen):
+    if find_spec("ray") is None:
+        pytest.skip("Ray is not installed: pip install 'dscheck[ray]'")
+    if not shutil.which("unshare") or subprocess.run([*ALONE, "true"], capture_output=True, check=False).returncode:
+        pytest.skip("no network namespace can be made here, and Ray is not started outside one")
+    command = [*ALONE, sys.executable, "-m", "pytest", "-q", "-m", chosen, Path(__file__).with_name("on_ray.py")]
+    ran = subprocess.run(command, env=os.environ | QUIET, capture_output=True, text=True, timeout=3000, check=False)
+    assert ran.returncode == 0, ran.stdout + ran.stderr
