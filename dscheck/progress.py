@@ -17,6 +17,7 @@ class Progress:
         depth: steps from an initial state of the level being expanded.
         seconds: wall-clock time since the check began.
         memory_bytes: resident size of the process.
+        is_compact: are the states kept in the compact store?
         file: the file whose check it is, as given; a search alone does not know it.
         check: the name of the check.
     """
@@ -28,6 +29,7 @@ class Progress:
     depth: int
     seconds: float
     memory_bytes: int
+    is_compact: bool = False
     file: str = ""
     check: str = ""
 

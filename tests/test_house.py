@@ -53,7 +53,8 @@ DEFERRED_MODULES = {
     ("dscheck.stages", "dscheck.judging.reachable_states"): "most runs draw no graph",
     ("dscheck.stages", "dscheck.engines.reductions"): "most runs show nothing of them",
     ("dscheck.judging.check_results", "dscheck.judging.evidence"): "most checks find no violation",
-    ("dscheck.judging.check_results", "dscheck.judging.growth"): "most searches end",
+    ("dscheck.judging.check_results", "dscheck.engines.growth"): "most searches end",
+    ("dscheck.engines.native.stores", "dscheck.engines.growth"): "most searches fit into the memory",
     (
         "dscheck.engines.native.building.library",
         "dscheck.engines.native.building.cache",

@@ -39,9 +39,10 @@ def progress_line(progress: Progress) -> str:
     if not progress.states:
         return f"{progress.file} {progress.check}".strip()
     rate = progress.states / progress.seconds if progress.seconds > 0 else 0.0
+    store = ", compact" if progress.is_compact else ""
     return (
         f"{progress.states:>11,} states {progress.queue:>10,} queue  depth {progress.depth:>3} {rate:>8,.0f} states/s"
-        f" {progress.memory_bytes / 1e6:>6,.0f} MB  {progress.file} {progress.check}"
+        f" {progress.memory_bytes / 1e6:>6,.0f} MB{store}  {progress.file} {progress.check}"
     ).rstrip()
 
 

@@ -288,25 +288,46 @@ def _by_itself(asked: _Asked) -> Exploration:
     if is_promising and seen is not None and not asked.is_cut(found := rest(asked.after(begun).within(SMALL))):
         return found
 
+    effort = FEW_TRIES, ORDERS
+    may_spare = asked.limits.max_depth is None and _loaded(f"{_REDUCING}:has_orders_to_spare")(asked.system)
+
     def in_every_order(within: _Asked) -> Exploration:
+        nonlocal effort
         if not is_promising:
             return rest(within.after(begun))
-        wanted = set(REDUCTIONS) - {"order"}
-        found, refusals = _with_less(within, begun, wanted, rest, FEW_TRIES, ORDERS)
-        if found.end is SearchEnd.MAX_MEMORY and any(isinstance(each, TakesLong) for each in refusals.values()):
-            found, _ = _with_less(within, begun, wanted, rest, MANY_TRIES, 2)
+        found, refusals = _with_less(within, begun, set(REDUCTIONS) - {"order"}, rest, *effort)
+        may_try_more = effort[0] < MANY_TRIES and any(isinstance(each, TakesLong) for each in refusals.values())
+        if found.end is SearchEnd.MAX_MEMORY and may_try_more:
+            effort = MANY_TRIES, 2
+            return in_every_order(within)
         return found
 
-    if asked.limits.max_depth is not None or not _loaded(f"{_REDUCING}:has_orders_to_spare")(asked.system):
-        return in_every_order(asked)
-    found = in_every_order(asked.within(LARGE))
-    is_large = asked.is_cut(found) or found.end is SearchEnd.MAX_MEMORY
-    if is_large and all(each.kind == "release" for each in found.violations.values()):
-        less, refusals = _with_less(asked, begun, REDUCTIONS, rest, FEW_TRIES, ORDERS, IN_FEWER_ORDERS)
+    def in_fewer_orders(within: _Asked, before: Exploration, tries: int, orders: int) -> Exploration | None:
+        if not may_spare or any(each.kind != "release" for each in before.violations.values()):
+            return None
+        less, refusals = _with_less(within, begun, REDUCTIONS, rest, tries, orders, IN_FEWER_ORDERS)
         is_full = less.end is SearchEnd.MAX_MEMORY and not less.violations and "order" not in refusals
-        if not asked.is_cut(less) and not is_full:
-            return less
-    return in_every_order(asked) if asked.is_cut(found) else found
+        return None if asked.is_cut(less) or is_full else less
+
+    if not (is_promising or may_spare):
+        return in_every_order(asked)
+    # The compact store takes long to fill: all that may be left out is tried before it.
+    plain = asked._replace(options=replace(asked.options, store="plain", disk=None))
+    found = in_every_order(plain.within(LARGE) if may_spare else plain)
+    if asked.is_cut(found) or found.end is SearchEnd.MAX_MEMORY:
+        found = in_fewer_orders(plain, found, FEW_TRIES, ORDERS) or found
+    found = in_every_order(plain) if asked.is_cut(found) else found
+    if found.end is not SearchEnd.MAX_MEMORY or found.engine != "native" or asked.options.store == "plain":
+        return found
+    compact = asked._replace(options=replace(asked.options, store="compact"))
+    found = _loaded(f"{_NATIVE}.stores:once_more")(
+        found,
+        lambda: in_fewer_orders(compact, found, *effort) or in_every_order(compact),
+        asked.system,
+        asked.limits,
+        asked.stop_at,
+    )
+    return _since(begun, found)
 
 
 def _with_liars_last(asked: _Asked, explore: Callable[[_Asked], Exploration]) -> Exploration:

@@ -53,7 +53,7 @@ def with_chances(
             raise LimitReached(SearchEnd.MAX_STATES)
         seconds, found = result.statistics.seconds + time.monotonic() - begun, result.statistics
         more = {"transitions": found.transitions, "depth": found.depth, "memory_bytes": resident_bytes()}
-        observer(Progress(states=states, queue=queue, seconds=seconds, file="", check="", **more))
+        observer(Progress(states=states, queue=queue, seconds=seconds, file="", check="", is_compact=False, **more))
 
     claim = expectation.chance if isinstance(expectation, syntax.ExpectHolds) else None
     with guarded(limits), garbage_uncollected():

@@ -40,7 +40,7 @@ def result_of(
     """
     growth = None
     if judgement.met is None and exploration.end is not SearchEnd.EXHAUSTED and options.at_random is None:
-        from dscheck.judging.growth import growth_of
+        from dscheck.engines.growth import growth_of
 
         growth = growth_of(system)
     counterexamples: tuple[Counterexample, ...] = ()

@@ -3,6 +3,7 @@
 import random
 import resource
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from itertools import product
 
@@ -13,8 +14,10 @@ from test_explore import LIMITS, SYSTEMS
 
 import dscheck
 from dscheck.cli.commands import run
+from dscheck.cli.progress import progress_line
+from dscheck.engines import engine
 from dscheck.engines.engine import answer
-from dscheck.engines.native import attempt, saving
+from dscheck.engines.native import attempt, saving, watching
 from dscheck.engines.native.large import compactly, parts
 from dscheck.engines.native.large.crew import InProcess, WorkerLost
 from dscheck.engines.native.large.share import Share
@@ -93,6 +96,41 @@ def test_the_compact_store_goes_on_by_itself_and_plain_stays_plain():
         assert explored(store="plain").end is SearchEnd.MAX_MEMORY
     as_plainly(SYSTEM, found)
     assert found.notes[0].endswith("the search began again in the compact store")
+
+
+BEATS = """
+protocol Beats
+message Ping
+process A[3] ordered:
+    var seen: bool = false
+    action beat:
+        send Ping to others
+    on Ping:
+        seen = not seen
+"""
+LONG = "protocol Long\nprocess A:\n    var x: 0..999999 = 0\n    action up:\n        x += 1\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "why"), [(BEATS, "seem to be endless"), pytest.param(LONG, "long and few", marks=pytest.mark.slow)]
+)
+def test_what_would_fill_the_compact_store_in_vain_goes_there_only_with_a_limit(text, why):
+    with machine(3):
+        assert why in explored(system_of(text), store="auto").notes[0]
+        assert "began again" in explored(system_of(text), Limits(max_states=150_000), store="auto").notes[0]
+
+
+def test_all_reductions_are_tried_before_the_compact_store(monkeypatch):
+    monkeypatch.setattr(engine, "SMALL", 100)
+    with machine(3, crew=lambda *_, shares: pytest.fail("the compact store was opened")):
+        found = answer(system_of(BEATS), limits=Limits(max_states=10**9), native=NativeOptions(workers=2))
+    assert found.end is SearchEnd.EXHAUSTED
+    monkeypatch.setattr(watching, "_TELL_EVERY", 0)
+    heard = []
+    with machine(3):
+        found = answer(SYSTEM, observer=heard.append, native=NativeOptions(workers=2))
+    as_plainly(SYSTEM, found)
+    assert ["compact" in progress_line(replace(heard[at], states=1)) for at in (0, -1)] == [False, True]
 
 
 def test_values_that_fill_the_memory_go_to_the_disk_as_whole_states(tmp_path):

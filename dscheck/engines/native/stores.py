@@ -3,7 +3,7 @@
 What a full store has done in vain is a fraction of what the next one can do.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from math import inf
 
@@ -12,8 +12,13 @@ from dscheck.engines.native.attempt import Attempt
 from dscheck.engines.native.building.library import HasStruct
 from dscheck.engines.native.watching import Saves, Watch
 from dscheck.explore.finding import Exploration, SearchEnd
+from dscheck.explore.guard import end_of
+from dscheck.model.system import System
+from dscheck.options import Limits
 
 _GRAPH = "bounds and progress need the graph of all states in the memory of one machine"
+_FINISHED = {SearchEnd.EXHAUSTED, SearchEnd.FOUND, SearchEnd.MAX_DEPTH}
+_NARROW = 32  # states to a level, below which the compact store spends more on its levels than on their states
 
 
 def in_a_store_that_holds_it(
@@ -37,6 +42,10 @@ def in_a_store_that_holds_it(
         found = first
         if found.end is not SearchEnd.MAX_MEMORY or not found.statistics.states:
             return _noting(found, f"the plain store was used: {_GRAPH}") if is_asked else found
+        if not (is_asked or saved) and (
+            last := _as_the_last(found, attempt.plan.system, watch.limits, attempt.stop_at)
+        ):
+            return last
     from dscheck.engines.native.large.compactly import compactly
 
     numbered = saved is None or saved.numbered
@@ -44,33 +53,66 @@ def in_a_store_that_holds_it(
         later = compactly(attempt, model, watch, saving, numbered=numbered)
         if isinstance(later, int):
             return later
-        found = (
-            later
-            if found is None
-            else _after(found, later, "in the compact store" if numbered else "with whole states")
-        )
-        if not (numbered and options.disk is not None and found.end is SearchEnd.MAX_MEMORY):
+        if found is None:
+            found = later
+        else:
+            found = _after(found, later) if numbered else _after(found, later, "with whole states")
+        if not (numbered and options.disk and later.end is SearchEnd.MAX_MEMORY and later.statistics.states):
             return _without_the_graph(found, attempt.of_the_graph)
         numbered = False  # beside a disk, it is the numbers of values that fill the memory
+
+
+def once_more(
+    full: Exploration, again: Callable[[], Exploration], system: System, limits: Limits, stop_at: Callable[[str], bool]
+) -> Exploration:
+    """What filled the plain store, and what is found `again` in the compact one if that is worth its wait."""
+    try:
+        return _as_the_last(full, system, limits, stop_at) or _after(full, again())
+    except KeyboardInterrupt as interrupt:  # while that search was prepared
+        return replace(full, end=end_of(interrupt))
 
 
 def _noting(found: Exploration, note: str) -> Exploration:
     return replace(found, notes=(*found.notes, note))
 
 
-def _after(full: Exploration, later: Exploration, how: str) -> Exploration:
-    """What a later search found; it may have ended early, and it knows nothing of bounds and progress."""
+def _as_the_last(
+    full: Exploration, system: System, limits: Limits, stop_at: Callable[[str], bool]
+) -> Exploration | None:
+    """What a search found that filled the plain store, if the compact one is not worth its wait; else None."""
+    from dscheck.engines.growth import growth_of
+
+    if not full.statistics.states or any(map(stop_at, full.violations)):
+        return full
+    if limits.max_states is not None or limits.max_depth is not None:
+        return None
+    if full.statistics.states < _NARROW * full.statistics.depth:
+        why = "the runs are long and few"
+    elif growth_of(system) is not None:
+        why = "the states seem to be endless"
+    else:
+        return None
+    return _noting(full, f"the compact store was not tried, as {why}; with `--max-states N` it is")
+
+
+def _after(full: Exploration, later: Exploration, how: str = "in the compact store") -> Exploration:
+    """What both searches found: the later may have ended early, and it knows nothing of bounds and progress."""
     decided = {name: each for name, each in full.outcomes.items() if each is not Outcome.UNKNOWN}
     violations = sorted({**full.violations, **later.violations}.items(), key=lambda each: each[1].length)
-    further = max(later.statistics, full.statistics, key=lambda each: each.states)
+    is_further = later.end in _FINISHED or later.statistics.states >= full.statistics.states
+    again = f"; the search began again {how}"
+    notes = later.notes if later.end in _FINISHED else dict.fromkeys((*full.notes, *later.notes))
     return replace(
         later,
-        statistics=replace(further, seconds=later.statistics.seconds),
+        statistics=later.statistics if is_further else replace(full.statistics, seconds=later.statistics.seconds),
         outcomes={**later.outcomes, **decided},
         violations=dict(violations),
         witnesses={**full.witnesses, **later.witnesses},
         unjudged={**full.unjudged, **later.unjudged},
-        notes=(f"the memory was full at {full.statistics.states:,} states; the search began again {how}", *later.notes),
+        notes=(
+            f"the memory was full at {full.statistics.states:,} states{again}",
+            *(note for note in notes if not note.endswith(again)),
+        ),
     )
 
 

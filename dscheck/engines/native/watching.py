@@ -91,6 +91,7 @@ class Watch:
         limits: when to end it early.
         most_memory: bytes that the process may take.
         memory: tells how many it takes.
+        is_compact: is it a search in the compact store?
         seconds_before: time that earlier processes took for the search.
         patience: seconds after which a search is given up, although it reached no limit; None for never.
         is_out_of_patience: was one given up?
@@ -112,6 +113,7 @@ class Watch:
         self._told = time.monotonic()
         self.most_memory = memory_limit(limits.max_memory)
         self.memory: Callable[[], int] = resident_bytes
+        self.is_compact = False
         self.seconds_before = 0.0
 
     @property
@@ -220,6 +222,7 @@ class Watch:
                     depth=report.depth,
                     seconds=self.seconds,
                     memory_bytes=max(memory, report.bytes),
+                    is_compact=self.is_compact,
                 )
             )
         return SearchEnd.MAX_MEMORY if memory > self.most_memory else None

@@ -48,6 +48,7 @@ def compactly(
     )
     if saving is not None and saving.levels is not None:
         watch.seconds_before = max(watch.seconds_before, saving.levels.seconds)
+    watch.is_compact = True
     if options.disk is not None:
         watch.memory = resident_bytes_without_files
     levels = Levels(crew_of(attempt, model, watch), task, list(map(plan.packing.pack, plan.initial)), watch, saving)

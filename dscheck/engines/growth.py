@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
 
-from dscheck.engines.engine import engine_named, stepper_of
+from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.explore.guard import LimitReached, guarded
 from dscheck.explore.stepper import Formulas, Stepper
 from dscheck.model.domains import Value, is_unbounded
@@ -43,7 +43,7 @@ def growth_of(system: System) -> Growth | None:
     if not growing:
         return None
     with suppress(LimitReached), guarded(_PATIENCE):
-        stepper = stepper_of(engine_named("reference"), system, Formulas())
+        stepper = ReferenceStepper(system, Formulas())
         rounds = (found for walk in range(_WALKS) for found in _rounds(stepper, growing, Random(walk)))  # noqa: S311
         shortest = min(rounds, key=lambda found: len(found[1]), default=None)
         if shortest is not None:
