@@ -1,8 +1,10 @@
 """Is the answer that of the plain store, however little memory there is, on a disk, and in however many shares?"""
 
+import _thread
 import random
 import resource
-from contextlib import contextmanager
+import time
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import product
@@ -170,6 +172,14 @@ def test_bounds_and_progress_never_hold_without_their_graph(depth):
     assert found.notes[-1].startswith("late, never could not be judged: bounds and progress need the graph")
 
 
+@pytest.mark.slow
+def test_a_formula_of_progress_may_fail_where_it_was_not_asked():
+    system = system_of(COUNTERS + "eventually odd: 7 % (76 - A[0].x - A[1].x - A[2].x - A[3].x) == 9\n")
+    (failure,) = (name for name, each in explored(system, store="plain").violations.items() if each.failed)
+    with machine(4):
+        assert explored(system, store="auto").outcomes[failure] == "unknown"
+
+
 @pytest.mark.parametrize("reduce", ["symmetry", pytest.param("all", marks=pytest.mark.slow)])
 def test_reductions_go_to_the_disk_too(reduce, tmp_path):
     text = (PEERS / "central.dsc").read_text() + "invariant short: len(Coordinator.queue) < 5\n"
@@ -217,6 +227,42 @@ def test_a_saved_search_goes_on_in_the_store_that_it_had_come_to(tmp_path):
     journal.write_bytes(b"\xff" + journal.read_bytes()[1:])
     with pytest.raises(CheckpointError, match="is damaged"):
         explored(store="auto", checkpoint=tmp_path)
+
+
+@pytest.mark.parametrize("store", ["plain", "compact"])
+def test_a_saved_search_that_is_beyond_the_limit_of_depth_stays_there(store, tmp_path):
+    with machine():
+        explored(limits=Limits(max_depth=6), store=store, checkpoint=tmp_path)
+        found = explored(limits=Limits(max_depth=2), store=store, checkpoint=tmp_path)
+    assert found.end is SearchEnd.MAX_DEPTH
+    assert found.statistics.depth <= 6
+
+
+def test_one_share_is_stopped_before_it_is_restored(tmp_path):
+    """The others know of findings whose runs lead through it."""
+
+    class Stopping(InProcess):
+        def one(self, number, method, *arguments):
+            if (number, method) == (2, Share.restore):
+                self.stop()
+                _thread.interrupt_main()
+                time.sleep(0.1)
+            return super().one(number, method, *arguments)
+
+    with machine(shares=3):
+        explored(limits=Limits(max_depth=37), checkpoint=tmp_path)
+    with machine(crew=Stopping):
+        assert explored(checkpoint=tmp_path).end is SearchEnd.INTERRUPTED
+    as_plainly(SYSTEM, explored(checkpoint=tmp_path))
+
+
+def test_too_little_memory_beside_a_disk_does_not_cost_what_was_saved(tmp_path):
+    with machine():
+        explored(limits=Limits(max_depth=40), checkpoint=tmp_path)
+    for megabytes in (0.1, 0.15, 0.2, 0.3, 0.5):
+        with machine(megabytes), suppress(CheckpointError):
+            explored(limits=Limits(max_states=1), checkpoint=tmp_path, disk=tmp_path / "disk")
+    assert explored(limits=Limits(max_states=1), checkpoint=tmp_path).statistics.depth == 40
 
 
 def losing(is_lost):

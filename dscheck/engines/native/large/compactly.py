@@ -16,7 +16,7 @@ from dscheck.engines.native.large.parts import pieces_of
 from dscheck.engines.native.large.share import Task
 from dscheck.engines.native.schedules import Schedules
 from dscheck.engines.native.watching import Saves, Watch
-from dscheck.engines.refusals import PlaceError
+from dscheck.engines.refusals import CheckpointError, PlaceError
 from dscheck.explore.cores import usable_cores
 from dscheck.explore.finding import Exploration, SearchEnd
 from dscheck.explore.limits import resident_bytes, resident_bytes_without_files
@@ -35,6 +35,7 @@ def compactly(
         numbered: do the values of parts get numbers? Else states are kept whole.
 
     Raises:
+        CheckpointError: it cannot be saved, or not go on from what is.
         PlaceError: disk or cluster cannot be used.
     """
     plan, options = attempt.plan, attempt.options
@@ -55,6 +56,8 @@ def compactly(
     end = watch.glance(levels) or watch.follow(levels, levels.run, levels.stop)
     if end is None or levels.status not in {Status.STOPPED, Status.OVERFLOW}:
         end = end if end is SearchEnd.INTERRUPTED else watch.end_of(levels.status)
+    if end is SearchEnd.MAX_MEMORY and levels.is_restoring and task.disk:  # a search with whole states would erase it
+        raise CheckpointError(f"{task.journals} does not fit into the memory limit", "give a higher --max-memory")
     report = levels.report()
     if end is None and not plan.is_long_channel(report.overflow):
         return int(report.overflow)
@@ -69,9 +72,12 @@ def compactly(
             branches=bytes(map(any, zip(*branches, strict=True))),
             statistics=replace(found.statistics, peak_memory_bytes=sum(peaks) if options.cluster else max(peaks)),
         )
+    unknown = list(attempt.of_the_graph)
+    if plan.questions.progress:  # their formulas were not asked, and one without a value is a failure
+        unknown += [name for name, kind in found.kinds.items() if kind == "failure" and name not in found.violations]
     return replace(
         found,
-        outcomes={**found.outcomes, **dict.fromkeys(attempt.of_the_graph, Outcome.UNKNOWN)},
+        outcomes={**found.outcomes, **dict.fromkeys(unknown, Outcome.UNKNOWN)},
         notes=(*found.notes, *_notes(levels, task, on_cluster=options.cluster is not None)),
     )
 

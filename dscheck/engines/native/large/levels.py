@@ -32,6 +32,7 @@ class Levels:
         traced: its findings, with the runs to them.
         totals: of each share at the end, as `Share.totals` tells them.
         losses: how often a worker was lost.
+        is_restoring: have the shares yet to read some of what was saved?
         in_use: as of a `Search`.
     """
 
@@ -44,6 +45,7 @@ class Levels:
         self.traced = Traced(initial, len(task.questions.stops) + FAILURE_KINDS)
         self.totals: list[tuple[list[int], list[int], int]] = []
         self.losses = 0
+        self.is_restoring = False
         self.in_use = threading.Lock()
 
     def report(self) -> ReportStruct:
@@ -97,7 +99,11 @@ class Levels:
             status = self._go_on()
         except _Ended as ended:
             (status,) = ended.args
-        self._trace(_shortest(self._crew.each(Share.findings)))
+        findings = _shortest(self._crew.each(Share.findings))
+        if self.is_restoring:  # a trail leads through all shares, and some have read fewer levels than others
+            read = min(each.depth for each in self.tallies)
+            findings = {number: each for number, each in findings.items() if each.depth < read}
+        self._trace(findings)
         self.totals = self._crew.each(Share.totals)
         return status
 
@@ -108,15 +114,18 @@ class Levels:
         if self._saving is not None:
             if not marks:
                 self._saving.forget_levels()
+            self.is_restoring = bool(marks)
             self._hear(self._crew.each(Share.restore, marks))
+            self.is_restoring = False
         if not marks:
             self._hear(self._crew.each(Share.seed, self._initial))
             self._advance(self._keep())
 
     def _go_on(self) -> Status:
+        deepest = self._watch.limits.max_depth
         while not self.tallies[0].found:
             before, findings = self.report(), {}
-            if before.depth == self._watch.limits.max_depth:
+            if deepest is not None and before.depth >= deepest:
                 self._hear(self._crew.exchange(at_edge=True))
                 return Status.MAX_DEPTH if any(each.edge_has_labels for each in self.tallies) else Status.EXHAUSTED
             while any(each.waiting for each in self.tallies):

@@ -235,7 +235,7 @@ static void next_level(struct search *search, struct worker *leader)
             return;
         }
         hand_out_level(search);
-        if (atomic_load(&search->depth) == search->options.max_depth) {
+        if (atomic_load(&search->depth) >= search->options.max_depth) {
             search->task = TASK_EDGE;
             return;
         }
