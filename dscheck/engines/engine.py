@@ -6,6 +6,7 @@ interpreter and goes on with compiled C once a check turns out to be large: a sm
 
 import time
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
@@ -16,7 +17,7 @@ from dscheck.engines.reduced_stepper import ReducedStepper
 from dscheck.engines.refusals import CheckpointError, Refused, TakesLong
 from dscheck.engines.renaming import Symmetry
 from dscheck.explore.finding import Exploration, SearchEnd
-from dscheck.explore.guard import guarded
+from dscheck.explore.guard import OutOfMemory, guarded
 from dscheck.explore.questions import Questions, questions_of
 from dscheck.explore.stepper import Formulas, Stepper, StepperFactory
 from dscheck.model.layout import State
@@ -295,17 +296,24 @@ def _by_itself(asked: _Asked) -> Exploration:
         nonlocal effort
         if not is_promising:
             return rest(within.after(begun))
-        found, refusals = _with_less(within, begun, set(REDUCTIONS) - {"order"}, rest, *effort)
+        wanted = set(REDUCTIONS) - {"order"}
+        found, refusals = _with_less(within, begun, wanted, rest, *effort)
         may_try_more = effort[0] < MANY_TRIES and any(isinstance(each, TakesLong) for each in refusals.values())
         if found.end is SearchEnd.MAX_MEMORY and may_try_more:
-            effort = MANY_TRIES, 2
-            return in_every_order(within)
+            with suppress(OutOfMemory):
+                found, _ = _with_less(within, begun, wanted, rest, MANY_TRIES, 2)
+                effort = MANY_TRIES, 2
         return found
 
     def in_fewer_orders(within: _Asked, before: Exploration, tries: int, orders: int) -> Exploration | None:
+        nonlocal may_spare
         if not may_spare or any(each.kind != "release" for each in before.violations.values()):
             return None
-        less, refusals = _with_less(within, begun, REDUCTIONS, rest, tries, orders, IN_FEWER_ORDERS)
+        try:
+            less, refusals = _with_less(within, begun, REDUCTIONS, rest, tries, orders, IN_FEWER_ORDERS)
+        except OutOfMemory:  # in finding out what commutes
+            may_spare = False
+            return None
         is_full = less.end is SearchEnd.MAX_MEMORY and not less.violations and "order" not in refusals
         return None if asked.is_cut(less) or is_full else less
 

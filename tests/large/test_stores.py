@@ -23,8 +23,10 @@ from dscheck.engines.native import attempt, saving, watching
 from dscheck.engines.native.large import compactly, parts
 from dscheck.engines.native.large.crew import InProcess, WorkerLost
 from dscheck.engines.native.large.share import Share
-from dscheck.engines.refusals import CheckpointError, PlaceError
+from dscheck.engines.reductions import dead_messages, order
+from dscheck.engines.refusals import CheckpointError, PlaceError, TakesLong
 from dscheck.explore.finding import SearchEnd
+from dscheck.explore.guard import OutOfMemory
 from dscheck.explore.limits import memory_limit
 from dscheck.options import Limits, NativeOptions
 
@@ -133,6 +135,19 @@ def test_all_reductions_are_tried_before_the_compact_store(monkeypatch):
         found = answer(SYSTEM, observer=heard.append, native=NativeOptions(workers=2))
     as_plainly(SYSTEM, found)
     assert ["compact" in progress_line(replace(heard[at], states=1)) for at in (0, -1)] == [False, True]
+
+
+def test_reductions_that_fill_the_memory_themselves_leave_the_compact_store_its_turn(monkeypatch):
+    def full(_system, tries):
+        raise TakesLong("many tries") if tries == engine.FEW_TRIES else OutOfMemory
+
+    monkeypatch.setattr(engine, "SMALL", 100)
+    monkeypatch.setattr(order, "order_of", full)
+    monkeypatch.setattr(dead_messages, "look_for_reasons", lambda _: None)
+    monkeypatch.setattr(dead_messages, "dead_messages", full)
+    with machine(3):
+        found = answer(SYSTEM, native=NativeOptions(workers=2))
+    as_plainly(SYSTEM, found)
 
 
 def test_values_that_fill_the_memory_go_to_the_disk_as_whole_states(tmp_path):

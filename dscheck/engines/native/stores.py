@@ -101,7 +101,8 @@ def _after(full: Exploration, later: Exploration, how: str = "in the compact sto
     violations = sorted({**full.violations, **later.violations}.items(), key=lambda each: each[1].length)
     is_further = later.end in _FINISHED or later.statistics.states >= full.statistics.states
     again = f"; the search began again {how}"
-    notes = later.notes if later.end in _FINISHED else dict.fromkeys((*full.notes, *later.notes))
+    has_all = full.violations.keys() <= later.violations.keys() and full.witnesses.keys() <= later.witnesses.keys()
+    notes = later.notes if is_further and has_all else dict.fromkeys((*full.notes, *later.notes))
     return replace(
         later,
         statistics=later.statistics if is_further else replace(full.statistics, seconds=later.statistics.seconds),
