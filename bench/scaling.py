@@ -41,7 +41,7 @@ def costs_of_states(run: Run, limits: list[int], runs: int) -> None:
     for limit in limits:
         settings = {"LIMIT": limit}
         run(FAMILY, settings, 1, "--max-states", "1")  # compiles
-        start = statistics.median(run(FAMILY, settings, 1, "--max-states", "1")[0].cpu for _ in range(3))
+        start = statistics.median(run(FAMILY, {"LIMIT": 1})[0].cpu for _ in range(3))  # 81 states
         costs = []
         for _ in range(runs):
             cost, report = run(FAMILY, settings)
@@ -69,7 +69,7 @@ def gain_of_workers(run: Run, limit: int, workers: int, runs: int) -> None:
         seconds: dict[int, list[float]] = {1: [], workers: []}
         starts, counts = [], set()
         for _ in range(runs):
-            starts.append(run(spec, settings, 1, "--max-states", "1")[1]["seconds"])
+            starts.append(run(spec, {name: min(2, value) for name, value in settings.items()})[1]["seconds"])
             for number, found in seconds.items():
                 report = run(spec, settings, number)[1]
                 found.append(report["seconds"])

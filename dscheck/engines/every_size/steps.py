@@ -37,7 +37,7 @@ def beginning(words: Vocabulary) -> Step:
     for key, symbol in words.symbols.items():
         values = words.values(symbol.result) or [step.unknown(words.sort(symbol.result), ())]
         step.write(key, [], [words.fresh(words.sort(each)) for each in symbol.arguments], "true", values[0].text)
-    for name, variable in sorted(checked.shared.items(), key=lambda each: str(each[1].kind) != "one"):
+    for name, variable in sorted(checked.shared.items(), key=lambda each: each[1].kind != "one"):
         step.initialise(name, variable)
     for info in checked.processes.values():
         with _everybody(step, info):
