@@ -3,6 +3,7 @@
 import _thread
 import random
 import resource
+import signal
 import time
 from contextlib import contextmanager, suppress
 from dataclasses import replace
@@ -253,8 +254,10 @@ def test_a_saved_search_that_is_beyond_the_limit_of_depth_stays_there(store, tmp
     assert found.statistics.depth <= 6
 
 
-def test_one_share_is_stopped_before_it_is_restored(tmp_path):
+def test_one_share_is_stopped_before_it_is_restored(tmp_path, request):
     """The others know of findings whose runs lead through it."""
+    before = signal.signal(signal.SIGINT, signal.default_int_handler)  # a job in the background ignores it
+    request.addfinalizer(lambda: signal.signal(signal.SIGINT, before))
 
     class Stopping(InProcess):
         def one(self, number, method, *arguments):
