@@ -88,7 +88,7 @@ def not_asked(
     """
     return CheckResult(
         name=plan.name,
-        settings=plan.configuration.shown(),
+        settings=plan.configuration.shown() | dict.fromkeys(plan.every, "every"),
         expect=format_node(plan.expectation),
         outcome=Outcome.UNKNOWN,
         reason=reason,

@@ -53,8 +53,7 @@ def for_every_size(checked: CheckedSpec, plan: Plan, options: CheckOptions, obse
 
 
 def _unknown(checked: CheckedSpec, plan: Plan, options: CheckOptions, reason: str) -> CheckResult:
-    result = not_asked(checked, plan, options, reason, KeyboardInterrupt())
-    return replace(result, interrupted=False, settings={**result.settings, **dict.fromkeys(plan.every, "every")})
+    return replace(not_asked(checked, plan, options, reason, KeyboardInterrupt()), interrupted=False)
 
 
 class _Check:

@@ -7,6 +7,7 @@ import subprocess
 import sys
 from collections import Counter
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -123,6 +124,20 @@ def test_a_broken_entry_of_a_certificate_costs_no_other(answer, tmp_path):
     assert json.loads(saved.read_text("utf-8"))["never together"] == others | {"all": []}
     saved.write_text("[" * 100_000, "utf-8")
     assert "spec.proofs.json cannot be read; --certify writes it anew" in answer(greeting())["notes"]
+
+
+def test_what_z3_does_not_know_is_no_proof(answer, monkeypatch):
+    blindfold(monkeypatch, 2)
+    monkeypatch.setattr(obligations, "Solving", lambda: Mock(is_impossible=lambda *_: None))
+    found = answer(greeting(*CASES[0][:3]))
+    assert found["outcome"] == "unknown"
+    assert "z3 does not confirm" in found["reason"]
+
+
+def test_an_interrupted_proof_is_still_of_every_size(answer, monkeypatch):
+    monkeypatch.setattr(every_size, "learned", Mock(side_effect=KeyboardInterrupt))
+    found = answer(greeting())
+    assert (found["outcome"], found["settings"]["N"]) == ("unknown", "every")
 
 
 def test_what_cannot_be_said_is_told_with_its_line(answer):
