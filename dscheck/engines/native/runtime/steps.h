@@ -60,6 +60,7 @@ static inline word *new_successor(struct labels *labels)
 
 static inline void copy_words(word *restrict to, const word *restrict from)
 {
+#pragma GCC unroll 16 /* so that the words of a step stay in registers */
     for (size_t at = 0; at < WORDS; at++)
         to[at] = from[at];
 }

@@ -5,14 +5,15 @@
 #include "search/machine.h"
 
 #define FIRST_ROOM (2 * (size_t)SLICE)
-#define TWINS 1024
+#define RECENT_WORDS 16384 /* of the successors that a worker remembers: they stay in the processor's second cache */
+#define USUAL_STEPS 8      /* that a state has at most, more often than not */
 
 /* --- room for successors ------------------------------------------------------------------------------------------ */
 
 static uint64_t bytes_per_successor(const struct worker *worker, const struct labels *labels)
 {
     uint64_t counts = labels->counts ? columns(worker->search->model) * sizeof *labels->counts : 0;
-    return worker->search->words * sizeof(word) + sizeof(uint64_t) + counts;
+    return worker->search->words * sizeof(word) + sizeof(uint64_t) + sizeof(uint32_t) + counts;
 }
 
 static bool enlarge(struct batch *batch, size_t room)
@@ -24,13 +25,16 @@ static bool enlarge(struct batch *batch, size_t room)
     uint64_t *hashes = realloc(batch->hashes, room * sizeof *hashes);
     if (hashes)
         batch->hashes = hashes;
+    uint32_t *parents = realloc(batch->parents, (room + USUAL_STEPS) * sizeof *parents);
+    if (parents)
+        batch->parents = parents;
     int32_t *counts = NULL;
     if (labels->counts) {
         counts = realloc(labels->counts, room * columns(batch->worker->search->model) * sizeof *counts);
         if (counts)
             labels->counts = counts;
     }
-    if (!successors || !hashes || (labels->counts && !counts))
+    if (!successors || !hashes || !parents || (labels->counts && !counts))
         return false;
     labels->room = room;
     return true;
@@ -51,6 +55,26 @@ static void grow(struct labels *labels)
         halt(search, SEARCH_NO_MEMORY);
         labels->count = 0;
     }
+}
+
+ALWAYS_INLINE word *recent_at(word *recent, uint64_t count, uint64_t hash, unsigned width)
+{
+    return recent + ((uint32_t)hash * count >> 32) * width;
+}
+
+/* No place may begin with a state that belongs there. All begin with zeros, and the place of those with something else. */
+static bool make_recent(struct worker *worker)
+{
+    const unsigned width = worker->search->words;
+    const uint64_t count = worker->recent_count = RECENT_WORDS / width + 2;
+    word *recent = worker->recent = calloc(count * width, sizeof(word));
+    if (!recent)
+        return false;
+    word *of_zeros = recent_at(recent, count, hash_words(recent, width), width);
+    while (recent_at(recent, count, hash_words(of_zeros, width), width) == of_zeros)
+        ++*of_zeros;
+    atomic_fetch_add(&worker->search->memory.used, count * width * sizeof(word));
+    return true;
 }
 
 bool make_batches(struct worker *worker)
@@ -75,16 +99,18 @@ bool make_batches(struct worker *worker)
             return false;
         atomic_fetch_add(&search->memory.used, FIRST_ROOM * bytes_per_successor(worker, &batch->labels));
     }
-    return true;
+    return make_recent(worker);
 }
 
 void free_batches(struct worker *worker)
 {
+    free(worker->recent);
     for (unsigned i = 0; i < 2; i++) {
         struct batch *batch = &worker->batches[i];
         free(batch->labels.successors);
         free(batch->labels.counts);
         free(batch->hashes);
+        free(batch->parents);
     }
 }
 
@@ -140,48 +166,57 @@ static bool wrong_steps(const struct labels *labels)
     return any != 0;
 }
 
-/* States side by side have successors in common. One of each is enough, and it is cheaper to sort the others out here than
- * to look them up. There is no branch to guess wrong: each is moved up, and the next one goes over it if it was a twin. */
-ALWAYS_INLINE void hash_without_twins(struct search *search, struct batch *batch, unsigned width)
+/* States near each other have successors in common, and it is cheaper to drop one that was seen a moment ago than to look it
+ * up. There is no branch to guess wrong: each is moved up, and the next one goes over it if it was a twin. */
+ALWAYS_INLINE void hash_without_twins(struct worker *worker, struct batch *batch, size_t from, unsigned width)
 {
-    word *successors = batch->labels.successors;
-    uint32_t latest[TWINS] = {0}; /* by hash, the number of one that was kept; where there was none, of the first */
-    uint32_t kept = 0, j = 0;
-    for (uint32_t i = 0; i < batch->states; i++) {
-        for (; j < batch->upto[i]; j++) {
-            word own[MOST_USUAL_WIDTH];
-            memcpy(own, successors + (size_t)j * width, width * sizeof(word));
-            uint64_t hash = hash_words(own, width);
-            store_prefetch(&search->states, hash);
-            uint32_t *last = &latest[hash % TWINS];
-            bool twin = (kept != 0) & same_key(successors + (size_t)*last * width, own, width);
-            *last = twin ? *last : kept;
-            memcpy(successors + (size_t)kept * width, own, width * sizeof(word));
-            batch->hashes[kept] = hash;
-            kept += !twin;
+    word *restrict successors = batch->labels.successors, *restrict recent = worker->recent;
+    uint64_t *restrict hashes = batch->hashes;
+    uint32_t *restrict parents = batch->parents;
+    const uint64_t places = worker->recent_count, count = batch->labels.count;
+    for (size_t j = from; j < count; j++) {
+        hashes[j] = hash_words(successors + j * width, width);
+        __builtin_prefetch(recent_at(recent, places, hashes[j], width));
+    }
+    size_t kept = from;
+    for (size_t j = from; j < count; j++) {
+        word *last = recent_at(recent, places, hashes[j], width), differing = 0;
+#pragma GCC unroll 4
+        for (unsigned i = 0; i < width; i++) {
+            word own = successors[j * width + i];
+            differing |= last[i] ^ own;
+            successors[kept * width + i] = last[i] = own;
         }
-        batch->upto[i] = kept;
+        hashes[kept] = hashes[j];
+        parents[kept] = parents[j];
+        kept += differing != 0;
     }
     batch->labels.count = kept;
 }
 
-/* Hash the successors while they are in the cache, and ask for the lines of the index. */
-static void hash_successors(struct search *search, struct batch *batch)
+/* Hash the successors from a number on, while they are in the cache. Inlined, its loops run out of registers. */
+static __attribute__((noinline)) void hash_successors(struct worker *worker, struct batch *batch, size_t from)
 {
+    const struct search *search = worker->search;
     const unsigned width = search->words;
-    const word *successor = batch->labels.successors;
-    size_t count = batch->labels.count;
-    if (search->kind == STORE_PLAIN && width <= MOST_USUAL_WIDTH && !search->options.keep_edges) {
-        WITH_WIDTH(width, hash_without_twins, search, batch);
-    } else if (search->kind == STORE_PLAIN) {
-        for (size_t j = 0; j < count; j++, successor += width) {
-            batch->hashes[j] = hash_words(successor, width);
-            store_prefetch(&search->states, batch->hashes[j]);
-        }
-    } else {
-        for (size_t j = 0; j < count; j++, successor += width)
-            batch->hashes[j] = fingerprint_words(successor, width);
+    if (search->kind == STORE_PLAIN && !search->options.keep_edges) {
+        WITH_WIDTH(width, hash_without_twins, worker, batch, from);
+        return;
     }
+    for (size_t j = from; j < batch->labels.count; j++) {
+        const word *own = batch->labels.successors + j * width;
+        batch->hashes[j] = search->kind == STORE_PLAIN ? hash_words(own, width) : fingerprint_words(own, width);
+    }
+}
+
+/* Ask for the lines of the index that some more successors need. The processor fetches only a dozen at a time and stands
+ * still if it is asked for more, so a few are asked for between one state and the next. */
+static inline void ask_for_lines(const struct search *search, struct batch *batch, size_t some)
+{
+    size_t end = batch->asked + some < batch->labels.count ? batch->asked + some : batch->labels.count;
+    for (size_t j = batch->asked; j < end; j++)
+        store_prefetch(&search->states, batch->hashes[j]);
+    batch->asked = end;
 }
 
 bool take_steps(struct worker *worker, struct labels *labels, uint64_t position, const word *state)
@@ -207,8 +242,14 @@ bool take_steps(struct worker *worker, struct labels *labels, uint64_t position,
 /* Expand one state into the batch. False when the search has to end. */
 static bool expand_state(struct worker *worker, struct batch *batch, uint32_t position, const word *state)
 {
+    size_t j = batch->labels.count;
     if (!take_steps(worker, &batch->labels, position, state))
         return false;
+    do { /* more than it has, for a loop of another length each time is guessed wrong */
+        uint32_t *parents = batch->parents + j;
+        for (unsigned i = 0; i < USUAL_STEPS; i++)
+            parents[i] = position;
+    } while ((j += USUAL_STEPS) < batch->labels.count);
     batch->positions[batch->states] = position;
     batch->upto[batch->states++] = (uint32_t)batch->labels.count;
     if (worker->search->model->fair)
@@ -234,28 +275,36 @@ static bool place_edges(struct search *search, struct worker *worker, struct bat
     return true;
 }
 
-static bool fill(struct worker *worker, struct batch *batch)
+/* Fill a batch, while the memory that the one `before` needs is fetched. */
+static bool fill(struct worker *worker, struct batch *batch, struct batch *before)
 {
     struct search *search = worker->search;
+    const size_t lines = before->labels.count / (before->states + 1) + 1;
     while (batch->labels.count < search->enough && batch->states + GROUP <= search->enough) {
         uint32_t first;
         unsigned count = gather(worker, &first);
         if (count == 0)
             break;
         const word *states = states_from(search, first);
-        for (unsigned i = 0; i < count; i++)
+        size_t from = batch->labels.count;
+        for (unsigned i = 0; i < count; i++) {
+            ask_for_lines(search, before, lines);
             if (!expand_state(worker, batch, first + i, states + (size_t)i * search->words))
                 return false;
+        }
+        count_up(&worker->probes, batch->labels.count - from);
+        hash_successors(worker, batch, from);
     }
+    ask_for_lines(search, before, before->labels.count);
     count_up(&worker->expanded, batch->states);
-    count_up(&worker->probes, batch->labels.count);
-    hash_successors(search, batch);
+    if (search->kind == STORE_FINGERPRINT)
+        batch->asked = batch->labels.count; /* these are not the hashes of the index */
     return !search->options.keep_edges || place_edges(search, worker, batch);
 }
 
 static void empty(struct batch *batch)
 {
-    batch->labels.count = 0;
+    batch->labels.count = batch->asked = 0;
     batch->states = 0;
 }
 
@@ -269,7 +318,7 @@ void expand_level(struct worker *worker)
     do {
         if (atomic_load_explicit(&search->asked, memory_order_relaxed))
             attend(worker);
-        if (halted(search) || !fill(worker, next) || !insert_batch(worker, last))
+        if (halted(search) || !fill(worker, next, last) || !insert_batch(worker, last))
             break;
         empty(last);
         struct batch *swap = last;

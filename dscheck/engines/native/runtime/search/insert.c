@@ -42,10 +42,8 @@ ALWAYS_INLINE bool store_slice(struct worker *worker, struct batch *batch, size_
         const word *key = keys + (size_t)j * width;
         uint32_t position = worker->hints[j] - 1; /* positions stay right, also when the index grows meanwhile */
         if (!worker->hints[j] || !same_key(store_key(store, position, width), key, width)) {
-            while (from + j >= batch->upto[batch->source])
-                batch->source++;
             if (worker->states.next < worker->states.end) { /* written first: others may see a new key at once */
-                parents[worker->states.next] = batch->positions[batch->source];
+                parents[worker->states.next] = batch->parents[from + j];
                 if (keeps_frontier)
                     memcpy(item_at(&search->frontier, worker->states.next),
                            batch->labels.successors + (from + j) * search->words, search->frontier.item_bytes);
@@ -96,7 +94,6 @@ static bool insert_slice(struct worker *worker, struct batch *batch, size_t from
 bool insert_batch(struct worker *worker, struct batch *batch)
 {
     size_t all = batch->labels.count;
-    batch->source = 0;
     for (size_t from = 0; from < all; from += SLICE) {
         unsigned count = all - from < SLICE ? (unsigned)(all - from) : SLICE;
         if (!insert_slice(worker, batch, from, count))

@@ -15,7 +15,6 @@
 #define GROUP 16 /* states taken together */
 
 /* function(…, width) with a constant in place of the usual widths: then nothing loops over the words of a state. */
-#define MOST_USUAL_WIDTH 4
 #define WITH_WIDTH(width, function, ...)           \
     ((width) == 1   ? function(__VA_ARGS__, 1)     \
      : (width) == 2 ? function(__VA_ARGS__, 2)     \
@@ -31,12 +30,13 @@ struct batch {
     struct labels labels;               /* first, so that `grow` finds the rest */
     struct worker *worker;
     uint64_t *hashes;                   /* per successor; its fingerprint in a store of these */
+    uint32_t *parents;                  /* per successor */
+    size_t asked;                       /* successors whose lines of the index were asked for */
     uint32_t states;
     uint32_t positions[SLICE];
-    uint32_t upto[SLICE];               /* successors of this state and those before it */
-    uint32_t source;                    /* while they are stored: the state that the successor belongs to */
+    uint32_t upto[SLICE];               /* successors of this state and those before it, where steps are recorded */
     uint64_t first_edge;
-    bool initial;                       /* the successors are initial states, and the one state is none */
+    bool initial;                       /* the successors are initial states */
 };
 
 struct worker {
@@ -47,6 +47,8 @@ struct worker {
     struct spans found;                 /* new positions of this level */
     struct walk walk;                   /* through the level */
     struct batch batches[2];
+    word *recent;                       /* by hash, the successor that came last */
+    uint64_t recent_count;
     struct labels asking;               /* what formulas report to */
     uint64_t *fired, *fired_nowhere;    /* per rule; the second for expansions that do not count */
     uint8_t *branches, *branches_nowhere;

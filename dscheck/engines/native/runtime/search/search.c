@@ -251,9 +251,8 @@ int search_seed(struct search *search, const word *states, size_t count)
         memcpy(room, states + from * words, some * words * sizeof(word));
         batch->initial = true;
         batch->labels.count = some;
-        batch->states = 1;
-        batch->positions[0] = NOWHERE;
-        batch->upto[0] = (uint32_t)some;
+        for (size_t j = 0; j < some; j++)
+            batch->parents[j] = NOWHERE;
         for (size_t j = 0; j < some; j++)
             batch->hashes[j] = search->kind == STORE_FINGERPRINT ? fingerprint_words(room + j * words, words)
                                                                  : hash_words(room + j * words, words);

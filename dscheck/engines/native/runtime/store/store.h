@@ -120,6 +120,14 @@ ALWAYS_INLINE unsigned agreeing_in(_Atomic uint64_t *line, uint64_t hash)
 }
 #endif
 
+/* Which entries may be, or become, that of this hash? Empty ones are noted first, for another worker may fill one meanwhile. */
+ALWAYS_INLINE unsigned open_in(_Atomic uint64_t *line, uint64_t hash)
+{
+    unsigned empty = agreeing_in(line, 0);
+    atomic_signal_fence(memory_order_seq_cst);
+    return empty | agreeing_in(line, hash);
+}
+
 /* Where the key with this hash most likely is: a position + 1, or 0; its memory is asked for. The line of the index has
  * arrived by now. All 8 entries are compared without a branch, since where a key lies in its line cannot be predicted:
  * wrong guesses would cost more than the comparisons. */
@@ -166,7 +174,8 @@ ALWAYS_INLINE enum sought store_seek(struct store *store, const word *key, uint6
     bool written = false;
     for (;;) {
         _Atomic uint64_t *line = store->entries + number * LINE;
-        for (unsigned i = 0; i < LINE; i++) {
+        for (unsigned open = open_in(line, hash); open != 0; open &= open - 1) {
+            unsigned i = (unsigned)__builtin_ctz(open);
             uint64_t entry = atomic_load_explicit(&line[i], memory_order_acquire);
             if (entry == 0) {
                 if (!written) {
