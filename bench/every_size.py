@@ -18,13 +18,11 @@ from dscheck.cli.commands import run
 SPECS = Path(__file__).resolve().parents[1] / "specs"
 
 
-def seconds(spec: Path) -> float:
+def seconds(spec: Path, *more: str) -> float:
     """CPU seconds for its proofs; the searches of small instances are part of them."""
     checks = re.findall(r"^check (\w+): .*= every.* holds$", spec.read_text("utf-8"), re.MULTILINE)
     begun = time.process_time()
-    if run(
-        ["check", str(spec), "--certify", "-o", str(spec.with_suffix(".txt")), *(f"--check={each}" for each in checks)]
-    ):
+    if run(["check", str(spec), *more, "-o", str(spec.with_suffix(".txt")), *(f"--check={each}" for each in checks)]):
         sys.exit(spec.with_suffix(".txt").read_text("utf-8"))
     return time.process_time() - begun
 
@@ -35,7 +33,7 @@ def main(names: list[str], *, keep: bool) -> None:
     for name in names or sorted(each.name.partition(".")[0] for each in SPECS.glob("*.proofs.json")):
         with tempfile.TemporaryDirectory() as folder:
             spec = Path(shutil.copy(SPECS / f"{name}.dsc", folder))
-            found, confirmed = seconds(spec), seconds(spec)
+            found, confirmed = seconds(spec, "--certify"), seconds(spec)
             clauses = json.loads(spec.with_suffix(".proofs.json").read_text("utf-8"))["never together"]["all"]
             print(
                 f"| `{name}` | {len(clauses)} | {found:.1f} | {confirmed:.1f} | {found / confirmed:.0f} |", flush=True

@@ -3,6 +3,7 @@
 import json
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from itertools import combinations_with_replacement
 from pathlib import Path
@@ -186,33 +187,38 @@ class _Check:
                 return settings
 
     def _proof(self, settings: Configuration) -> Sequence[Clause]:
-        limits, saved = self._options.limits.after(time.monotonic() - self._begun), self._saved()
-        with guarded(replace(limits, timeout=LONGEST if limits.timeout is None else limits.timeout * _SHARE)):
+        limits, name = self._options.limits.after(time.monotonic() - self._begun), self._plan.name
+        limits = replace(limits, timeout=LONGEST if limits.timeout is None else limits.timeout * _SHARE)
+        begun, (saved, hints) = time.monotonic(), self._saved()
+        with guarded(limits):
             system = lower(self._checked, settings)
             obligations = translated(Lowering(self._checked, settings), system, self._plan.overrides, self._least)
-            if self._plan.name in saved:
-                if obligations.confirms(clauses := _clauses(saved[self._plan.name])):
-                    return clauses
-                self._notes.append(f"{self._certificate.name} no longer proves it; --certify writes it anew")
-            proof = learned(obligations)
+            proof = [tuple(map(str, _items(each))) for each in _items(saved.get(name)) if _items(each)]
+            if name not in saved or not obligations.confirms(proof, _items(hints.get(name))):
+                if name in saved:
+                    self._notes.append(f"{self._certificate.name} no longer proves it; --certify writes it anew")
+                proof = learned(obligations)
         if self._options.certify:
-            self._save(saved | {self._plan.name: proof})
+            with suppress(LimitReached), guarded(limits.after(time.monotonic() - begun)):  # it is a proof without them
+                hints[name] = list(obligations.hints_for(proof))
+            self._save(saved | {name: proof}, hints)
         return proof
 
-    def _saved(self) -> dict[str, object]:
-        """The entries of the certificate, by check. Nothing in it is believed, so one that is broken is as none."""
+    def _saved(self) -> tuple[dict[str, object], dict[str, object]]:
+        """Clauses and hints of the certificate, by check. Nothing in it is believed, so a broken one is as none."""
         try:
-            return {**json.loads(self._certificate.read_text("utf-8-sig"))["never together"]}
+            found = json.loads(self._certificate.read_text("utf-8-sig"))
+            return {**found["never together"]}, {**found.get("hints", {})}
         except (OSError, ValueError, LookupError, TypeError, RecursionError) as error:
             if not isinstance(error, FileNotFoundError):
                 self._notes.append(f"{self._certificate.name} cannot be read; --certify writes it anew")
-            return {}
+            return {}, {}
 
-    def _save(self, proofs: dict[str, object]) -> None:
+    def _save(self, proofs: dict[str, object], hints: dict[str, object]) -> None:
         if not Path(self._checked.source.path).is_file():
             self._notes.append("no proof is saved: put the spec in a file, beside which it can stand")
             return
-        text = json.dumps({"format": _FORMAT, "never together": proofs}, indent=1, ensure_ascii=False)
+        text = json.dumps({"format": _FORMAT, "never together": proofs, "hints": hints}, indent=1, ensure_ascii=False)
         try:
             self._certificate.write_text(text + "\n", "utf-8", errors="backslashreplace")
             self._notes.append(f"the proof is written to {self._certificate}")
@@ -220,10 +226,8 @@ class _Check:
             self._notes.append(f"{self._certificate} cannot be written: {error.strerror}")
 
 
-def _clauses(entry: object) -> list[Clause]:
-    return [
-        tuple(map(str, each)) for each in (entry if isinstance(entry, list) else ()) if isinstance(each, list) and each
-    ]
+def _items(entry: object) -> list[object]:
+    return entry if isinstance(entry, list) else []
 
 
 def _in_words(clause: Clause) -> str:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import chain, repeat
 
 from dscheck.engines.every_size.atoms import MOST_NAMES, Phrase, atoms_of, names_of
 from dscheck.engines.every_size.axioms import preamble
@@ -18,6 +19,8 @@ from dscheck.language import syntax
 Clause = tuple[str, ...]  # texts of atoms or of their denials that are never true together; none: the invariants
 SAFE: Clause = ()
 _EFFORTS = (100_000, 300_000, 1_000_000, 5_000_000)
+_LITTLE = 20_000  # effort
+_HINTS = tuple(attempts(*[500_000] * 8))
 _QUOTED = re.compile(r"\|[^|]*\|")
 
 
@@ -88,23 +91,24 @@ class Obligations:
             )
         return "\n".join(map(as_text, (*lines, *self.lines)))
 
-    def confirms(self, clauses: Sequence[Clause], *, patient: bool = True) -> bool:
-        """Are these clauses a proof, wherever they came from? Unless it is `patient`, it gives up in seconds."""
+    def confirms(self, clauses: Sequence[Clause], hints: Sequence[object] = (), *, patient: bool = True) -> bool:
+        """Are these clauses a proof, wherever they came from? Unless it is `patient`, it gives up in seconds.
+
+        `hints` are what `hints_for` gave, or anything else: they only decide how z3 is asked first.
+        """
         if not all(each in self.literals for clause in clauses for each in clause):
             return False
-        solving, ways = Solving(), list(attempts(*_EFFORTS[: None if patient else 2]))
-        known = {ranked: "\n".join(preamble(self.words, ranked=ranked)) for ranked in (False, True)}
+        solving, ways, known = Solving(), list(attempts(*_EFFORTS[: None if patient else 2])), self._preambles()
 
-        def decided(text: str, ways: Sequence[Attempt]) -> bool | None:
-            answers = (solving.is_impossible(known[each.ranked] + text, each) for each in ways)
+        def decided(text: str, ways: Sequence[Attempt], by: Solving = solving) -> bool | None:
+            answers = (by.is_impossible(known[each.ranked] + text, each) for each in ways)
             return next((each for each in answers if each is not None), None)
 
-        for step in self.steps:
-            goals, script = self._goals(step, clauses), self.script(step)
-            assumed = "true" if step is self.steps[0] else both(*map(self.formula, (SAFE, *clauses)))
-            at_once = decided(script + as_text(both(assumed, either(*goals))), ways[:1])
+        for (script, assumed, goals), hint in zip(self._questions(clauses), chain(hints, repeat(None)), strict=False):
+            whole, hinted = script + as_text(both(assumed, either(*goals))), [one for one in _HINTS if one.seed == hint]
+            at_once = decided(whole, hinted, Solving()) if hinted else decided(whole, ways[:1])
             one_by_one = (
-                decided(script + as_text(both(itself, wrong)), [Attempt(20_000)])
+                decided(script + as_text(both(itself, wrong)), [Attempt(_LITTLE)])
                 or decided(script + as_text(both(assumed, wrong)), ways)
                 for wrong, itself in goals.items()
             )
@@ -112,14 +116,37 @@ class Obligations:
                 return False
         return True
 
-    def _goals(self, step: Step, clauses: Sequence[Clause]) -> dict[str, str]:
-        """What must be impossible, each with what is most likely to exclude it."""
-        written = [each.text for key, each in self.words.symbols.items() if step.now[key] != each.text]
-        written += [each.result.text for each in self.lines if not isinstance(each, str)]
+    def hints_for(self, proof: Sequence[Clause]) -> Iterator[int | None]:
+        """For each step the attempt that confirms it soonest; None if it is easy, or too hard as a whole."""
+        known = self._preambles()
+        for script, assumed, goals in self._questions(proof):
+            whole, best, least = script + as_text(both(assumed, either(*goals))), None, _HINTS[0].effort
+            for each in _HINTS:
+                solving = Solving()
+                if solving.is_impossible(known[each.ranked] + whole, each._replace(effort=least)):
+                    least, best = min((least, best or 0), (solving.spent, each.seed))
+                if least < _LITTLE:
+                    best = best or None  # the first is the usual one
+                    break
+            yield best
+
+    def _preambles(self) -> dict[bool, str]:
+        return {ranked: "\n".join(preamble(self.words, ranked=ranked)) for ranked in (False, True)}
+
+    def _questions(self, clauses: Sequence[Clause]) -> Iterator[tuple[str, str, dict[str, str]]]:
+        """Of each step its script, what is true before it, and its goals."""
         pairs = [
             *zip(*self._safe, strict=True),
             *((self.formula(each), self.formula(each, after=True)) for each in clauses),
         ]
+        assumed = both(*map(self.formula, (SAFE, *clauses)))
+        for step in self.steps:
+            yield self.script(step), "true" if step is self.steps[0] else assumed, self._goals(step, pairs)
+
+    def _goals(self, step: Step, pairs: Sequence[tuple[str, str]]) -> dict[str, str]:
+        """What must be impossible, each with what is most likely to exclude it."""
+        written = [each.text for key, each in self.words.symbols.items() if step.now[key] != each.text]
+        written += [each.result.text for each in self.lines if not isinstance(each, str)]
         return {either(*step.fails): "true"} | {
             both(step.possible, no(after)): "true" if step is self.steps[0] else before
             for before, after in pairs

@@ -4,9 +4,9 @@ Quorums that meet and variables that hold processes make new terms without end, 
 such quantifiers bounds how deep it goes, and many short attempts find more than one long one.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import product
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from dscheck.engines.every_size.logic import HEAVY
 
@@ -36,20 +36,46 @@ def attempts(*efforts: int) -> Iterator[Attempt]:
 
 
 class Solving:
-    """Questions of one thread."""
+    """Questions of one thread. What z3 does with one depends on those before it."""
 
     def __init__(self) -> None:
         import z3
 
         self._context, self._known = z3.Context(), dict[tuple[str, Attempt], bool | None]()
+        self.spent = 0  # effort, on all of them
 
     def is_impossible(self, text: str, attempt: Attempt) -> bool | None:
         """Does what `text` asserts contradict itself? None if z3 does not know."""
+        if (text, attempt) not in self._known:
+            solver = _solver(self._context, text, attempt)
+            self._known[text, attempt] = {"unsat": True, "sat": False}.get(str(solver.check()))
+            self.spent = getattr(solver.statistics(), "rlimit_count", 0)
+        return self._known[text, attempt]
+
+
+class Arithmetic:
+    """Many small questions about the same numbers: to make a solver takes longer than to answer one."""
+
+    def __init__(self, names: Iterable[str]) -> None:
         import z3
 
-        if (text, attempt) not in self._known:
-            solver = z3.SimpleSolver(ctx=self._context)
-            solver.set(rlimit=attempt.effort, timeout=_LONGEST, random_seed=attempt.seed, ctrl_c=False)
-            solver.from_string(text.replace(HEAVY, f":weight {attempt.weight}"))
-            self._known[text, attempt] = {"unsat": True, "sat": False}.get(str(solver.check()))
-        return self._known[text, attempt]
+        declared = "".join(f"(declare-const {each} Int)" for each in names)
+        self._solver, self._known = _solver(z3.Context(), declared, Attempt(2_000_000)), dict[str, bool]()
+
+    def refutes(self, formula: str) -> bool:
+        """Does z3 find that no integers make it true?"""
+        if formula not in self._known:
+            self._solver.push()
+            self._solver.from_string(f"(assert {formula})")
+            self._known[formula] = str(self._solver.check()) == "unsat"
+            self._solver.pop()
+        return self._known[formula]
+
+
+def _solver(context: object, text: str, attempt: Attempt) -> Any:
+    import z3
+
+    solver = z3.SimpleSolver(ctx=context)
+    solver.set(rlimit=attempt.effort, timeout=_LONGEST, random_seed=attempt.seed, ctrl_c=False)
+    solver.from_string(text.replace(HEAVY, f":weight {attempt.weight}"))
+    return solver

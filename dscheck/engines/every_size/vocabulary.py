@@ -17,7 +17,7 @@ from dscheck.engines.every_size.logic import (
     number,
     same,
 )
-from dscheck.engines.every_size.solving import Attempt, Solving
+from dscheck.engines.every_size.solving import Arithmetic
 from dscheck.engines.every_size.symbols import HEAD, TWICE, Domains, Key, Numbers, Symbol, shapes
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
@@ -73,7 +73,7 @@ class Vocabulary:
         self.ends: dict[Term, str] = {}
         self.bound: dict[str, Term] = {}
         self._words: dict[str, int] = {}
-        self._solving = Solving()
+        self._arithmetic = Arithmetic(("c", "d", *(f"|const {name}|" for name in least)))
         checked = lowering.checked
         self.sizes = {
             f"|a {name}|": self.arithmetic(info.declaration.size)
@@ -299,10 +299,7 @@ class Vocabulary:
         """Is it so for all values of the open constants, and all numbers `c` and `d` of members of a sort?"""
         ranges = [f"(<= 0 {each} {self.sizes.get(sort, each)})" for each in "cd"]
         ranges += [f"(>= |const {name}| {number(least).text})" for name, least in self._least.items()]
-        names = "".join(
-            f"(declare-const {each} Int)" for each in ("c", "d", *(f"|const {name}|" for name in self._least))
-        )
-        return bool(self._solving.is_impossible(names + call("assert", both(*ranges, no(claim))), Attempt(2_000_000)))
+        return self._arithmetic.refutes(both(*ranges, no(claim)))
 
     def _few(self, size: str) -> range:
         least = max(each for each in range(1, MANY) if each == 1 or self.always(f"(>= {size} {each})"))
