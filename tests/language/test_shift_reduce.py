@@ -138,6 +138,7 @@ def test_a_spoilt_or_stale_file_is_made_again(
     content: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    monkeypatch.setattr("dscheck.language.grammar.table_file._IN_PACKAGE", tmp_path / "none")
     file = tmp_path / "dscheck" / "grammar.json"
     if content is not None:
         file.parent.mkdir()

@@ -55,7 +55,9 @@ def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, t
     nothing = {"PATH": "", "DSCHECK_CACHE": str(tmp_path / "cache")}
     found = python(tmp_path, "-c", WHERE, PYTHONPATH=str(tmp_path / "site"), **nothing)
     assert found.startswith(f"{tmp_path}/site/dscheck/engines/native/runtime/runtime-")
-    assert not list((tmp_path / "cache").rglob("*.so"))
+    check = ("-m", "dscheck", "check", str(ROOT / "specs" / "centralized_lock.dsc"), "--check", "two")
+    assert "361 states" in python(tmp_path, *check, PYTHONPATH=str(tmp_path / "site"), **nothing)
+    assert not [each for each in (tmp_path / "cache").rglob("*") if each.suffix in {".so", ".json"}]
 
 
 def test_where_nothing_compiles_the_wheel_is_pure_and_says_so(sources: Path, tmp_path: Path) -> None:

@@ -1,6 +1,6 @@
-"""Where are the tables of the grammar kept? In a file of the user's cache directory, since making them takes a second.
+"""Where are the tables of the grammar kept? In a file, since making them takes a second.
 
-The file holds what it was made from, and is made again when that has changed.
+A wheel brings it along. It holds what it was made from, and is made again in the user's cache when that has changed.
 """
 
 import json
@@ -15,23 +15,37 @@ from dscheck.cache_folder import made_cache_folder
 from dscheck.language.grammar.tables import GRAMMAR, Rule, Tables
 
 _SOURCES = (GRAMMAR, GRAMMAR.with_name("tables.py"), GRAMMAR.with_name("lark_grammar.py"))
+_IN_PACKAGE = GRAMMAR.with_suffix(".json")
 
 
 @cache
 def tables() -> Tables:
     """The tables of `grammar.lark`."""
-    sources = [path.read_text(encoding="utf-8") for path in _SOURCES]
     folder = made_cache_folder()
-    file = folder / "grammar.json" if folder is not None else None
-    if file is not None:
+    cached = folder / "grammar.json" if folder is not None else None
+    for file in filter(None, (_IN_PACKAGE, cached)):
         with suppress(OSError, ValueError, TypeError, KeyError):  # not there yet, of another version, or spoilt
-            return _loaded(json.loads(file.read_bytes()), sources)
+            return _loaded(json.loads(file.read_bytes()))
+    return _made(cached)
+
+
+def put_tables_into_package() -> Path:
+    """Make the file that a wheel brings along."""
+    _made(_IN_PACKAGE)
+    return _IN_PACKAGE
+
+
+def _made(file: Path | None) -> Tables:
     from dscheck.language.grammar.lark_grammar import tables_by_lark
 
-    made = tables_by_lark()
+    sources, made = _sources(), tables_by_lark()
     if file is not None:
         _save(file, {"sources": sources, **_fields(made), "rules": [[*_fields(each).values()] for each in made.rules]})
     return made
+
+
+def _sources() -> list[str]:
+    return [path.read_text(encoding="utf-8") for path in _SOURCES]
 
 
 def _fields(of: Tables | Rule) -> dict[str, Any]:
@@ -39,8 +53,8 @@ def _fields(of: Tables | Rule) -> dict[str, Any]:
     return {each.name: getattr(of, each.name) for each in fields(of)}
 
 
-def _loaded(saved: dict[str, Any], sources: list[str]) -> Tables:
-    if saved.pop("sources") != sources:
+def _loaded(saved: dict[str, Any]) -> Tables:
+    if saved.pop("sources") != _sources():
         raise ValueError
     saved["rules"] = [
         Rule(origin, size, name, hands_on, absent, passes_on, tuple(map(tuple, kept)))

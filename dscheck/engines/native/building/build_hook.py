@@ -16,11 +16,12 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 _ROOT = Path(__file__).parents[4]
 if sys.platform != "win32":  # which lacks modules that the native engine needs
-    sys.path.insert(0, str(_ROOT))  # whoever builds a wheel has the sources, and hatchling, and nothing else
+    sys.path.insert(0, str(_ROOT))  # whoever builds a wheel has the sources, hatchling and lark, and nothing else
     from dscheck.engines.native.building.cache import put_into_package
     from dscheck.engines.native.building.compiler import find_compiler
     from dscheck.engines.native.building.recipes import runtime_recipe
     from dscheck.engines.refusals import CompilerProblem
+    from dscheck.language.grammar.table_file import put_tables_into_package
 
 
 class SearchLibraryHook(BuildHookInterface[Any]):
@@ -37,9 +38,10 @@ class SearchLibraryHook(BuildHookInterface[Any]):
         return []
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:  # noqa: ARG002 - the name is hatchling's
-        """Add the library to what the wheel holds."""
+        """Add the library, and the tables of the grammar, to what the wheel holds."""
         if sys.platform == "win32":
             return
+        build_data["artifacts"].append(f"/{put_tables_into_package().relative_to(_ROOT).as_posix()}")
         try:
             library = put_into_package(runtime_recipe())
         except (CompilerProblem, OSError) as problem:
