@@ -4,6 +4,7 @@ import os
 import resource
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 _STATM = Path("/proc/self/statm")
@@ -67,6 +68,7 @@ def _memory_there_is() -> int:
     return min(sizes)
 
 
+@cache
 def cgroup_limits(membership: Path = CGROUP, mounted: Path = CGROUPS) -> list[int]:
     """Bytes that the control groups of this process allow: its own group and all above it, of either version.
 

@@ -124,10 +124,6 @@ def _variables(lowering: Lowering) -> list[Variable]:
 def _initial(lowering: Lowering) -> Effects:
     checked = lowering.checked
     effects = list(liars_chosen(lowering))
-    for declaration in sorted(checked.shared.values(), key=lambda each: each.kind != "one"):  # the others may read it
-        effects.extend(initialise(lowering, declaration, Scope(checked.tables)))
-    for name, info in checked.processes.items():
-        effects.append(ForEach("self", lowering.all_ids(name), _initial_process(lowering, info)))
     for pair in channels(lowering):
         sender, receiver = Bound("sender", lowering.id_domain(pair[0])), Bound("receiver", lowering.id_domain(pair[1]))
         where = channel(lowering, pair, sender, receiver)
@@ -135,6 +131,11 @@ def _initial(lowering: Lowering) -> Effects:
         inner = ForEach("receiver", lowering.all_ids(pair[1]), (write,))
         effects.append(ForEach("sender", lowering.all_ids(pair[0]), (inner,)))
     effects.extend(_initial_faults(lowering))
+    # What may split comes late: everything after it is done for each choice.
+    for declaration in sorted(checked.shared.values(), key=lambda each: each.kind != "one"):  # the others may read it
+        effects.extend(initialise(lowering, declaration, Scope(checked.tables)))
+    for name, info in checked.processes.items():
+        effects.append(ForEach("self", lowering.all_ids(name), _initial_process(lowering, info)))
     effects.extend(initial_knowledge(lowering))
     for name, info in checked.processes.items():
         hook = info.hooks.get("start")

@@ -84,7 +84,7 @@ def normalise(layout: Layout, state: State) -> State:
 
 def clocks_of(layout: Layout) -> tuple[Clock, ...]:
     """The clocks whose values stand in states; engines number them in this order."""
-    return tuple(dict.fromkeys(clock for variable, _ in layout.slots for clock in clocks_in(variable.domain)))
+    return tuple(dict.fromkeys(clock for slot in layout.clocked for clock in clocks_in(layout.slots[slot][0].domain)))
 
 
 def clocks_within(domain: Domain, value: Value) -> frozenset[Clock]:

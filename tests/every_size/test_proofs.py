@@ -232,3 +232,16 @@ def test_no_seeded_bug_passes_for_proved(name, answer, tmp_path, monkeypatch, re
             bugs[kind, least] += "none is looked for" in blind["reason"]  # it was z3 that refused it
     record_property("bugs by their least size", dict(bugs))
     assert bugs.total() >= 3
+
+
+@pytest.mark.parametrize("hints", [[5] * 9, [-1, "x", [], 10**30], 7])
+def test_hints_decide_nothing(hints, answer, tmp_path, monkeypatch):
+    text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"
+    assert answer(text, "--certify")["met"]
+    content = json.loads(saved.read_text("utf-8"))
+    assert content["hints"]["all"]
+    saved.write_text(json.dumps(content | {"hints": {"all": hints}}), "utf-8")
+    blindfold(monkeypatch, 2)
+    monkeypatch.setattr(every_size, "learned", no_search)
+    assert answer(text)["met"]
+    assert answer(greeting(*CASES[2][:3]))["outcome"] == "unknown"

@@ -48,6 +48,9 @@ class Plan(Protocol):
     @property
     def packing(self) -> Packs: ...  # noqa: D102
 
+    def rule_between(self, before: tuple[int, ...], after: tuple[int, ...], /) -> int | None:
+        """The first rule that leads from one packed state to another; None if it cannot tell."""
+
     def is_long_channel(self, number: int) -> bool:
         """Is the width of that number one of a channel, and is that as long as a search lets it get?"""
 

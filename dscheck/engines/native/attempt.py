@@ -86,7 +86,7 @@ class Attempt:
                     self.seen = self._some_states(search) if searching.small else ()
                     return number
                 end = SearchEnd.LONG_CHANNEL
-            schedules = Schedules(search, self.plan.packing, self.stepper, self.plan.initial)
+            schedules = Schedules(search, self.plan, self.stepper)
             answers = answers_of(self.plan.system, self.plan.questions, search, schedules, self.failures)
             if self.plan.questions.progress and end not in _CUT_SHORT:
                 from dscheck.engines.native.liveness import NativeProgress

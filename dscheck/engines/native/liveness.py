@@ -157,8 +157,8 @@ class _Record:
         enabled = array("I")
         words = -(-len(self._formulas) // 32)
         for items in self._lists(tables.marks):
-            self._truths.append(sum(truths << 32 * word for word, truths in enumerate(items[:words])))
-            enabled.append(sets.of(one for each in items[words:] for one in self.owed[each].enabling))
+            self._truths.append(sum([truths << 32 * word for word, truths in enumerate(items[:words])]))
+            enabled.append(sets.of([one for each in items[words:] for one in self.owed[each].enabling]))
         self._sets, self._enabled, self._taken, self._moved = sets.listed, enabled, taken, moved
         self._fairness = self._struct(self._sets, enabled)
 

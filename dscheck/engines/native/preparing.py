@@ -59,6 +59,9 @@ class Prepared:
         """The widths in use, by texts of their keys."""
         return as_texts(self.packing.codings) if self.recalled is None else self.recalled
 
+    def rule_between(self, *_: tuple[int, ...]) -> None:
+        """See `Plan`. Compiled C does not tell."""
+
     def is_long_channel(self, number: int) -> bool:
         """Is the width of that number one of a channel, and is that as long as a search lets it get?"""
         codings = self.packing.codings

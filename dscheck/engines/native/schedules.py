@@ -6,7 +6,7 @@ on, taking the step whose successor has the fingerprint that is known.
 
 from collections.abc import Callable, Iterable, Sequence
 
-from dscheck.engines.native.asking import Packs
+from dscheck.engines.native.asking import Plan
 from dscheck.engines.native.building.library import NativeFinding, Search
 from dscheck.explore.stepper import Edge, OwingEdge, Stepper
 from dscheck.model.layout import State
@@ -55,15 +55,13 @@ class Schedules:
 
     Attributes:
         search: has found the states.
-        packing: of its states.
-        stepper: finds the rule between two states.
-        initial: the initial states, which have the first positions.
+        plan: what it was made of; the initial states have the first positions.
+        stepper: finds the step between two states, where the plan does not tell enough.
     """
 
     search: Search | Traced
-    packing: Packs
+    plan: Plan
     stepper: Stepper
-    initial: Sequence[State]
 
     def to(self, position: int) -> tuple[Schedule, State]:
         """A shortest run to the state at `position`, and that state.
@@ -87,15 +85,15 @@ class Schedules:
         Raises:
             NotConfirmed: the reference has no such run.
         """
-        if start >= len(self.initial):
+        if start >= len(self.plan.initial):
             raise NotConfirmed(f"the native engine's run begins at position {start}, which is no initial state")
-        state = first = self.initial[start]
+        state = first = self.plan.initial[start]
         taken = []
         for position, counts in steps:
-            step = self._step(state, position, counts)
+            step = self._step(state, start, position, counts)
             assert step.successor is not None
             taken.append(step)
-            state = step.successor
+            start, state = position, step.successor
         return Schedule(first, tuple(taken)), state
 
     def last_step(self, state: State, wanted: Callable[[Edge], bool]) -> ScheduledStep:
@@ -137,7 +135,10 @@ class Schedules:
                     return ScheduledStep(rule, successor, owed=owed)
         raise _unknown_step(position)
 
-    def _step(self, state: State, position: int, counts: tuple[int, ...] | None) -> ScheduledStep:
+    def _step(self, state: State, before: int, position: int, counts: tuple[int, ...] | None) -> ScheduledStep:
+        old, words = self.search.state(before), self.search.state(position)
+        if old and words and not counts and (known := self.plan.rule_between(old, words)) is not None:
+            return ScheduledStep(known, self.plan.packing.unpack(words), counts)
         is_there = self._recogniser(position)
         for (rule, raw, increments, _), _ in self._edges(state, position):
             if raw is None or (counts and increments != counts):
@@ -152,18 +153,18 @@ class Schedules:
         words = self.search.state(position)
         if words is None:
             return zip(*self.stepper.fair_edges(state), strict=True)
-        return self.stepper.edges_to(state, self.packing.unpack(words))
+        return self.stepper.edges_to(state, self.plan.packing.unpack(words))
 
     def _recogniser(self, position: int) -> Callable[[State], bool]:
         """Says whether a state is the one at `position`."""
         words = self.search.state(position)
         if words is not None:
-            there = self.packing.unpack(words)
+            there = self.plan.packing.unpack(words)
             return lambda state: state == there
         search = self.search
         assert isinstance(search, Search), "only fingerprints stand for states"
         mark = search.fingerprint(position)
-        return lambda state: search.fingerprint_of(self.packing.pack(state)) == mark
+        return lambda state: search.fingerprint_of(self.plan.packing.pack(state)) == mark
 
 
 def _unknown_step(position: int) -> NotConfirmed:

@@ -127,6 +127,16 @@ class Lowering:
         Raises:
             SpecError: a range is empty under these constants, or a capacity negative.
         """
+        if id(a_type) not in self._domains:
+            self._domains[id(a_type)] = a_type, self._domain(a_type)
+        return self._domains[id(a_type)][1]
+
+    @cached_property
+    def _domains(self) -> dict[int, tuple[syntax.Type, Domain]]:
+        """By identity, with the type to keep that alive."""
+        return {}
+
+    def _domain(self, a_type: syntax.Type) -> Domain:
         match a_type:
             case syntax.RangeType(low, high):
                 lowest, highest = self.constant(low), self.constant(high)
@@ -257,7 +267,7 @@ class Lowering:
             return True
         used = [each for each in checked.spec.declarations if isinstance(each, syntax.Function | syntax.Process)]
         return any(
-            node in (syntax.Name("quiet"), syntax.Name("silence"))
+            (isinstance(node, syntax.Name) and node.name in {"quiet", "silence"})
             or (isinstance(node, syntax.Timer) and node.after is not None and not self.configuration.early)
             for each in (*used, *self.asked.values())
             for node in walk(each)

@@ -124,10 +124,12 @@ class Expressions:
 
     def _expression(self, expression: Expression, names: Names) -> int:
         match expression:
-            case Literal(value, domain):
-                return self._do("literal", self._pool.number(domain, value))
-            case Bound(name):
-                return self._do("name", names[name])
+            case Apply():
+                return self._application(expression, names)
+            case Bound():
+                return self._do("name", names[expression.name])
+            case Literal():
+                return self._do("literal", self._pool.number(expression.domain, expression.value))
             case Read(variable, indices, _, old):
                 return self._entry(
                     "old_slot" if old else "slot", "old_read" if old else "read", variable, indices, names
@@ -150,8 +152,6 @@ class Expressions:
                 return self._do("narrow", found, shape, number_of(failure)) if shape else found
             case Invoke(name, arguments):
                 return self._invocation(name, arguments, names)
-            case Apply():
-                return self._application(expression, names)
             case _:
                 assert_never(expression)
 

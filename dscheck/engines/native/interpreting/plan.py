@@ -150,10 +150,13 @@ class Interpreted:
         """See `Plan`. Channels have no width here; one that grows on outlasts the patience with the interpreter."""
         return False
 
-    def instances_between(self, state: State, successor: State) -> Iterator[Instance]:
-        """Those that lead from one normalised state to another."""
-        words = ctypes.c_uint64 * self.struct.words
-        before, after = (words(*self.packing.pack(each)) for each in (state, successor))
+    def rule_between(self, before: tuple[int, ...], after: tuple[int, ...]) -> int | None:
+        """See `Plan`."""
+        return next((rule for rule, _ in self.instances_between(before, after)), None)
+
+    def instances_between(self, *states: tuple[int, ...]) -> Iterator[Instance]:
+        """Those that lead from one packed state to another."""
+        before, after = ((ctypes.c_uint64 * self.struct.words)(*each) for each in states)
         number = -1
         while (number := self.runtime.functions.program_instance(self._handle, before, after, number + 1)) >= 0:
             yield self._instances[number]
@@ -171,5 +174,5 @@ class ProgramStepper(DefinitionStepper):
 
     def edges_to(self, state: State, successor: State) -> Iterator[OwingEdge]:
         """See `Stepper`."""
-        for instance in self._plan.instances_between(state, successor):
+        for instance in self._plan.instances_between(*map(self._plan.packing.pack, (state, successor))):
             yield from self.edges_by(state, instance)

@@ -61,7 +61,7 @@ def compactly(
     report = levels.report()
     if end is None and not plan.is_long_channel(report.overflow):
         return int(report.overflow)
-    schedules = Schedules(levels.traced, plan.packing, attempt.stepper, plan.initial)
+    schedules = Schedules(levels.traced, plan, attempt.stepper)
     answers = answers_of(plan.system, questions, levels.traced, schedules, attempt.failures)
     found = attempt.exploration(end or SearchEnd.LONG_CHANNEL, report, answers, watch)
     if levels.totals:
