@@ -6,18 +6,18 @@ interpreter and goes on with compiled C once a check turns out to be large: a sm
 
 import time
 from collections.abc import Callable, Collection, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
+from math import inf
 from typing import Any, NamedTuple
 
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reduced_stepper import ReducedStepper
-from dscheck.engines.refusals import CheckpointError, Refused, TakesLong
+from dscheck.engines.refusals import CheckpointError, Refused
 from dscheck.engines.renaming import Symmetry
 from dscheck.explore.finding import Exploration, SearchEnd
-from dscheck.explore.guard import OutOfMemory, guarded
+from dscheck.explore.guard import end_of, guarded
 from dscheck.explore.questions import Questions, questions_of
 from dscheck.explore.stepper import Formulas, Stepper, StepperFactory
 from dscheck.model.layout import State
@@ -26,13 +26,13 @@ from dscheck.options import REDUCTIONS, Limits, NativeOptions, reductions_in
 from dscheck.progress import Observer
 
 SMALL = 300_000  # states up to which nothing is left out
-LARGE = 20_000_000  # states from which it is worth many seconds to find out which steps commute
-IN_FEWER_ORDERS = 4_000_000  # states which that may leave: the interpreter takes as long for them as C for LARGE
 ORDERS = 120  # of processes that make up for the interpreter, which is slower than compiled C and takes more memory
+ORDERS_WHEN_FULL = 6  # the same where the memory does not hold every state
 ORDERS_WITH_LIARS = 24  # the same where all lies are tried in each state, which costs more than to put it in order
 SMALL_WITH_LIARS = 60_000  # states up to which that is so: beyond them the compiler has paid for itself
 FEW_TRIES = 250_000  # of one step of one process, to find out what can be left out: some seconds
 MANY_TRIES = 5_000_000  # the same where the memory does not hold every state
+GAIN = 10  # factor in states by which fewer orders must beat a search that filled the memory, or are given up
 PATIENCE = 1.0  # seconds of the interpreter: about as long as compiling takes, after which C is some times as fast
 
 
@@ -53,6 +53,7 @@ class EngineEntry(NamedTuple):
 
 
 _NOT_BY_ITSELF = "a search that is saved, runs on a cluster, or has another store, is not reduced by itself"
+_FEWER_ORDERS = "every order of the steps was tried; `--reduce all` may leave out many"
 _REFERENCE = "dscheck.engines.python.reference"
 _NATIVE = "dscheck.engines.native"
 _REDUCING = "dscheck.engines.reductions.exploring"
@@ -242,7 +243,7 @@ def _interpreted(
     """What the interpreter finds in so many seconds; some reachable states where it does not get to the end."""
     explore_at_once = _loaded(f"{_NATIVE}.interpreting.explore:explore_at_once")
     # One thread shows the same run each time, and small searches gain little by more.
-    is_small = patience is not None or (asked.limits.max_states or LARGE) <= SMALL
+    is_small = patience is not None or (asked.limits.max_states or inf) <= SMALL
     options = replace(asked.options, workers=1 if is_small else asked.options.workers, cluster=None)
     try:
         found: Exploration | Sequence[State] = explore_at_once(
@@ -268,6 +269,8 @@ def _if_small(asked: _Asked, begun: float) -> Exploration | Sequence[State] | No
 
 # --- leaving out what does not matter ---------------------------------------------------------------------------------
 
+_Filled = list[tuple[System, Sequence[str], Exploration]]  # what was explored, who changed places, and what was found
+
 
 def _by_itself(asked: _Asked) -> Exploration:
     """Explore every state of a small system, and of a large one only what matters.
@@ -289,52 +292,43 @@ def _by_itself(asked: _Asked) -> Exploration:
     if is_promising and seen is not None and not asked.is_cut(found := rest(asked.after(begun).within(SMALL))):
         return found
 
-    effort = FEW_TRIES, ORDERS
+    return _when_large(asked, begun, rest, is_promising=is_promising)
+
+
+def _when_large(
+    asked: _Asked, begun: float, rest: Callable[[_Asked], Exploration], *, is_promising: bool
+) -> Exploration:
+    """Leave out what is soon found out; when the memory is full, all that can be; and only then store compactly.
+
+    No search is given up for a reduction that may come to nothing, and none fills the same store twice.
+    """
     may_spare = asked.limits.max_depth is None and _loaded(f"{_REDUCING}:has_orders_to_spare")(asked.system)
-
-    def in_every_order(within: _Asked) -> Exploration:
-        nonlocal effort
-        if not is_promising:
-            return rest(within.after(begun))
-        wanted = set(REDUCTIONS) - {"order"}
-        found, refusals = _with_less(within, begun, wanted, rest, *effort)
-        may_try_more = effort[0] < MANY_TRIES and any(isinstance(each, TakesLong) for each in refusals.values())
-        if found.end is SearchEnd.MAX_MEMORY and may_try_more:
-            with suppress(OutOfMemory):
-                found, _ = _with_less(within, begun, wanted, rest, MANY_TRIES, 2)
-                effort = MANY_TRIES, 2
-        return found
-
-    def in_fewer_orders(within: _Asked, before: Exploration, tries: int, orders: int) -> Exploration | None:
-        nonlocal may_spare
-        if not may_spare or any(each.kind != "release" for each in before.violations.values()):
-            return None
-        try:
-            less, refusals = _with_less(within, begun, REDUCTIONS, rest, tries, orders, IN_FEWER_ORDERS)
-        except OutOfMemory:  # in finding out what commutes
-            may_spare = False
-            return None
-        is_full = less.end is SearchEnd.MAX_MEMORY and not less.violations and "order" not in refusals
-        return None if asked.is_cut(less) or is_full else less
-
     if not (is_promising or may_spare):
-        return in_every_order(asked)
-    # The compact store takes long to fill: all that may be left out is tried before it.
-    plain = asked._replace(options=replace(asked.options, store="plain", disk=None))
-    found = in_every_order(plain.within(LARGE) if may_spare else plain)
-    if asked.is_cut(found) or found.end is SearchEnd.MAX_MEMORY:
-        found = in_fewer_orders(plain, found, FEW_TRIES, ORDERS) or found
-    found = in_every_order(plain) if asked.is_cut(found) else found
-    if found.end is not SearchEnd.MAX_MEMORY or found.engine != "native" or asked.options.store == "plain":
+        return rest(asked.after(begun))
+    plain, filled = asked._replace(options=replace(asked.options, store="plain", disk=None)), _Filled()
+    wanted, effort = set(REDUCTIONS) - {"order"}, (FEW_TRIES, ORDERS)
+    found, _ = _with_less(plain, begun, wanted, rest, *effort, filled)
+    if any(map(asked.stop_at, found.violations)):
         return found
-    compact = asked._replace(options=replace(asked.options, store="compact"))
-    found = _loaded(f"{_NATIVE}.stores:once_more")(
-        found,
-        lambda: in_fewer_orders(compact, found, *effort) or in_every_order(compact),
-        asked.system,
-        asked.limits,
-        asked.stop_at,
-    )
+    if found.end is not SearchEnd.MAX_MEMORY:
+        is_cut = found.statistics.states > SMALL and not found.statistics.complete
+        return replace(found, notes=(*found.notes, *[_FEWER_ORDERS] * (may_spare and is_cut)))
+    more = wanted if any(each.kind != "release" for each in found.violations.values()) else set(REDUCTIONS)
+    try:
+        less, refusals = _with_less(plain, begun, more, rest, MANY_TRIES, ORDERS_WHEN_FULL, filled)
+        wanted, effort = wanted - refusals.keys(), (MANY_TRIES, ORDERS_WHEN_FULL)
+        found = less if found.violations.keys() <= less.violations.keys() else replace(found, end=less.end)
+    except KeyboardInterrupt as interrupt:  # in finding out what can be left out
+        found = replace(found, end=end_of(interrupt))
+    if found.end is SearchEnd.MAX_MEMORY and found.engine == "native" and asked.options.store != "plain":
+        compact = asked._replace(options=replace(asked.options, store="compact"))
+        found = _loaded(f"{_NATIVE}.stores:once_more")(
+            found,
+            lambda: _with_less(compact, begun, wanted, rest, *effort)[0],
+            asked.system,
+            asked.limits,
+            asked.stop_at,
+        )
     return _since(begun, found)
 
 
@@ -352,11 +346,11 @@ def _with_less(
     rest: Callable[[_Asked], Exploration],
     tries: int | None = None,
     orders: int = 2,
-    most: int | None = None,
+    filled: _Filled | None = None,
 ) -> tuple[Exploration, dict[str, Refused]]:
     """What is found with the `wanted` reductions, and why some were not used; `rest` explores what they leave.
 
-    A search in fewer orders is given up after `most` states.
+    Searches that fill the memory are added to `filled`, and not made again.
     """
 
     def search(
@@ -366,12 +360,22 @@ def _with_less(
         stop_at: Callable[[str], bool] | None = None,
     ) -> Exploration:
         smaller = asked.after(begun).of(system)._replace(stop_at=stop_at or asked.stop_at)
-        if first and most is not None:
-            smaller = smaller.within(most)
+        if first and filled:
+            found = reduced(smaller.within(filled[0][2].statistics.states // GAIN), alike, first)
+            if (asked.is_cut(found) or found.end is SearchEnd.MAX_MEMORY) and not found.violations:
+                raise Refused("too many states are left")
+            return found
+        before = [found for of, sets, found in filled or () if (of, sets) == (system, alike)]
+        found = before[0] if before else reduced(smaller, alike, first)
+        if filled is not None and found.end is SearchEnd.MAX_MEMORY:
+            filled.append((system, alike, found))
+        return found
+
+    def reduced(smaller: _Asked, alike: Sequence[str], first: Sequence[Precedence]) -> Exploration:
         if not alike and not first:
             return rest(smaller)
         with guarded(smaller.limits):
-            symmetry = Symmetry(system, alike)
+            symmetry = Symmetry(smaller.system, alike)
         if asked.engine not in {"auto", "native"}:
             return _stepwise(smaller, symmetry, first)
         if asked.options.checkpoint is not None:

@@ -22,7 +22,7 @@ MISTAKES = {
     "properties see nothing": (order.look_for_reasons, "*_seen_by_properties(system), ", ""),
     "a negation keeps the slope": (watched._slopes, "(-1,)", "(1,)"),
     "old and new are one": (watched.local_parts, "}) == 1", "}) >= 1"),
-    "an action ends the silence": (_FIND, "_silence_matters(self._system)", "False"),
+    "an action ends the silence": (order._LocalGraph.candidates, "_silence_matters(self._system)", "False"),
     "a violation is not shortened": (completing.in_fewer_orders, "return whole\n", "return found\n"),
     "a witness is not sought": (completing.in_fewer_orders, "_with_what_is_wished(system, found, explore)", "found"),
 }

@@ -1,6 +1,7 @@
 """Does a search without dead messages answer as one with them, and how much smaller is it?"""
 
 from functools import cache
+from pathlib import Path
 
 import pytest
 from racing import racing_protocol
@@ -9,6 +10,7 @@ from reduced import agree, compared, systems
 from dscheck.engines import engine
 from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.engines.reductions.dead_messages import dead_messages, without
+from dscheck.engines.refusals import Refused
 from dscheck.explore.stepper import Formulas
 from dscheck.model.layout import layout_of
 from dscheck.options import NativeOptions
@@ -129,6 +131,13 @@ def test_only_large_searches_leave_something_out_by_themselves(small, tries, sta
     monkeypatch.setattr(engine, "FEW_TRIES", tries)
     (system,) = systems(ELECTION)
     assert engine.answer(system).statistics.states == states
+
+
+def test_no_proof_is_begun_where_every_arrival_is_seen_to_matter(monkeypatch):
+    monkeypatch.setattr("dscheck.engines.reductions.dead_messages.Walk", None)
+    text = (Path(__file__).parents[2] / "specs" / "quorum_lock.dsc").read_text("utf-8")
+    with pytest.raises(Refused, match="no arrival without effect"):
+        dead_messages(systems(text)[0], engine.FEW_TRIES)
 
 
 WAYS = [

@@ -9,6 +9,7 @@ from dscheck.engines import engine
 from dscheck.engines.engine import answer
 from dscheck.engines.reductions import order
 from dscheck.engines.reductions.exploring import has_orders_to_spare, in_words
+from dscheck.explore.finding import SearchEnd
 from dscheck.options import Limits
 from dscheck.semantics.replay import replay
 from tests.consensus import voting
@@ -110,13 +111,30 @@ def test_a_run_is_kept_where_every_order_is_too_much(asked):
     assert "not every order could be tried: shorter runs may exist" in found.notes
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("large", "left", "is_used"), [(500, 5_000, True), (500, 100, False), (5_000, 5_000, False)])
-def test_auto_leaves_out_orders_of_a_large_search_if_few_states_are_left(large, left, is_used, monkeypatch):
-    for name, states in (("SMALL", 100), ("LARGE", large), ("IN_FEWER_ORDERS", left)):
-        monkeypatch.setattr(engine, name, states)
-    _, found = compared(ricart_agrawala(), "auto")
-    assert any("goes first" in note for note in found.notes) == is_used
+@pytest.mark.parametrize(
+    ("room", "gain", "is_used", "is_whole"),
+    [(1_500, 2, True, True), (1_500, 99, False, False), (9_000, 2, False, True)],
+)
+def test_auto_leaves_out_orders_when_the_memory_is_full_and_searches_nothing_twice(
+    room, gain, is_used, is_whole, monkeypatch
+):
+    stepwise, searches = engine._stepwise, []
+
+    def in_little_memory(asked, *how):
+        searches.append(asked.limits.max_states)
+        found = stepwise(asked.within(room), *how)
+        return replace(found, end=SearchEnd.MAX_MEMORY) if asked.is_cut(found) else found
+
+    for name, value in (("SMALL", 100), ("GAIN", gain), ("_stepwise", in_little_memory)):
+        monkeypatch.setattr(engine, name, value)
+    found = answer(ricart_agrawala(), "reference")
+    assert (any("goes first" in note for note in found.notes), found.statistics.complete) == (is_used, is_whole)
+    assert searches.count(None) == 1
+
+
+def test_a_large_search_that_is_cut_tells_of_fewer_orders(monkeypatch):
+    monkeypatch.setattr(engine, "SMALL", 100)
+    assert "`--reduce all`" in answer(ricart_agrawala(), "reference", Limits(max_states=200)).notes[-1]
 
 
 @pytest.mark.slow

@@ -29,6 +29,7 @@ InFlight = tuple[int, Value]  # the slot of a channel, and a message in it
 Label = tuple[int, tuple[int, ...]]  # what an arrival without effect still shows: its rule, and the branches it took
 Tables = dict[Local, Mapping[InFlight, Label]]  # per local state, what is dead there
 
+_LOOK_AHEAD_EVERY = 16  # local states
 _MOST_TRIED = 2_000_000  # pairs of a local state and what may happen in it, for one process
 
 
@@ -151,14 +152,14 @@ class Walk:
         while new:
             new = sum(self._walk(table) for table in self._tables) > 0
 
-    def spend(self, tries: int) -> None:
-        """Count work.
+    def spend(self, tries: int, foreseen: int = 0) -> None:
+        """Count work; so many more tries are sure to come.
 
         Raises:
             TakesLong: it is too much.
         """
         self._left -= tries
-        if self._left < 0:
+        if self._left < foreseen:
             raise TakesLong(f"it takes long to find out {self._question}")
 
     def local_states(self) -> list[tuple[Process, list[Local]]]:
@@ -172,7 +173,9 @@ class Walk:
             return False
         before, todo = len(table.tried), list(table.after)
         acting, arriving = self._around(one.sees_acting), self._around(one.sees_arriving)
-        for local in todo:  # which grows
+        for number, local in enumerate(todo):  # which grows
+            if number % _LOOK_AHEAD_EVERY == 0:
+                self.spend(0, sum(self._untried(each) for each in self._tables if each.process.sends))
             inbox = ((slot, message) for slot in one.inbox for message in self.sent[slot])
             for slot, message in ((-1, None), *inbox):
                 around = acting if slot < 0 else arriving
@@ -188,6 +191,11 @@ class Walk:
                 table.too_large = True  # nobody hears of it: all messages to it are live
                 return False
         return len(table.tried) > before
+
+    def _untried(self, table: "_Table") -> int:
+        """At least so many; where local states and messages multiply, that shows long before the tries are spent."""
+        moves = 1 + sum(len(self.sent[slot]) for slot in table.process.inbox)
+        return max(0, len(table.after) * moves - len(table.tried))
 
     def _around(self, seen: Sequence[int]) -> list[tuple[Value, ...]]:
         """The surroundings of a process: what others were seen to show in these slots, in every combination."""

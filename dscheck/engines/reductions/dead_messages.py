@@ -8,12 +8,17 @@ process alone (`alone`), and become part of the rules, so that every engine drop
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import compress
+from operator import ne
+from random import Random
 
+from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.engines.reductions.alone import Label, Process, Tables, Walk
 from dscheck.engines.reductions.conditions import Comparison, comparisons, covering
 from dscheck.engines.reductions.reading import parts, read_by, reads, written_by
 from dscheck.engines.reductions.stepping_back import refuse_what_is_not_local
-from dscheck.engines.refusals import Refused
+from dscheck.engines.refusals import Refused, TakesLong
+from dscheck.explore.stepper import Formulas
 from dscheck.model.domains import Bag, Bool, Enum, Id, Message, Set, Value
 from dscheck.model.effects import Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Connective, Expression, Invoke, Literal, Read
@@ -25,6 +30,8 @@ from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.operators import MEANINGS
 
 STANDS_STILL = "a step that changes nothing and "  # begins the names of properties that only a search without them asks
+_TRIES_PER_STEP = 250  # that may be spent, for each step of the random runs that tell whether to begin
+_LONGEST_RUN = 200
 _BOOL = Bool()
 _OTHER, _MESSAGE = "other end", "dead message"
 
@@ -62,6 +69,8 @@ def dead_messages(system: System, tries: int | None) -> tuple[Dead, ...]:
         TakesLong: it was not found out.
     """
     look_for_reasons(system)
+    if tries is not None and not _arrives_in_vain(system, tries // _TRIES_PER_STEP):
+        raise TakesLong("no arrival without effect was seen")
     walk = Walk(system, tries)
     known = list(walk.dead())
     found: list[Dead] = []
@@ -76,6 +85,23 @@ def dead_messages(system: System, tries: int | None) -> tuple[Dead, ...]:
     if not found:
         raise Refused("every message matters wherever it is under way")
     return tuple(found)
+
+
+def _arrives_in_vain(system: System, steps: int) -> bool:
+    """Is an arrival without effect possible somewhere on random runs of so many steps in all, the same each time?"""
+    stepper, random = ReferenceStepper(replace(system, properties=()), Formulas()), Random(0)  # noqa: S311
+    arrivals = {at for at, rule in enumerate(system.rules) if rule.kind in {"arrival", "discard"} and not rule.is_fault}
+    slots = layout_of(system).slots
+    initial = following = stepper.initial()[0]
+    for step in range(steps if initial else 0):
+        state = random.choice(following if following and step % _LONGEST_RUN else initial)
+        edges = [(rule, after) for rule, after, _, _ in stepper.edges(state) if after is not None]
+        for after in (after for rule, after in edges if rule in arrivals):
+            changed = list(compress(range(len(state)), map(ne, state, after)))
+            if len(changed) == 1 and slots[changed[0]][0].role == "channel":
+                return True
+        following = [after for _, after in edges]
+    return False
 
 
 def look_for_reasons(system: System) -> None:

@@ -150,9 +150,10 @@ def order_of(system: System, kept: int = 0) -> Order:
     apart = [name for name in system.processes if _is_apart(system, name)]
     walk = Walk(system, MOST_TRIES, "which steps commute", _MOST_LOCAL)
     graphs = [_LocalGraph(system, walk, one, states) for one, states in walk.local_states() if one.name in apart]
+    candidates = [dict(graph.candidates(seen)) for graph in graphs]  # all first, for they tell if it takes too long
     doubtful = 0
-    for graph in graphs:
-        doubtful |= graph.find_first(seen, kept)
+    for graph, its in zip(graphs, candidates, strict=True):
+        doubtful |= graph.find_first(its, kept)
     _end_cycles(graphs)
     names: dict[str, dict[str, None]] = defaultdict(dict)
     for graph in graphs:
@@ -282,12 +283,12 @@ class _LocalGraph:
         except StepFailed as stopped:
             return stopped.failed.failure
 
-    def find_first(self, seen: Sequence[Watched], kept: int) -> int:
-        """Fill `first` with moves that hide nothing of `seen`; the marks that only another order may exercise."""
+    def candidates(self, seen: Sequence[Watched]) -> Iterator[tuple[int, list[int]]]:
+        """Moves, each with the local states in which it hides nothing of `seen`."""
         mine = list(dict.fromkeys(part for each in seen for part in local_parts(self._system, each, self.process.own)))
         self._walk.spend(len(mine) * len(self._states))
         shown = [[self._value(part, local) for part in mine] for local in self._states]
-        doubtful, only_arrivals = 0, _silence_matters(self._system)
+        only_arrivals = _silence_matters(self._system)
         for number, move in enumerate(self._moves):
             if self._waiting.intersection(move.rules) or (only_arrivals and move.channel < 0):
                 continue
@@ -299,6 +300,13 @@ class _LocalGraph:
                 and all(all(map(Watched.allows, mine, shown[place], shown[end])) for end, _ in done.results)
             ]
             self._walk.spend(len(places) * len(self._moves) // _PAIRS_PER_TRY)
+            yield number, places
+
+    def find_first(self, candidates: dict[int, list[int]], kept: int) -> int:
+        """Fill `first` with those of them that commute; the marks that only another order may exercise."""
+        doubtful = 0
+        for number, places in candidates.items():
+            move = self._moves[number]
             behind = {at for at, each in enumerate(self._moves) if self._fifo and each.channel == move.channel >= 0}
             for place, lost in going_first(
                 self._graph, number, places, {number, *behind}, kept, fifo=self._fifo
