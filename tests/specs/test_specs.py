@@ -119,7 +119,8 @@ def test_the_record_has_no_row_without_a_check() -> None:
     assert recorded - set(CHECKS) == set()
 
 
-SMALL_CHECKS = [each for each in CHECKS if states_on_record(*each) <= SMALL]
+# A proof for every size explores larger instances than the one that it counts.
+SMALL_CHECKS = [each for each in CHECKS if states_on_record(*each) <= SMALL and not each[1].startswith("all")]
 
 
 @pytest.mark.parametrize(("name", "check"), one_in(3, SMALL_CHECKS, map("-".join, SMALL_CHECKS)))
