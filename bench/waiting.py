@@ -19,7 +19,7 @@ from pathlib import Path
 from processes import Cost, measured
 
 ROOT = Path(__file__).resolve().parents[1]
-SMALL = (str(ROOT / "specs" / "centralized_lock.dsc"), "--check", "two")
+SMALL = ROOT / "specs" / "centralized_lock.dsc"  # or the one of that name among those that are asked
 
 
 def asked(python: str, arguments: list[str], cache: Path, output: Path) -> Cost:
@@ -39,13 +39,14 @@ def slowest(answer: Path, states: int) -> list[list[str]]:
 def one_round(python: str, specs: list[str], folder: Path) -> Iterator[tuple[str, Cost]]:
     """What each question costs; the short ones come several times."""
     cache, output = folder / "cache", folder / "answer.json"
+    small = [next((each for each in specs if Path(each).name == SMALL.name), str(SMALL)), "--check", "two"]
     yield "all, from nothing", asked(python, specs, cache, output)
     yield "all, again", asked(python, specs, cache, output)
     alone = [asked(python, each, cache, output) for each in slowest(output, 100_000)]
     yield "longest of up to 100,000 states", max(alone, key=lambda each: each.cpu)
-    yield "a small check, from nothing", asked(python, list(SMALL), folder / "empty", output)
+    yield "a small check, from nothing", asked(python, small, folder / "empty", output)
     for _ in range(9):
-        yield "a small check", asked(python, list(SMALL), cache, output)
+        yield "a small check", asked(python, small, cache, output)
         yield "Python with click", measured([python, "-c", "import click"])
 
 

@@ -166,6 +166,26 @@ static bool wrong_steps(const struct labels *labels)
     return any != 0;
 }
 
+/* Copy a state to two places; had the first another one? Two words at a time, which every 64-bit processor can. */
+ALWAYS_INLINE bool move_over(word *last, word *kept, const word *state, size_t width)
+{
+    word __attribute__((vector_size(2 * sizeof(word)))) own, before, differing = {0, 0};
+    size_t i = 0;
+    for (; i + 1 < width; i += 2) {
+        memcpy(&own, state + i, sizeof own);
+        memcpy(&before, last + i, sizeof own);
+        differing |= before ^ own;
+        memcpy(last + i, &own, sizeof own);
+        memcpy(kept + i, &own, sizeof own);
+    }
+    word any = differing[0] | differing[1];
+    if (i < width) {
+        any |= last[i] ^ state[i];
+        kept[i] = last[i] = state[i];
+    }
+    return any != 0;
+}
+
 /* States near each other have successors in common, and it is cheaper to drop one that was seen a moment ago than to look it
  * up. There is no branch to guess wrong: each is moved up, and the next one goes over it if it was a twin. */
 ALWAYS_INLINE void hash_without_twins(struct worker *worker, struct batch *batch, size_t from, unsigned width)
@@ -180,16 +200,11 @@ ALWAYS_INLINE void hash_without_twins(struct worker *worker, struct batch *batch
     }
     size_t kept = from;
     for (size_t j = from; j < count; j++) {
-        word *last = recent_at(recent, places, hashes[j], width), differing = 0;
-#pragma GCC unroll 4
-        for (unsigned i = 0; i < width; i++) {
-            word own = successors[j * width + i];
-            differing |= last[i] ^ own;
-            successors[kept * width + i] = last[i] = own;
-        }
+        word *last = recent_at(recent, places, hashes[j], width);
+        bool differed = move_over(last, successors + kept * width, successors + j * width, width);
         hashes[kept] = hashes[j];
         parents[kept] = parents[j];
-        kept += differing != 0;
+        kept += differed;
     }
     batch->labels.count = kept;
 }
@@ -219,7 +234,7 @@ static inline void ask_for_lines(const struct search *search, struct batch *batc
     batch->asked = end;
 }
 
-bool take_steps(struct worker *worker, struct labels *labels, uint64_t position, const word *state)
+inline __attribute__((always_inline)) bool take_steps(struct worker *worker, struct labels *labels, uint64_t position, const word *state)
 {
     struct search *search = worker->search;
     size_t before = labels->count;

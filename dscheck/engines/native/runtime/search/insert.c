@@ -27,6 +27,34 @@ static bool record_step(struct worker *worker, const struct batch *batch, size_t
     return status == SEARCH_RUNNING;
 }
 
+/* Give `hints` the position + 1 of the keys that are where they are first looked for, and list the others; how many?
+ * Old and new ones come in no order that could be guessed, so they are sorted into lists without a branch. */
+ALWAYS_INLINE unsigned sift(const struct store *store, const word *keys, const uint64_t *hashes, unsigned count,
+                            uint32_t *restrict hints, uint32_t *restrict listed, unsigned width)
+{
+    unsigned hinted = 0, others = 0;
+    for (unsigned j = 0; j < count; j++)
+        hints[j] = store_hint(store, hashes[j]);
+    for (unsigned j = 0; j < count; j++) {
+        listed[hinted] = j;
+        hinted += hints[j] != 0;
+    }
+    for (unsigned i = 0; i < hinted; i++) {
+        const word *there = store_key(store, hints[listed[i]] - 1, width);
+        __builtin_prefetch(there);
+        if (width > 2)
+            __builtin_prefetch(there + width - 1); /* it may lie across two lines */
+    }
+    for (unsigned i = 0; i < hinted; i++)
+        if (!same_key(store_key(store, hints[listed[i]] - 1, width), keys + (size_t)listed[i] * width, width))
+            hints[listed[i]] = 0;
+    for (unsigned j = 0; j < count; j++) {
+        listed[others] = j;
+        others += hints[j] == 0;
+    }
+    return others;
+}
+
 /* Store the keys of `count` successors from number `from` on. `width` is a constant for the compiler. */
 ALWAYS_INLINE bool store_slice(struct worker *worker, struct batch *batch, size_t from, unsigned count,
                                const word *keys, const uint64_t *hashes, bool keeps_frontier, unsigned width)
@@ -35,39 +63,34 @@ ALWAYS_INLINE bool store_slice(struct worker *worker, struct batch *batch, size_
     struct store *store = &search->states;
     uint32_t *parents = search->parents.data;
     const bool alone = search->workers == 1 || search->solo, records = search->options.keep_edges && !batch->initial;
-    for (unsigned j = 0; j < count; j++)
-        worker->hints[j] = store_hint(store, hashes[j], width);
-    unsigned fresh = 0;
-    for (unsigned j = 0; j < count; j++) {
-        const word *key = keys + (size_t)j * width;
-        uint32_t position = worker->hints[j] - 1; /* positions stay right, also when the index grows meanwhile */
-        if (!worker->hints[j] || !same_key(store_key(store, position, width), key, width)) {
-            if (worker->states.next < worker->states.end) { /* written first: others may see a new key at once */
-                parents[worker->states.next] = batch->parents[from + j];
-                if (keeps_frontier)
-                    memcpy(item_at(&search->frontier, worker->states.next),
-                           batch->labels.successors + (from + j) * search->words, search->frontier.item_bytes);
-            }
-            enum sought sought = store_seek(store, key, hashes[j], width, alone, &worker->states, &position);
-            if (sought == NEED_PIECE) {
-                judge_fresh(worker, batch, from, fresh); /* a model may refuse to once the search is over */
-                fresh = 0;
-                if (!next_piece(worker))
-                    return false;
-                j--; /* again, from the beginning: the index may have changed */
-                continue;
-            }
-            if (sought == FOUND_NEW) {
-                worker->fresh[fresh] = j;
-                worker->fresh_positions[fresh++] = position;
-            }
+    uint32_t hints[SLICE], listed[SLICE]; /* positions stay right, also when the index grows meanwhile */
+    unsigned others = sift(store, keys, hashes, count, hints, listed, width), fresh = 0;
+    for (unsigned i = 0; i < others;) {
+        uint32_t j = listed[i], position;
+        if (worker->states.next < worker->states.end) { /* written first: others may see a new key at once */
+            parents[worker->states.next] = batch->parents[from + j];
+            if (keeps_frontier)
+                memcpy(item_at(&search->frontier, worker->states.next),
+                       batch->labels.successors + (from + j) * search->words, search->frontier.item_bytes);
         }
-        if (records && !record_step(worker, batch, from + j, position)) {
-            judge_fresh(worker, batch, from, fresh);
-            return false;
+        enum sought sought = store_seek(store, keys + (size_t)j * width, hashes[j], width, alone, &worker->states, &position);
+        if (sought == NEED_PIECE) {
+            judge_fresh(worker, batch, from, fresh); /* a model may refuse to once the search is over */
+            fresh = 0;
+            if (next_piece(worker))
+                continue; /* again, from the beginning: the index may have changed */
+            break;
         }
+        worker->fresh[fresh] = j;
+        worker->fresh_positions[fresh] = position;
+        fresh += sought == FOUND_NEW;
+        hints[j] = position + 1;
+        i++;
     }
     judge_fresh(worker, batch, from, fresh);
+    for (unsigned j = 0; records && j < count && hints[j] != 0; j++)
+        if (!record_step(worker, batch, from + j, hints[j] - 1))
+            break;
     return !halted(search);
 }
 

@@ -58,7 +58,6 @@ struct worker {
     /* of the slice that is being stored */
     uint64_t hashes[SLICE];
     uint32_t fresh[SLICE], fresh_positions[SLICE];
-    uint32_t hints[SLICE];
     /* counted by the worker, read by anybody */
     _Alignas(64) _Atomic uint64_t stored;
     _Atomic uint64_t transitions, expanded, probes;

@@ -7,8 +7,7 @@
 /* Both halves of a product: every bit of either factor reaches every bit of the result (the idea of wyhash). */
 static inline uint64_t fold(uint64_t a, uint64_t b)
 {
-    wide product = (wide)a * b;
-    return (uint64_t)product ^ (uint64_t)(product >> 64);
+    return a * b ^ (uint64_t)((wide)a * b >> 64); /* gcc puts one wide product on the stack to take it apart */
 }
 
 /* For the index only, which compares the states themselves: fast, and a rare weak value costs no more than time. */

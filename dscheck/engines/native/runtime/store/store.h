@@ -128,24 +128,15 @@ ALWAYS_INLINE unsigned open_in(_Atomic uint64_t *line, uint64_t hash)
     return empty | agreeing_in(line, hash);
 }
 
-/* Where the key with this hash most likely is: a position + 1, or 0; its memory is asked for. The line of the index has
- * arrived by now. All 8 entries are compared without a branch, since where a key lies in its line cannot be predicted:
- * wrong guesses would cost more than the comparisons. */
-ALWAYS_INLINE uint32_t store_hint(const struct store *store, uint64_t hash, unsigned width)
+/* Where the key with this hash most likely is: a position + 1, or 0. The line of the index has arrived by now. There is no
+ * branch, since it cannot be predicted whether and where a key lies in its line. */
+ALWAYS_INLINE uint32_t store_hint(const struct store *store, uint64_t hash)
 {
     uint64_t lines = atomic_load_explicit(&store->lines, memory_order_relaxed);
     _Atomic uint64_t *line = store->entries + line_of(hash, lines) * LINE;
     unsigned agreeing = agreeing_in(line, hash);
-    if (agreeing == 0)
-        return 0;
-    uint32_t hint = (uint32_t)atomic_load_explicit(&line[__builtin_ctz(agreeing)], memory_order_acquire);
-    if (hint != 0) {
-        const unsigned char *key = (const unsigned char *)store->keys.data + (uint64_t)(hint - 1) * width * sizeof(word);
-        __builtin_prefetch(key);
-        if (width > 1)
-            __builtin_prefetch(key + (width * sizeof(word) - 1)); /* a key may lie across two lines */
-    }
-    return hint;
+    uint64_t entry = atomic_load_explicit(&line[__builtin_ctz(agreeing | 1u << (LINE - 1))], memory_order_acquire);
+    return (uint32_t)entry & -(uint32_t)(agreeing != 0);
 }
 
 ALWAYS_INLINE const word *store_key(const struct store *store, uint32_t position, unsigned width)
