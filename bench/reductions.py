@@ -1,11 +1,12 @@
 """How many states do searches leave out by themselves, and what does that gain?
 
-    python bench/reductions.py [--limit 60] [--order]
+    python bench/reductions.py [--limit 60] [--order | --in-vain]
     DSCHECK_PEERS=FOLDER python bench/reductions.py --peers
 
 Each check is asked with every state, with `--reduce auto` and with `--reduce all`. One that does not end within the
 limit shows how far it came. `--order` shows instead what partial order adds to the other reductions.
 `--peers` asks the models of `peers.py`, also of SPIN with its partial order and of Rumur with its symmetry.
+`--in-vain` shows what `auto` costs where it gains little or nothing.
 Every search compiles what it needs anew.
 """
 
@@ -46,6 +47,17 @@ ORDER_ROWS = [
     ("raft", "three"),
     ("hash_chain", "newest"),
 ]
+# Large checks that gain little or nothing.
+VAIN_ROWS = [
+    "tests/peer_semantics/ra.dsc --set N=4",
+    "tests/peer_semantics/ra.dsc --set N=3 --set R=5",
+    "tests/peer_semantics/cr.dsc --set N=10",
+    "tests/peer_semantics/bully.dsc --set N=4 --set F=3",
+    "tests/peer_semantics/peterson.dsc --set N=6",
+    "specs/chubby.dsc --check fail_over --set CLIENTS=3",
+    "specs/multi_paxos.dsc --check three_acceptors --set SLOTS=3",
+    "specs/dotted_version_vectors.dsc --check explodes_with_two --set CLIENTS=3",
+]
 
 
 def asked(spec: Path, settings: dict[str, object], reduce: str, limit: float) -> tuple[int, float, bool]:
@@ -59,7 +71,6 @@ def asked(spec: Path, settings: dict[str, object], reduce: str, limit: float) ->
         command += ["--timeout", str(limit)]
         command += [part for name, of in settings.items() for part in ("--set", f"{name}={of}")]
         own = {"DSCHECK_CACHE": f"{folder}/cache"}
-        measured([*command[:5], "--max-states", "1"], None, own)  # makes the tables of the grammar
         cost = measured(command, None, own)
     check = json.loads(cost.output)["files"][0]["checks"][0]
     return check["states"], cost.wall, check["outcome"] != "unknown"
@@ -75,6 +86,21 @@ def print_what_order_adds() -> None:
             cost = measured([*command, "--format", "json", "--reduce", reduce, "-q"])
             cells += [f"{json.loads(cost.output)['files'][0]['checks'][0]['states']:,}", f"{cost.wall:.1f}"]
         print(f"| {spec} {check} | {' | '.join(cells)} |", flush=True)
+
+
+def print_what_it_costs_in_vain() -> None:
+    """Print one row per check of VAIN_ROWS: the least seconds on the clock of five runs in turn."""
+    print("| check | `none` | `auto` | ratio |\n|---|--:|--:|--:|")
+    for row in VAIN_ROWS:
+        seconds: dict[str, list[float]] = {"none": [], "auto": []}
+        for reduce in [*seconds] * 5:
+            with tempfile.TemporaryDirectory() as cache:
+                command = [sys.executable, "-m", "dscheck", "check", *row.split(), "--reduce", reduce]
+                cost = measured(command, ROOT, {"DSCHECK_CACHE": cache})
+            assert cost.status == 0, cost.end()
+            seconds[reduce].append(cost.wall)
+        none, auto = map(min, seconds.values())
+        print(f"| {row} | {none:.2f} | {auto:.2f} | {auto / none:.2f} |", flush=True)
 
 
 def of_a_peer(tool: Tool, row: Row) -> str:
@@ -107,11 +133,15 @@ def main() -> None:
     parser.add_argument("--limit", type=float, default=60.0, help="seconds for a search")
     parser.add_argument("--order", action="store_true", help="what partial order adds on shipped checks")
     parser.add_argument("--peers", action="store_true", help="beside the reductions of SPIN and Rumur")
+    parser.add_argument("--in-vain", action="store_true", help="what auto costs where it gains nothing")
     arguments = parser.parse_args()
     if arguments.peers:
         if not os.environ.get("DSCHECK_PEERS"):
             parser.error("DSCHECK_PEERS does not name the folder of the other tools' models")
         print_beside_the_peers(Path(os.environ["DSCHECK_PEERS"]).resolve(), arguments.limit)
+        return
+    if arguments.in_vain:
+        print_what_it_costs_in_vain()
         return
     if arguments.order:
         print_what_order_adds()
