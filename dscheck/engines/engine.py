@@ -291,19 +291,16 @@ def _by_itself(asked: _Asked) -> Exploration:
     is_promising = _loaded(f"{_REDUCING}:is_promising")(asked.system, ORDERS)
     if is_promising and seen is not None and not asked.is_cut(found := rest(asked.after(begun).within(SMALL))):
         return found
+    return _when_large(asked, begun, rest)
 
-    return _when_large(asked, begun, rest, is_promising=is_promising)
 
-
-def _when_large(
-    asked: _Asked, begun: float, rest: Callable[[_Asked], Exploration], *, is_promising: bool
-) -> Exploration:
+def _when_large(asked: _Asked, begun: float, rest: Callable[[_Asked], Exploration]) -> Exploration:
     """Leave out what is soon found out; when the memory is full, all that can be; and only then store compactly.
 
     No search is given up for a reduction that may come to nothing, and none fills the same store twice.
     """
     may_spare = asked.limits.max_depth is None and _loaded(f"{_REDUCING}:has_orders_to_spare")(asked.system)
-    if not (is_promising or may_spare):
+    if not (may_spare or _loaded(f"{_REDUCING}:is_promising")(asked.system, ORDERS_WHEN_FULL)):
         return rest(asked.after(begun))
     plain, filled = asked._replace(options=replace(asked.options, store="plain", disk=None)), _Filled()
     wanted, effort = set(REDUCTIONS) - {"order"}, (FEW_TRIES, ORDERS)

@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from itertools import product
+from pathlib import Path
 
 import pytest
 from large.subjects import COUNTERS, PEERS, SIZES, as_plainly, generated, peer, system_of, without_graph
@@ -324,3 +325,24 @@ def test_what_cannot_be_used_is_told(words, said, capsys, monkeypatch):
     monkeypatch.setattr(compactly, "find_spec", lambda _: None)
     assert run(["check", str(PEERS / "central.dsc"), "--set", "N=4", *words]) == 2
     assert said in " ".join(capsys.readouterr().err.split())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("spec", "check"),
+    [
+        ("raft_log", "two_entries"),
+        ("raft_log", "late_append"),
+        ("pbft", "four"),
+        ("tendermint", "amnesia"),
+        ("paxos", "adopts_the_oldest"),
+        ("raft", "three"),
+        ("viewstamped_replication", "forgets"),
+    ],
+)
+def test_what_is_left_out_of_a_full_memory_changes_no_verdict(spec, check, monkeypatch):
+    monkeypatch.setattr(engine, "SMALL", 100)
+    monkeypatch.setattr(engine, "SMALL_WITH_LIARS", 100)
+    with machine(3):
+        report = dscheck.check(Path(__file__).parents[2] / "specs" / f"{spec}.dsc", checks=check, workers=1)
+    assert report.checks[0].met, str(report)
