@@ -71,8 +71,11 @@ def generated(texts, most: int) -> int:
     """How many protocols were compared, of those that reach at most so many states."""
     compared = 0
     for text in texts:
-        system = system_of(text)
-        if at_once(system, Limits(max_states=most)).end is SearchEnd.EXHAUSTED:
+        system, limits = system_of(text), Limits(max_states=most)
+        found = explore_at_once(system, questions_of(system), limits, lambda _: False, None, patience=PATIENCE)
+        if not isinstance(found, Exploration):  # a channel that grows without end is left to other engines
+            assert not answer(system, "reference", limits, reduce="none").statistics.complete, text
+        elif found.end is SearchEnd.EXHAUSTED:
             try:
                 agree(system)
             except AssertionError as different:
