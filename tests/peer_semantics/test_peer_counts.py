@@ -69,7 +69,7 @@ def test_large_counts_of_the_peers(model, settings, states, transitions, levels)
 
 
 def _assert_counts(model, settings, states, transitions, levels):
-    (check,) = dscheck.check(HERE / f"{model}.dsc", constants=settings).checks
+    (check,) = dscheck.check(HERE / f"{model}.dsc", constants=settings, reduce="none").checks
     assert check.met, check.reason
     found = check.statistics
     assert (found.states, found.transitions) == (states, transitions)
