@@ -53,7 +53,7 @@ class EngineEntry(NamedTuple):
 
 
 _NOT_BY_ITSELF = "a search that is saved, runs on a cluster, or has another store, is not reduced by itself"
-_FEWER_ORDERS = "every order of the steps was tried; `--reduce all` may leave out many"
+_FEWER_ORDERS = "`--reduce all` may get further: it does not take steps that commute in every order"
 _REFERENCE = "dscheck.engines.python.reference"
 _NATIVE = "dscheck.engines.native"
 _REDUCING = "dscheck.engines.reductions.exploring"
