@@ -9,6 +9,7 @@ from reduced import agree, compared, systems
 
 from dscheck.engines import engine
 from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.reductions.alone import Walk
 from dscheck.engines.reductions.dead_messages import dead_messages, without
 from dscheck.engines.refusals import Refused
 from dscheck.explore.stepper import Formulas
@@ -138,6 +139,15 @@ def test_no_proof_is_begun_where_every_arrival_is_seen_to_matter(monkeypatch):
     text = (Path(__file__).parents[2] / "specs" / "quorum_lock.dsc").read_text("utf-8")
     with pytest.raises(Refused, match="no arrival without effect"):
         dead_messages(systems(text)[0], engine.FEW_TRIES)
+
+
+def test_a_hopeless_proof_is_given_up_long_before_its_tries_are_spent(monkeypatch):
+    tried, once = [], Walk._try
+    monkeypatch.setattr(Walk, "_try", lambda *given: tried.append(1) or once(*given))
+    text = (Path(__file__).parents[2] / "specs" / "dotted_version_vectors.dsc").read_text("utf-8")
+    with pytest.raises(Refused, match="takes long"):
+        Walk(systems(text)[0], 20_000)
+    assert len(tried) < 10_000
 
 
 WAYS = [

@@ -1,4 +1,6 @@
-"""Which run do the positions of a search stand for? States are decoded, and the reference finds the steps between.
+"""Which run do the positions of a search stand for? States are decoded, and the steps between them are found again.
+
+The interpreter names its own rules; the definition replays every run that is shown.
 
 A store of fingerprints has forgotten the states of earlier levels: their runs are made again from the initial state
 on, taking the step whose successor has the fingerprint that is known.
