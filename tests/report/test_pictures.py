@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 from itertools import pairwise
+from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -11,6 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from samples import MUTEX_RUN
 
+import dscheck
 from dscheck.answers.spacetime import Arrow, Diagram, DiagramEvent
 from dscheck.report.pictures.causal_past import past_of_arrow, past_of_event
 from dscheck.report.pictures.colours import DARK, LIGHT
@@ -209,3 +211,9 @@ def test_texts_can_be_read(colours, name):
     """WCAG 2.2, 1.4.3: 4.5 to 1, also on the row that is stepped to."""
     assert contrast(colours[name], colours["paper"]) >= 4.5
     assert contrast(colours[name], colours["now"]) >= 4.5
+
+
+def test_long_names_of_messages_under_way_stand_below_each_other():
+    report = dscheck.check(Path(__file__).parents[2] / "specs" / "raft_membership.dsc", checks="defect")
+    layout = layout_of(diagram_of(report.checks[0].counterexamples[0]))
+    assert overlapping_labels(layout) == []

@@ -12,14 +12,13 @@ from dscheck.answers.spacetime import Diagram
 from dscheck.record import record
 from dscheck.report.pictures.geometry import Box, Point, overlap
 from dscheck.report.pictures.labels import Label, LabelLine, Side, event_lines, label_box, side_of
-from dscheck.report.pictures.naming import name_of, name_width, place_names
-from dscheck.report.pictures.routes import Route, route_of
-from dscheck.report.pictures.spacing import LINE, ROW, Level, close, levels_of, roomy
+from dscheck.report.pictures.naming import name_heights, name_of, name_width, place_names
+from dscheck.report.pictures.routes import Route, route_of, stub_drops
+from dscheck.report.pictures.spacing import LINE, ROW, SIZE, Level, close, levels_of, roomy
 from dscheck.report.pictures.text_measure import text_width
 from dscheck.report.text.run_ending import STOPS
 from dscheck.report.text.spacetime_layout import drawing_order
 
-SIZE = 13  # of the font
 NARROWEST_GAP = 150
 MARGIN = 18
 HEAD = 26  # height of the box with the name of a lane
@@ -161,7 +160,8 @@ def _placed(
         label_box(dot, side, its, SIZE, LINE, ringed=event.guilty or event.mark == "crash")
         for event, dot, side, its in zip(diagram.events, dots, sides, lines, strict=True)
     )
-    routes = tuple(route_of(diagram, number, dots, xs, ys) for number in range(len(diagram.arrows)))
+    drops = {at: drop for at, (drop, _) in stub_drops(diagram, name_heights(diagram, SIZE, LINE)).items()}
+    routes = tuple(route_of(diagram, at, dots, xs, ys, drops.get(at, LINE)) for at in range(len(diagram.arrows)))
     lanes = tuple(
         Lane(name, x, _head_width(name), tuple(_down(diagram, number, dots, bottom)))
         for number, (name, x) in enumerate(zip(diagram.lanes, xs, strict=True))

@@ -71,6 +71,11 @@ def name_width(name: str, size: float) -> float:
     return max(text_width(text, size) for text in wrapped(name, size, _WIDEST)) + 6
 
 
+def name_heights(diagram: Diagram, size: float, line: float) -> list[float]:
+    """How high the name of each message is."""
+    return [line * len(wrapped(name_of(diagram, number), size, _WIDEST)) for number in range(len(diagram.arrows))]
+
+
 def name_of(diagram: Diagram, number: int) -> str:
     """What stands at a message: with its receiver, where its line does not get there."""
     arrow = diagram.arrows[number]

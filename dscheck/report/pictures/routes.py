@@ -12,7 +12,7 @@ from dscheck.record import record
 from dscheck.report.pictures.geometry import Point
 
 _CLEARANCE = 11.0  # from the middle of a dot that a route has to pass
-_STUB_ASIDE, _STUB_DOWN, STUB_ROW = 44.0, 16.0, 18.0  # how far a message gets of which nobody says where it ends
+_STUB_ASIDE, _STUB_DOWN = 44.0, 8.0  # how far a message gets of which nobody says where it ends
 _SELF = 44.0  # how far a message to its own sender goes out to the right
 _RADIUS, _RADIUS_OF_RING = 7.0, 12.0  # where a route ends beside the middle of a dot
 
@@ -36,7 +36,9 @@ class Route:
     own: bool = False
 
 
-def route_of(diagram: Diagram, number: int, dots: Sequence[Point], xs: Sequence[float], ys: Sequence[float]) -> Route:
+def route_of(
+    diagram: Diagram, number: int, dots: Sequence[Point], xs: Sequence[float], ys: Sequence[float], drop: float
+) -> Route:
     """The route of an arrow.
 
     Args:
@@ -45,6 +47,7 @@ def route_of(diagram: Diagram, number: int, dots: Sequence[Point], xs: Sequence[
         dots: the places of the events.
         xs: of the lanes.
         ys: of the rows, by the number of the state.
+        drop: how far below its event it ends, if it is a stub.
     """
     arrow = diagram.arrows[number]
     start = dots[arrow.start]
@@ -56,7 +59,7 @@ def route_of(diagram: Diagram, number: int, dots: Sequence[Point], xs: Sequence[
         event = diagram.events[arrow.end]
         radius = _RADIUS_OF_RING if event.guilty or event.mark == "crash" else _RADIUS
         return Route(_shortened((start, *_around(start, end, dots, xs), end), radius), "arrives", arrow.copied)
-    points, kind = _unreceived(arrow, lane, stub_number(diagram, number), start, xs, ys)
+    points, kind = _unreceived(arrow, lane, drop, start, xs, ys)
     return Route(points, kind, arrow.copied)
 
 
@@ -95,14 +98,18 @@ def is_stub(diagram: Diagram, number: int) -> bool:
     return arrow.under_way or arrow.ended is None or arrow.ended == diagram.events[arrow.start].state
 
 
-def stub_number(diagram: Diagram, number: int) -> int:
-    """How many stubs of the same event stand above this one."""
-    start = diagram.arrows[number].start
-    return sum(diagram.arrows[other].start == start and is_stub(diagram, other) for other in range(number))
+def stub_drops(diagram: Diagram, heights: Sequence[float]) -> dict[int, tuple[float, float]]:
+    """By arrow, how far below its event a stub ends, and its name; `heights` are those of the names of all arrows."""
+    drops, used = {}, dict[int, float]()
+    for number, (arrow, high) in enumerate(zip(diagram.arrows, heights, strict=True)):
+        if is_stub(diagram, number):
+            top = used.get(arrow.start, _STUB_DOWN)
+            drops[number], used[arrow.start] = (top + high / 2, top + high), top + high + 2
+    return drops
 
 
 def _unreceived(
-    arrow: Arrow, lane: int, stubs: int, start: Point, xs: Sequence[float], ys: Sequence[float]
+    arrow: Arrow, lane: int, drop: float, start: Point, xs: Sequence[float], ys: Sequence[float]
 ) -> tuple[tuple[Point, ...], RouteEnd]:
     to = arrow.to if arrow.to is not None and arrow.to != lane else (lane + 1 if lane + 1 < len(xs) else lane - 1)
     target = xs[to] if 0 <= to < len(xs) else start.x + 2 * _STUB_ASIDE
@@ -112,7 +119,7 @@ def _unreceived(
     if arrow.under_way or y <= start.y:
         # A stub says it as well as a line to the end of the run, which would cross all the others.
         aside = _STUB_ASIDE if target > start.x else -_STUB_ASIDE
-        end = Point(start.x + aside, start.y + _STUB_DOWN + STUB_ROW * stubs)
+        end = Point(start.x + aside, start.y + drop)
         return (start, end), "under_way" if arrow.under_way else "lost"
     share = 0.5 if abs(to - lane) % 2 else 0.5 - 0.5 / abs(to - lane)  # between two lanes
     return (start, Point(start.x + (target - start.x) * share, y)), "lost"

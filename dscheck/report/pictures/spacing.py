@@ -5,8 +5,10 @@ from collections.abc import Mapping, Sequence
 from dscheck.answers.spacetime import Diagram
 from dscheck.record import record
 from dscheck.report.pictures.labels import LabelLine
-from dscheck.report.pictures.routes import STUB_ROW, is_stub, stub_number
+from dscheck.report.pictures.naming import name_heights
+from dscheck.report.pictures.routes import stub_drops
 
+SIZE = 13  # of the font
 LINE = 16  # from line to line
 ROW = 40
 _CLOSE_ROW = 16
@@ -38,11 +40,11 @@ def levels_of(
         over = high + 6 if side.startswith("above") else 0 if side.startswith("below") else high / 2 + 2
         under = high + 6 if side.startswith("below") else 0 if side.startswith("above") else high / 2 + 2
         needs.append([(event.lane + ("right" in side), over, under)])
-    for number, arrow in enumerate(diagram.arrows):
-        if is_stub(diagram, number):
-            lane = diagram.events[arrow.start].lane
-            to_right = lane + 1 < len(diagram.lanes) if arrow.to is None or arrow.to == lane else arrow.to > lane
-            needs[arrow.start].append((lane + to_right, 0, 28 + STUB_ROW * stub_number(diagram, number)))
+    for number, (_, bottom) in stub_drops(diagram, name_heights(diagram, SIZE, LINE)).items():
+        arrow = diagram.arrows[number]
+        lane = diagram.events[arrow.start].lane
+        to_right = lane + 1 < len(diagram.lanes) if arrow.to is None or arrow.to == lane else arrow.to > lane
+        needs[arrow.start].append((lane + to_right, 0, bottom + 4))
     levels = [Level(state, index, tuple(needs[index])) for index, state in enumerate(states)]
     across = tuple((gap, float(LINE), _CLEAR) for gap in range(1, len(diagram.lanes)))
     levels += [Level(state, None, across) for state in set(range(1, last + 1)).difference(states)]

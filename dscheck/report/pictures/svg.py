@@ -10,11 +10,11 @@ from dscheck.answers.verdict import Report
 from dscheck.report.pictures.colours import style_by_itself
 from dscheck.report.pictures.geometry import Point
 from dscheck.report.pictures.labels import Label
-from dscheck.report.pictures.layout import HEAD, MARGIN, SIZE, STOP, Lane, Layout, layout_of
+from dscheck.report.pictures.layout import HEAD, MARGIN, STOP, Lane, Layout, layout_of
 from dscheck.report.pictures.markup import element, escaped
 from dscheck.report.pictures.picture import Picture, pictures_of
 from dscheck.report.pictures.routes import Route
-from dscheck.report.pictures.spacing import LINE
+from dscheck.report.pictures.spacing import LINE, SIZE
 from dscheck.report.pictures.text_measure import text_width
 from dscheck.report.text.run_ending import STOPS
 from dscheck.traces.verdict import TraceReport
