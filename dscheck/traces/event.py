@@ -170,6 +170,22 @@ class TraceHeader:
 
 
 @record
+class TimeBase:
+    """What the timestamps of one node can be compared with, and how exactly.
+
+    Attributes:
+        resolution: the step of the timestamps, in the unit of the trace. An event with timestamp `t` happened in
+            `[t, t + resolution)` by its clock.
+        scale: describes the origin and unit of the timestamps, such as `UTC` or `local time without a year`. The
+            timestamps of two nodes prove an order only if their scales are equal. Otherwise they are on one axis by
+            a guess, which may reject a trace but never accept it.
+    """
+
+    resolution: int = 1
+    scale: str = ""
+
+
+@record
 class Trace:
     """One recorded execution.
 
@@ -184,6 +200,7 @@ class Trace:
         skipped: the number of input lines that did not become events.
         unparsed: one sentence for each group of skipped lines that may be events. Such a trace is never accepted.
         advice: a draft mapping file, shown when the checks cannot interpret the trace.
+        time_bases: the time base of each node. A node without an entry has `TimeBase()`.
     """
 
     name: str
@@ -197,3 +214,4 @@ class Trace:
     skipped: int = 0
     unparsed: tuple[str, ...] = ()
     advice: str = ""
+    time_bases: Mapping[str, TimeBase] = field(default_factory=dict)
