@@ -1,46 +1,66 @@
 """Loads specs from files, directories and standard input, and parses `--set` values."""
 
+import os
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.host.files import files_below
 from dscheck.language import syntax
-from dscheck.language.parser import is_spec
+from dscheck.language.parser import is_another_tools
 from dscheck.source import SourceFile
 from dscheck.spelling import closest
 
 STDIN = "-"
 SUFFIX = ".dsc"
-_MAX_HEADER_LENGTH = 100_000  # characters to scan for the `protocol` keyword
+_MAX_HEADER_LENGTH = 100_000  # characters to scan for another tool's header
+
+
+def find_specs(paths: Sequence[Path | str]) -> tuple[list[Path | str], tuple[str, ...]]:
+    """Replace each directory with the specs below it, in name order, and list the skipped files of other tools.
+
+    A directory that has no spec or cannot be listed is kept, so that `sources` reports it.
+    """
+    found: list[Path | str] = []
+    skipped: list[str] = []
+    for path in paths:
+        files, unreadable = files_below(Path(path)) if _is_directory(path) else ([], [])
+        is_ours = {file: is_spec_file(file) for file in files if file.name.endswith(SUFFIX)}
+        found += [*filter(is_ours.get, is_ours), *unreadable] or [path]
+        skipped += [str(file) for file in is_ours if not is_ours[file]]
+    return found, tuple(skipped)
 
 
 def sources(paths: Sequence[Path | str]) -> Iterator[SourceFile | tuple[str, Diagnostic]]:
     """Yield each source file in order, or a name and an error for one that cannot be read.
 
     Args:
-        paths: Files, directories (searched recursively, in name order), or `-` for standard input.
+        paths: Files, directories (searched by `find_specs`), or `-` for standard input. An empty list is an error.
     """
-    for path in paths:
+    if not paths:
+        yield "<no input>", Diagnostic("", "no spec was given", help="the list of files and directories is empty")
+    for path in find_specs(paths)[0]:
         if str(path) == STDIN:
             yield _decode("<stdin>", sys.stdin.buffer.read())
-        elif Path(path).is_dir():
-            spec_files = [file for file in sorted(Path(path).rglob(f"*{SUFFIX}")) if is_spec_file(file)]
-            if not spec_files:
-                yield str(path), Diagnostic("", f"there is no spec (*{SUFFIX}) in {path}")
-            yield from map(_read, spec_files)
+        elif _is_directory(path) and os.access(path, os.R_OK):
+            yield str(path), Diagnostic("", f"there is no spec (*{SUFFIX}) in {path}")
         else:
             yield _read(Path(path))
 
 
-def is_spec_file(path: Path) -> bool:
-    """Return whether the file starts with `protocol`. Debian source packages also end in `.dsc`.
+def _is_directory(path: Path | str) -> bool:
+    return str(path) != STDIN and os.path.isdir(path)  # noqa: PTH112  (Path.is_dir raises for overlong names)
 
-    An unreadable file counts as a spec, so that it is reported instead of silently skipped.
+
+def is_spec_file(path: Path) -> bool:
+    """Return whether a `*.dsc` file counts as a spec. Every one does, unless it is recognisably another tool's.
+
+    A damaged or unreadable spec is therefore reported instead of silently skipped.
     """
     try:
         with path.open(encoding="utf-8-sig", errors="replace") as file:
-            return is_spec(file.read(_MAX_HEADER_LENGTH))
+            return not is_another_tools(file.read(_MAX_HEADER_LENGTH))
     except OSError:
         return True
 

@@ -6,7 +6,7 @@ from dataclasses import KW_ONLY, field, replace
 from pathlib import Path
 from typing import Literal, get_args
 
-from dscheck.host.terminal import shell_command
+from dscheck.host.terminal import dscheck_command
 from dscheck.record import record
 
 StoreKind = Literal["auto", "plain", "compact", "tree", "fingerprint"]
@@ -148,6 +148,8 @@ class CheckOptions:
         certify: save the certificates of parameterized proofs next to the spec.
         reduce: `auto`, `none`, `all`, or a comma-separated list of `values`, `dead`, `symmetry` and `order`.
         explain: add the decisions of `auto` to the notes.
+        strict: a check or block that has a vacuity warning is not met.
+        cross_check: the checker that must confirm the results, or None. The caller of the pipeline runs it.
     """
 
     _: KW_ONLY
@@ -164,6 +166,8 @@ class CheckOptions:
     reduce: str = "auto"
     explain: bool = False
     search: SearchMode = field(default_factory=SearchMode)
+    strict: bool = False
+    cross_check: str | None = None
 
     def __post_init__(self) -> None:
         reductions_in(self.reduce)
@@ -178,12 +182,15 @@ class CheckOptions:
         """Return whether a check is selected, by its own name or by that of its sweep."""
         return not self.checks or name in self.checks or name.partition("[")[0] in self.checks
 
-    def command(self, name: str, path: str, check: str | None) -> str:
-        """Return a command line that repeats the run with the same constants, optionally for one check or block."""
-        words = ["dscheck", name, path, *(() if check is None else ("--check", check))]
+    def command(self, name: str, path: str, check: str | None, *more: str) -> str:
+        """Return a command line that repeats the run with the same verdict, optionally for one check or block."""
+        words = [] if check is None else ["--check", check]
         for key, value in self.constants.items():
             words += ["--set", f"{key}={value}"]
-        return shell_command(words)
+        words += ["--strict"] if self.strict else []
+        words += ["--cross-check", self.cross_check] if self.cross_check else []
+        is_only_for_check = self.strict or self.cross_check  # `check` also evaluates blocks.
+        return dscheck_command("check" if is_only_for_check else name, [path], *words, *more)
 
 
 def setting_text(value: object) -> str:

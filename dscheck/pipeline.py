@@ -17,7 +17,7 @@ from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.engines.errors import CheckpointError, PlaceError, usable_disk
 from dscheck.engines.registry import UnknownEngine, engine_named, generated_text
 from dscheck.engines.strategy import answer
-from dscheck.inputs import overrides_of, sources
+from dscheck.inputs import find_specs, overrides_of, sources
 from dscheck.internal_errors import InternalErrorCollector
 from dscheck.language import syntax
 from dscheck.language.analysis import analyse, read_spec
@@ -31,7 +31,7 @@ from dscheck.options import CheckOptions, Limits
 from dscheck.progress import Observer, Progress, quiet
 from dscheck.record import record
 from dscheck.results.graph import GraphTooLarge, StateGraph
-from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
+from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
 from dscheck.search.exploration import Exploration, SearchEnd, Violation
 from dscheck.search.parallel import run_in_parallel
 from dscheck.search.watchdog import end_of, guarded
@@ -62,21 +62,36 @@ def check_paths(
         observer: Receives progress reports.
         copies: The number of forked workers for small files. It must be 0 if this process has other threads.
     """
-    inputs = list(sources(paths))
+    found, skipped = find_specs(paths)
+    inputs = list(sources(found))
     with _checkpoints(inputs, options) as folder:
         is_alone = folder is not None or options.native.cluster is not None
-        return _check_sources(inputs, options, observer, folder, copies=0 if is_alone else copies)
+        report = _check_sources(inputs, options, observer, folder, copies=0 if is_alone else copies)
+    return replace(report, skipped=skipped)
 
 
 def evaluate_blocks_in(paths: Sequence[Path | str], options: CheckOptions, *, observer: Observer = quiet) -> Report:
     """Evaluate only the schedules and timing blocks of the specs. `options.checks` selects blocks by name."""
-    return _check_sources(sources(paths), options, observer, None, blocks_only=True)
+    found, skipped = find_specs(paths)
+    return replace(_check_sources(sources(found), options, observer, None, blocks_only=True), skipped=skipped)
+
+
+def resumed_options(path: Path, options: CheckOptions) -> CheckOptions:
+    """Return the options that were saved in the checkpoint folder `path`, with the limits and workers of `options`.
+
+    Raises:
+        CheckpointError: The folder has no usable checkpoint.
+    """
+    from dscheck.engines.checkpoints import known_folder, options_of
+
+    with known_folder(path) as folder:
+        return options_of(folder, options)
 
 
 def resume(path: Path, options: CheckOptions, *, observer: Observer = quiet) -> Report:
     """Resume the checks that were saved in the checkpoint folder `path`.
 
-    Settings that affect the result come from the folder. Limits and workers come from `options`.
+    Settings that affect the search come from the folder. Limits, workers and `strict` come from `options`.
 
     Raises:
         CheckpointError: The folder has no usable checkpoint.
@@ -84,7 +99,8 @@ def resume(path: Path, options: CheckOptions, *, observer: Observer = quiet) -> 
     from dscheck.engines.checkpoints import known_folder, options_of, sources_of
 
     with known_folder(path) as folder:
-        return _check_sources(sources_of(folder), options_of(folder, options), observer, folder)
+        resumed = replace(options_of(folder, options), strict=options.strict)
+        return _check_sources(sources_of(folder), resumed, observer, folder)
 
 
 def _checkpoints(
@@ -186,9 +202,9 @@ def _check_file(
     try:
         with guarded(options.limits):
             checked = read_spec(source)
-        overrides = overrides_of(options.constants)
-        chosen = () if blocks_only else plans_of(checked, overrides, options.asks_for, scenarios=True)
-        constants = constants_of(checked, overrides) if checked.blocks else {}
+            overrides = overrides_of(options.constants)
+            chosen = () if blocks_only else plans_of(checked, overrides, options.asks_for, scenarios=True)
+            constants = constants_of(checked, overrides) if checked.blocks else {}
         # Timing blocks also use overrides.
         timed = any(isinstance(block, syntax.Timing) for block in checked.blocks.values())
         remarks = () if blocks_only or timed else unused_override_warnings(checked, overrides, chosen)
@@ -206,6 +222,8 @@ def _check_file(
     stopped = stopped or any(block.interrupted for block in blocks)
     answers = {block.name: block for block in blocks}
     results = tuple(_check_all(checked, ready, answers, options, observer, place, faults, stopped=stopped))
+    if options.strict:
+        results, blocks = tuple(map(strictly, results)), tuple(map(strictly, blocks))
     warnings = _at_most(MAX_WARNINGS, checked.warnings)
     source = replace(source, referenced=())  # A report holds only the text that its locations refer to.
     return FileResult(source.path, checked.protocol, source, results, (*remarks, *warnings), blocks)

@@ -12,6 +12,7 @@ from dscheck.cli.check_runner import (
     CLUSTER_OPTION,
     DISK_OPTION,
     SET_OPTION,
+    cross_checker,
     limits_from,
     require_names,
     run_and_report,
@@ -170,6 +171,8 @@ def check(
             counterexamples=counterexamples,
             witnesses=flags["verbose"],
             explain=flags["verbose"],
+            strict=flags["strict"],
+            cross_check=cross_check,
             graph=graph or flags["form"] == "dot",
             native=NativeOptions(
                 workers=flags["workers"], store=store, checkpoint=checkpoint, disk=disk, cluster=cluster
@@ -179,23 +182,13 @@ def check(
         raise click.UsageError(str(error)) from error
     flags["verbose"] |= len(checks) == 1 or counterexamples > 1
     extra_workers = min(usable_cores(), flags["workers"] or MAX_PROCESSES) - 1
-    confirm = _cross_checker(options) if cross_check else None
+    confirm = cross_checker(options)
 
     def run_checks(observer: Observer) -> Report:
         report = pipeline.check_paths(files, options, observer=observer, copies=extra_workers)
-        report = require_names(report, checks, pipeline.check_names, "check")
-        return confirm(report) if confirm else report
+        return confirm(require_names(report, checks, pipeline.check_names, "check"))
 
     return _watch(files, lambda: run_and_report(run_checks, flags)) if watch else run_and_report(run_checks, flags)
-
-
-def _cross_checker(options: CheckOptions) -> Callable[[Report], Report]:
-    """Locate TLC before the search starts, and return the function that adds its verdicts to a report."""
-    from dscheck.tla.tlc import Tlc
-    from dscheck.tla_pipeline import cross_check
-
-    tlc = Tlc.find()
-    return lambda report: cross_check(report, options, tlc)
 
 
 def _watch(files: Sequence[str], run_checks: Callable[[], int]) -> int:

@@ -15,7 +15,7 @@ from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, describe_output, write_output
 from dscheck.cli.progress import progress_display
 from dscheck.diagnostics import Complaint, SpecError
-from dscheck.options import Limits
+from dscheck.options import CheckOptions, Limits
 from dscheck.progress import Observer
 from dscheck.report.formats import FORMATS
 from dscheck.report.text.as_text import report_as_text, summary_line
@@ -192,11 +192,10 @@ def run_and_report(
     form = flags["form"]
     output = flags["output"]
     quiet = flags["quiet"]
-    strict = {"strict": flags["strict"]} if "strict" in flags else {}
     with OutputFile.open(output) as target:
         with interrupts(), progress_display(silent=quiet) as observer:
             report = run_checks(observer)
-        render_text = partial(as_text, report, TextOptions(full_runs=flags["verbose"], quiet=quiet, **strict))
+        render_text = partial(as_text, report, TextOptions(full_runs=flags["verbose"], quiet=quiet))
         if form == "text" and output is None:
             text: str | None = render_text(style=style_for(sys.stdout))
         else:
@@ -206,9 +205,20 @@ def run_and_report(
             text = render_text() if form == "text" else render_if_possible(report, form)
         write_output(text, target, document=form != "text")
     if target is not None and not quiet:
-        write_stderr(f"{summary(report, **strict, style=style_for(sys.stderr))}; {describe_output(text, output)}")
-    code: int = report.exit_code(**strict)
+        write_stderr(f"{summary(report, style=style_for(sys.stderr))}; {describe_output(text, output)}")
+    code: int = report.exit_code()
     return code
+
+
+def cross_checker(options: CheckOptions) -> Callable[[Report], Report]:
+    """Locate TLC before the search starts, if it is needed, and return the function that adds its verdicts."""
+    if options.cross_check is None:
+        return lambda report: report
+    from dscheck.tla.tlc import Tlc
+    from dscheck.tla_pipeline import cross_check
+
+    tlc = Tlc.find()
+    return lambda report: cross_check(report, options, tlc)
 
 
 def require_names(

@@ -38,13 +38,13 @@ def defaults_for(command: click.Command) -> dict[str, str]:
         text = path.read_text("utf-8-sig", "replace")
     except (StopIteration, OSError):
         return {}
-    if not options or not ("tool.dscheck" in text or "[tool]" in text):  # Avoid importing the TOML parser.
+    if not options or not ("dscheck" in text or "\\u" in text.lower()):  # Avoid importing the TOML parser.
         return {}
     import tomllib
 
     try:
         table = dict(tomllib.loads(text).get("tool", {}).get("dscheck", {}))
-    except (ValueError, TypeError) as error:
+    except (ValueError, TypeError, AttributeError) as error:
         raise Complaint(f"{path}: {error}", "dscheck reads this file for the defaults in [tool.dscheck]") from None
     for key, value in table.items():
         if key not in KEYS:

@@ -9,6 +9,7 @@ import click
 
 from dscheck.cli.console import os_error_text, write_stdout
 from dscheck.diagnostics import Complaint
+from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
 from dscheck.source import examples_folder
 from dscheck.spelling import closest
@@ -35,7 +36,8 @@ def examples(name: str | None) -> int:
         return EXIT_MET
     files = _files_of(name.removesuffix(".dsc"))
     _copy_here(files)
-    write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  dscheck check {files[0].name}\n")
+    command = dscheck_command("check", [files[0].name])
+    write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  {command}\n")
     return EXIT_MET
 
 

@@ -1,7 +1,6 @@
 """`dscheck format`: rewrite specs in the standard style, or check that they follow it."""
 
 import sys
-from collections.abc import Iterator
 from difflib import unified_diff
 from pathlib import Path
 
@@ -10,8 +9,10 @@ import click
 from dscheck.cli.console import print_error, reading, style_for, write_stderr, write_stdout
 from dscheck.cli.output_file import OutputFile
 from dscheck.diagnostics import Complaint, SpecError
+from dscheck.inputs import find_specs
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
+from dscheck.report.text.status import count
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET, EXIT_NOT_MET
 from dscheck.source import SourceFile
 
@@ -33,7 +34,10 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
     FILE is a spec, a directory to search for *.dsc files, or - to format standard input to standard output.
     """
     code = EXIT_MET
-    for name in _expand_directories(files):
+    found, skipped = find_specs(files)
+    if skipped:
+        write_stderr(f"{count(len(skipped), 'file')} of other tools skipped")
+    for name in map(str, found):
         try:
             with reading(name):
                 source = _read(name)
@@ -60,17 +64,11 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
     return code
 
 
-def _expand_directories(names: tuple[str, ...]) -> Iterator[str]:
-    for name in names:
-        if name != STANDARD_INPUT and Path(name).is_dir():
-            yield from map(str, sorted(Path(name).rglob("*.dsc")))
-        else:
-            yield name
-
-
 def _read(name: str) -> SourceFile:
     if name == STANDARD_INPUT:
         return SourceFile.of_bytes("<stdin>", sys.stdin.buffer.read())
+    if Path(name).is_dir():
+        raise Complaint(f"there is no readable spec (*.dsc) in {name}")
     return SourceFile.read(Path(name))
 
 

@@ -7,6 +7,7 @@ import click
 
 from dscheck.cli.console import os_error_text, write_stdout
 from dscheck.diagnostics import Complaint
+from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
 
 _NAME = re.compile(r"[A-Za-z][A-Za-z0-9_-]*")
@@ -101,7 +102,7 @@ def new(name: str, worksheet: bool) -> int:
     except OSError as error:
         raise Complaint(f"cannot write {path}: {os_error_text(error)}") from error
     what, command = ("a worksheet on clocks", "schedule") if worksheet else ("a lock server with one bug", "check")
-    write_stdout(f"wrote {path}: {what}\nnext:  dscheck {command} {path}\n")
+    write_stdout(f"wrote {path}: {what}\nnext:  {dscheck_command(command, [path])}\n")
     return EXIT_MET
 
 

@@ -1,13 +1,25 @@
 """`dscheck resume`: continue checks from a checkpoint."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import click
+from click.core import ParameterSource
 
 from dscheck import pipeline
-from dscheck.cli.check_runner import CLUSTER_OPTION, DISK_OPTION, limits_from, run_and_report, shared_options
+from dscheck.cli.check_runner import (
+    CLUSTER_OPTION,
+    DISK_OPTION,
+    cross_checker,
+    limits_from,
+    require_names,
+    run_and_report,
+    shared_options,
+)
 from dscheck.options import CheckOptions, NativeOptions
+from dscheck.progress import Observer
+from dscheck.results.verdict import Report
 
 
 @click.command()
@@ -22,12 +34,20 @@ def resume(folder: Path, disk: Path | None, cluster: str | None, **flags: Any) -
 
     Resume the checks saved by `dscheck check --checkpoint DIR`, from the last completed breadth-first level.
 
-    The saved specs and settings are reused, but the original limits are not: only limits given to this command
-    apply. Further progress is saved in DIR.
+    The saved specs and settings are reused, including --strict and --cross-check. The original limits are not: only
+    limits given to this command apply. Further progress is saved in DIR.
     """
     try:
         native = NativeOptions(workers=flags["workers"], disk=disk, cluster=cluster)
     except ValueError as error:
         raise click.UsageError(str(error)) from error
-    options = CheckOptions(limits=limits_from(flags), native=native)
-    return run_and_report(lambda observer: pipeline.resume(folder, options, observer=observer), flags)
+    options = pipeline.resumed_options(folder, CheckOptions(limits=limits_from(flags), native=native))
+    if flags["strict"] or click.get_current_context().get_parameter_source("strict") is ParameterSource.COMMANDLINE:
+        options = replace(options, strict=flags["strict"])
+    confirm = cross_checker(options)
+
+    def run_checks(observer: Observer) -> Report:
+        report = pipeline.resume(folder, options, observer=observer)
+        return confirm(require_names(report, options.checks, pipeline.check_names, "check"))
+
+    return run_and_report(run_checks, flags)

@@ -8,18 +8,18 @@ Files are replaced by atomic renames, so a crash never leaves a partial one.
 """
 
 import json
-import os
 import re
 import shutil
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from dscheck.diagnostics import Diagnostic
+from dscheck.diagnostics import Complaint, Diagnostic
 from dscheck.engines.errors import CheckpointError
-from dscheck.host.files import file_lock, sync_folder
+from dscheck.host.files import file_lock, sync_file, sync_folder
+from dscheck.host.terminal import dscheck_command
 from dscheck.options import REDUCTIONS, CheckOptions, NativeOptions, SearchMode
 from dscheck.record import mutable
 from dscheck.source import SourceFile
@@ -77,10 +77,26 @@ def new_folder(path: Path, command: Mapping[str, Any]) -> Iterator[CheckpointFol
         path.mkdir(parents=True, exist_ok=True)
     with _locked(path):
         if (path / COMMAND).exists():
-            raise CheckpointError(f"{path} already holds checkpoints; continue with `dscheck resume {path}`")
+            resume = dscheck_command("resume", [path])
+            raise CheckpointError(
+                f"{path} already holds checkpoints; continue with `{resume}`", "or choose a new folder"
+            )
         if any(entry.name != LOCK for entry in path.iterdir()):
             raise CheckpointError(f"{path} is not empty; choose an empty or new folder")
-        yield CheckpointFolder(path, command)
+        try:
+            yield CheckpointFolder(path, command)
+        except Complaint:
+            if not any(path.rglob(STATE)):  # Resuming would only repeat the refusal, and would save no work.
+                _clear(path)
+            raise
+
+
+def _clear(path: Path) -> None:
+    with suppress(OSError):
+        (path / COMMAND).unlink(missing_ok=True)
+        for entry in list(path.iterdir()):
+            if entry.is_dir():
+                shutil.rmtree(entry)
 
 
 @contextmanager
@@ -116,7 +132,7 @@ def write_document(path: Path, document: Mapping[str, Any]) -> None:
     with draft.open("w", encoding="utf-8") as file:
         json.dump(document, file, indent=1)
         file.flush()
-        os.fsync(file.fileno())
+        sync_file(file.fileno())
     draft.replace(path)
     sync_folder(path.parent)
 
@@ -191,6 +207,8 @@ def command_of(specs: Sequence[SpecOrError], options: CheckOptions) -> dict[str,
         "constants": dict(options.constants),
         "reduce": options.reduce,
         **({} if options.search == SearchMode() else {"search": [options.search.kind, options.search.seed]}),
+        "strict": options.strict,
+        "cross_check": options.cross_check,
         "workers": options.native.workers,
         "store": options.native.store,
         "disk": options.native.disk and str(options.native.disk.absolute()),
@@ -239,6 +257,8 @@ def options_of(folder: CheckpointFolder, now: CheckOptions) -> CheckOptions:
             engine="native",
             reduce=command.get("reduce", "none"),  # earlier versions saved only unreduced searches
             search=SearchMode(*command.get("search", ())),
+            strict=bool(command.get("strict")),
+            cross_check=command.get("cross_check"),
             limits=now.limits,
             native=NativeOptions(
                 workers=now.native.workers or command["workers"],

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from dscheck.diagnostics import Complaint
 from dscheck.explorer.position import Position
-from dscheck.host.terminal import shell_command
+from dscheck.host.terminal import dscheck_command
 from dscheck.report.diagrams.picture import Figure
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.diagrams.svg import svg_document
@@ -25,7 +25,7 @@ SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")
 
 def command_of(position: Position, spec: str = "") -> str:
     """Return the shell command that reopens the run. `spec` replaces the path by which the spec was opened."""
-    return shell_command(["dscheck", "explore", spec or position.system.source.path, "--run", str(position.address)])
+    return dscheck_command("explore", [spec or position.system.source.path], "--run", str(position.address))
 
 
 def relative_path(spec: Path, folder: Path) -> str:

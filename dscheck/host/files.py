@@ -1,5 +1,6 @@
-"""File locks, durable writes and ownership checks."""
+"""Directory traversal, file locks, durable writes and ownership checks."""
 
+import errno
 import os
 import stat
 import sys
@@ -9,6 +10,27 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 _LOCK_RETRY_SECONDS = 0.05
+
+
+def files_below(directory: Path, *, hidden: bool = True) -> tuple[list[Path], list[Path]]:
+    """Return the files below a directory, and the directories that cannot be listed, both sorted.
+
+    Symbolic links are followed, except to a directory that contains the link. Names that start with a dot are
+    omitted unless `hidden` is true.
+    """
+    files: list[Path] = []
+    errors: list[OSError] = []
+    for parent, subdirectories, names in os.walk(directory, onerror=errors.append, followlinks=True):
+        here = Path(parent)
+        subdirectories[:] = [
+            name for name in subdirectories if (hidden or name[0] != ".") and not _is_loop(here / name)
+        ]
+        files += [here / name for name in names if hidden or name[0] != "."]
+    return sorted(files), sorted(Path(error.filename) for error in errors)
+
+
+def _is_loop(directory: Path) -> bool:
+    return directory.is_symlink() and any(directory.samefile(parent) for parent in directory.absolute().parents)
 
 
 @contextmanager
@@ -61,6 +83,24 @@ def open_for_update(path: Path) -> int:
     return os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_BINARY", 0), 0o666)
 
 
+def sync_file(descriptor: int) -> None:
+    """Flush an open file to permanent storage.
+
+    On macOS, `fsync` leaves the data in the drive's cache, and only `F_FULLFSYNC` empties that (see its fsync(2)).
+    """
+    if sys.platform == "darwin":
+        import fcntl
+
+        try:
+            fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
+        except OSError as error:
+            if error.errno not in (errno.ENOTSUP, errno.EINVAL, errno.ENOTTY):  # Network file systems lack it.
+                raise
+        else:
+            return
+    os.fsync(descriptor)
+
+
 def sync_folder(path: Path) -> None:
     """Flush a folder's entries to disk, so that renames survive a power failure. Windows has no such call."""
     if sys.platform == "win32":
@@ -68,7 +108,7 @@ def sync_folder(path: Path) -> None:
     descriptor = os.open(path, os.O_RDONLY)
     try:
         with suppress(OSError):  # Some file systems do not support it.
-            os.fsync(descriptor)
+            sync_file(descriptor)
     finally:
         os.close(descriptor)
 

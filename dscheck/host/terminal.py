@@ -1,6 +1,7 @@
 """Differences between the terminals, pipes and shells of POSIX systems and Windows."""
 
 import errno
+import os
 import re
 import shlex
 import sys
@@ -24,9 +25,26 @@ def is_closed_pipe(error: OSError) -> bool:
 
 def shell_command(words: Iterable[str]) -> str:
     """Join words into a command that the user can paste into a POSIX shell or, on Windows, into PowerShell."""
-    if sys.platform == "win32":
-        return " ".join(map(_quote_for_powershell, words))
-    return shlex.join(words)
+    return " ".join(map(_quote_for_powershell if sys.platform == "win32" else _quote_for_posix, words))
+
+
+def dscheck_command(name: str, files: Iterable[str | os.PathLike[str]], *options: str) -> str:
+    """Return `dscheck NAME FILE... OPTION...`, quoted by `shell_command`. No file can be mistaken for an option."""
+    return shell_command(["dscheck", name, *(_file_argument(os.fspath(file)) for file in files), *options])
+
+
+def _file_argument(path: str) -> str:
+    if path in ("-", "<stdin>"):
+        return "-"
+    return f"./{path}" if path.startswith("-") else path
+
+
+def _quote_for_posix(word: str) -> str:
+    if word.isprintable():
+        return shlex.quote(word)
+    # Control characters and undecodable bytes do not survive a terminal. `$'...'` is in POSIX.1-2024, bash and zsh.
+    escaped = (chr(byte) if 32 <= byte < 127 and byte not in b"'\\" else f"\\{byte:03o}" for byte in os.fsencode(word))
+    return f"$'{''.join(escaped)}'"
 
 
 def _quote_for_powershell(word: str) -> str:

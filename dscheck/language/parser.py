@@ -57,8 +57,13 @@ def parse(source: SourceFile) -> syntax.Spec:
     return syntax.Spec(tuple(declarations), span=Span(0, len(source.text)))
 
 
+def is_another_tools(head: str) -> bool:
+    """Return whether a `*.dsc` file begins like a Debian source package or an EDK II platform description."""
+    return head[skip_blank(head, 0) :].lower().startswith(("format:", "-----begin pgp signed message", "[defines]"))
+
+
 def is_spec(head: str) -> bool:
-    """Return whether the first word of `head` is `protocol`. Debian source packages also end in `.dsc`."""
+    """Return whether the first word of `head` is `protocol`."""
     word = WORD.match(head, skip_blank(head, 0))
     return word is not None and word.group() == "protocol"
 

@@ -13,7 +13,7 @@ from pygls.workspace import PositionCodec, TextDocument
 
 from dscheck.diagnostics import Complaint, Diagnostic, SpecError
 from dscheck.language.formatting.formatter import format_spec
-from dscheck.language.parser import is_spec
+from dscheck.language.parser import is_another_tools
 from dscheck.lsp.conversions import offset_of, range_of, to_lsp_diagnostic, to_lsp_symbols
 from dscheck.lsp.document import Document, ParsedDocument, analyse_document
 from dscheck.lsp.hover import hover_text
@@ -51,7 +51,7 @@ class SpecServer(LanguageServer):
         source = SourceFile.of_bytes(uri, text.encode("utf-8", "replace"))
         known = self.documents.get(uri)
         if known is None or known.source.text != source.text:
-            known = analyse_document(source, known) if _is_ours(source.text) else Document(source)
+            known = Document(source) if is_another_tools(source.text) else analyse_document(source, known)
             self.documents[uri] = known
         return known
 
@@ -70,11 +70,6 @@ class SpecServer(LanguageServer):
         codec = self.codec(uri)
         problems = [to_lsp_diagnostic(document.source, diagnostic, uri, codec) for diagnostic in document.problems]
         self.text_document_publish_diagnostics(types.PublishDiagnosticsParams(uri, problems))
-
-
-def _is_ours(text: str) -> bool:
-    """Return False for a Debian source package, whose file name also ends in `.dsc`."""
-    return not text.strip() or is_spec(text) or not text.lstrip().startswith(("Format:", "-----BEGIN"))
 
 
 def make_server() -> SpecServer:

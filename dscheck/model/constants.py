@@ -21,6 +21,10 @@ class EnumValue:
 
 Constant = int | bool | EnumValue
 
+# No time limit can interrupt a single multiplication, and each squaring doubles the length of a number.
+MAX_DIGITS = 4_000
+_TOO_LARGE = 10**MAX_DIGITS
+
 OPERATORS: dict[str, Callable[..., int]] = {
     "==": operator.eq,
     "!=": operator.ne,
@@ -52,7 +56,7 @@ def evaluate_constant(expression: syntax.Expression, constants: Mapping[str, Con
     """Evaluate an integer or Boolean expression over literals and the given constants.
 
     Raises:
-        NotConstantError: The expression refers to anything else, or divides by zero.
+        NotConstantError: The expression refers to anything else, divides by zero, or exceeds `MAX_DIGITS`.
     """
 
     def value(part: syntax.Expression) -> int:
@@ -88,9 +92,12 @@ def evaluate_constant(expression: syntax.Expression, constants: Mapping[str, Con
             return value(low) <= value(number) <= value(high)
         case syntax.Binary(sign, left, right) if sign in OPERATORS:
             try:
-                return OPERATORS[sign](value(left), value(right))
+                result = OPERATORS[sign](value(left), value(right))
             except ZeroDivisionError:
                 raise NotConstantError("division by zero", expression.span) from None
+            if abs(result) >= _TOO_LARGE:
+                raise NotConstantError(f"the value has more than {MAX_DIGITS:,} digits", expression.span)
+            return result
         case _:
             raise NotConstantError("this is not a constant expression", expression.span)
 

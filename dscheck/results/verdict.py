@@ -4,9 +4,9 @@ Results hold only strings, numbers and JSON values, so they can be saved and ren
 """
 
 from collections.abc import Iterable, Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from enum import StrEnum
-from typing import Any, Literal
+from typing import Any, Literal, TypeVar
 
 from dscheck.diagnostics import Diagnostic
 from dscheck.record import record
@@ -114,7 +114,7 @@ class CheckResult:
         expect: the expectation as written, such as `holds` or `violates mutex in 8 steps`.
         outcome: the combined outcome of all properties.
         reason: what decided the check, or which limit stopped the search.
-        met: whether the expectation is met; None if unknown.
+        met: whether the expectation is met; None if unknown. Under `--strict`, a vacuity warning makes it false.
         engine: the name of the engine that produced the result.
         assumptions: the assumptions on which the result depends, as sentences.
         assuming: the timers that have timing assumptions. The check is reported as `holds assuming` them.
@@ -211,7 +211,7 @@ class BlockResult:
 
     Attributes:
         outcome: holds if every claim is met, violated if any is not, and unknown otherwise.
-        met: whether every claim is met; None if unknown.
+        met: whether every claim is met; None if unknown. Under `--strict`, a vacuity warning makes it false.
         reason: which claim is not met, and why.
         claims: one result per claim or query.
         diagram: for a `schedule`, its diagram with timestamps.
@@ -281,12 +281,17 @@ _WORST_FIRST = (EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_
 class Report(ShownInNotebooks):
     """The results of one command or API call.
 
-    `dscheck.check` fills in `text`, so that printing the report gives the same output as the command line.
+    `dscheck.check` fills in `text`, so that printing the report gives the same output as the command line. A
+    report is true only if it is `ok`.
+
+    Attributes:
+        skipped: the `*.dsc` files in the searched directories that belong to other tools.
     """
 
     version: str
     files: tuple[FileResult, ...]
     text: str = field(default="", compare=False)
+    skipped: tuple[str, ...] = ()
 
     @property
     def checks(self) -> tuple[CheckResult, ...]:
@@ -302,6 +307,9 @@ class Report(ShownInNotebooks):
     def ok(self) -> bool:
         """Whether every file is valid and every expectation is met."""
         return self.exit_code() == EXIT_MET
+
+    def __bool__(self) -> bool:
+        return self.ok
 
     def __str__(self) -> str:
         return self.text
@@ -326,7 +334,7 @@ class Report(ShownInNotebooks):
         """Return the most severe exit code of all checks and blocks, in the order 4, 130, 2, 1, 3, 0.
 
         Args:
-            strict: count a vacuity warning as an expectation not met.
+            strict: count a vacuity warning as an expectation not met, even if the checks ran without `--strict`.
         """
         codes = {EXIT_MET}
         for file in self.files:
@@ -335,15 +343,28 @@ class Report(ShownInNotebooks):
             for diagnostic in file.diagnostics:
                 if diagnostic.severity == "error":
                     codes.add(EXIT_INTERNAL_ERROR if diagnostic.is_fault else EXIT_INVALID_INPUT)
-            codes.update(check_exit_code(result, strict=strict) for result in file.questions)
+            codes.update(check_exit_code(strictly(result) if strict else result) for result in file.questions)
         return next(code for code in _WORST_FIRST if code in codes)
 
 
-def check_exit_code(check: CheckResult | BlockResult, *, strict: bool = False) -> int:
+def check_exit_code(check: CheckResult | BlockResult) -> int:
     """Return the exit code for a single check or block."""
     if check.interrupted:
         return EXIT_INTERRUPTED
     if check.met is None:
         return EXIT_UNKNOWN
-    vacuous = strict and any(warning.kind == "vacuity" for warning in check.warnings)
-    return EXIT_MET if check.met and not vacuous else EXIT_NOT_MET
+    return EXIT_MET if check.met else EXIT_NOT_MET
+
+
+_Result = TypeVar("_Result", bound=CheckResult | BlockResult)
+
+
+def strictly(result: _Result) -> _Result:
+    """Apply `--strict`: a result that is met but has a vacuity warning becomes not met.
+
+    The verdict is stored in the result, so no output format or saved report needs to know the option.
+    """
+    vacuity = next((warning for warning in result.warnings if warning.kind == "vacuity"), None)
+    if not result.met or vacuity is None:
+        return result
+    return replace(result, met=False, reason=f"{vacuity.text} (a failure under --strict)")

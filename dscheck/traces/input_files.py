@@ -5,6 +5,8 @@ import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from dscheck.host.files import files_below
+
 # Files that are often kept beside logs. Any other file must be readable as a trace, so that none is silently missed.
 _NOT_TRACES = frozenset(
     {".dsc", ".map", ".md", ".rst", ".toml", ".yaml", ".yml", ".py", ".pyc", ".sh", ".pid", ".html", ".svg", ".png"}
@@ -14,33 +16,24 @@ _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-03-14T10-00-00.000.log
 
 
-def trace_files(paths: Iterable[str]) -> list[str]:
-    """Replace each directory with the trace files below it, sorted by name. A directory without any is kept."""
+def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[str]:
+    """Replace each directory with the trace files below it, sorted by name. A directory without any is kept.
+
+    The other files below it, except for hidden ones, are appended to `skipped`.
+    """
     files = []
     for path in paths:
-        below = _files_below(Path(path)) if is_directory(path) else []
-        files += below or [path]
+        below, unreadable = files_below(Path(path), hidden=False) if is_directory(path) else ([], [])
+        others = {file for file in below if file.suffix.lower() in _NOT_TRACES or file.is_fifo()}
+        files += sorted(str(file) for file in (*below, *unreadable) if file not in others) or [path]
+        if skipped is not None:
+            skipped += sorted(map(str, others))
     return files
 
 
 def is_directory(path: str) -> bool:
     """Whether an argument names a directory. `-` is always standard input."""
     return path != "-" and os.path.isdir(path)  # noqa: PTH112  (Path.is_dir raises for overlong names)
-
-
-def _files_below(directory: Path) -> list[str]:
-    files: list[str] = []
-    unreadable: list[OSError] = []
-    for parent, subdirectories, names in os.walk(directory, onerror=unreadable.append, followlinks=True):
-        here = Path(parent)
-        subdirectories[:] = [name for name in subdirectories if not name.startswith(".") and not _is_loop(here / name)]
-        paths = (here / name for name in names if not name.startswith("."))
-        files += [str(path) for path in paths if path.suffix.lower() not in _NOT_TRACES and not path.is_fifo()]
-    return sorted([*files, *(str(error.filename) for error in unreadable)])
-
-
-def _is_loop(directory: Path) -> bool:
-    return directory.is_symlink() and any(directory.samefile(parent) for parent in directory.absolute().parents)
 
 
 def _is_daily(rotation: re.Match[str]) -> bool:

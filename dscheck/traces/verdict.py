@@ -101,7 +101,8 @@ class Unreadable:
 class TraceReport(ShownInNotebooks):
     """The results of verifying one or more traces.
 
-    For a report from `dscheck.verify`, `str(report)` is the output of the command line.
+    For a report from `dscheck.verify`, `str(report)` is the output of the command line. A report is true only if it is
+    `ok`.
 
     Attributes:
         traces: the results for each execution.
@@ -110,6 +111,7 @@ class TraceReport(ShownInNotebooks):
         interrupted: Ctrl-C stopped the verification, and the remaining checks were skipped.
         apart: why the files were treated as separate runs; empty if they were merged or `--separate` was given.
         text: the output of the command line.
+        skipped: the files in the searched directories that are not traces, such as specs and scripts.
     """
 
     version: str
@@ -119,12 +121,13 @@ class TraceReport(ShownInNotebooks):
     interrupted: bool = False
     apart: str = ""
     text: str = field(default="", compare=False)
+    skipped: tuple[str, ...] = ()
 
     @property
     def outcome(self) -> TraceOutcome:
-        """The worst outcome of all traces. It is at best unknown if there is no trace, or if a file is unreadable."""
+        """The worst outcome of all traces. It is at best unknown without a trace, or after an error or Ctrl-C."""
         outcomes = {trace.outcome for trace in self.traces}
-        if self.errors or not outcomes:
+        if self.errors or self.interrupted or not outcomes:
             outcomes.add(TraceOutcome.UNKNOWN)
         return next(outcome for outcome in _WORST_FIRST if outcome in outcomes)
 
@@ -144,6 +147,9 @@ class TraceReport(ShownInNotebooks):
         if self.interrupted:
             return EXIT_INTERRUPTED
         return EXIT_INVALID_INPUT if self.errors else _EXIT_CODES[self.outcome]
+
+    def __bool__(self) -> bool:
+        return self.ok
 
     def __str__(self) -> str:
         return self.text

@@ -6,7 +6,7 @@ from functools import cache
 from typing import TYPE_CHECKING
 
 from dscheck.engines.registry import engine_named
-from dscheck.host.terminal import shell_command
+from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.formatting.nodes import format_node
@@ -173,7 +173,7 @@ def with_resume_command(result: CheckResult, options: CheckOptions) -> CheckResu
     if options.native.checkpoint is None or result.outcome is not Outcome.UNKNOWN:
         return result
     cluster = ("--cluster", options.native.cluster) if options.native.cluster else ()
-    return replace(result, replay=shell_command(["dscheck", "resume", str(options.native.checkpoint), *cluster]))
+    return replace(result, replay=dscheck_command("resume", [options.native.checkpoint], *cluster))
 
 
 def replay_command(checked: CheckedSpec, plan: Plan, options: CheckOptions) -> str:

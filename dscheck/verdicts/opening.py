@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from dscheck.host.terminal import shell_command
+from dscheck.host.terminal import dscheck_command
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan
@@ -59,4 +59,4 @@ class Opener:
             steps=moves_of(system, run),
             spec=spec_checksum(source),
         )
-        return shell_command(["dscheck", "explore", source.path, "--run", str(link)])
+        return dscheck_command("explore", [source.path], "--run", str(link))

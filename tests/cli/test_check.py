@@ -45,8 +45,9 @@ def test_interrupted(samples, answer, dscheck):
 
 
 def test_strict(samples, answer, dscheck):
-    answer(samples["green"])
-    assert dscheck("check", "x.dsc", "--strict")[0] == 1
+    asked = answer(samples["green"])
+    dscheck("check", "x.dsc", "--strict")
+    assert asked.options.strict
 
 
 def test_stdout_contains_only_the_text_report(samples, answer, dscheck, golden):

@@ -202,13 +202,14 @@ def test_place_and_numbers(specs, pytester):
         (b"protocol", True),
         (b"Format: 3.0 (quilt)\nSource: hello\n", False),
         (b"-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n\nFormat: 1.0\n", False),
-        (b"protocols X", False),
-        (b"# protocol X", False),
-        (b"", False),
-        (b"\xff\xfe\x00p", False),
+        (b"## EDK II\n[Defines]\n", False),
+        (b"protocols X", True),
+        (b"# protocol X", True),
+        (b"", True),
+        (b"\xff\xfe\x00p", True),
     ],
 )
-def test_the_first_word_decides(content, expected, tmp_path):
+def test_only_another_tools_header_excludes_a_file(content, expected, tmp_path):
     file = tmp_path / "x.dsc"
     file.write_bytes(content)
     assert is_spec_file(file) == expected

@@ -196,7 +196,7 @@ def test_files_of_other_tools_are_left_alone(run, pytester):
         "damaged.trace.jsonl.gz": b"\x1f\x8b\x08 and no more of it",
         "telemetry.trace.toml": b'[exporter]\nendpoint = "localhost"\n',
         "damaged.trace.toml": b"\xff\xfe[",
-        "unreadable.dsc": b"\0" * 200_000,
+        "package.dsc": b"Format: 3.0 (quilt)\n",
     }.items():
         (pytester.path / name).write_bytes(content)
     assert run("--collect-only").ret == pytest.ExitCode.NO_TESTS_COLLECTED

@@ -1,13 +1,14 @@
 """The text report, compared with golden files."""
 
 import dataclasses
+from dataclasses import replace
 
 import pytest
 
 from dscheck.report.text.as_text import report_as_text, result_as_text, statistics_line
 from dscheck.report.text.columns import WIDTH, display_width
 from dscheck.report.text.status import TextOptions
-from dscheck.results.verdict import Statistics
+from dscheck.results.verdict import Statistics, strictly
 
 NAMES = ["blocks", "broken", "empty", "green", "many", "mixed", "sheet", "unknown", "wrong"]
 
@@ -17,9 +18,16 @@ def test_golden(name, samples, golden):
     golden(f"{name}.txt", report_as_text(samples[name]))
 
 
+def under_strict(report):
+    files = (
+        replace(file, checks=tuple(map(strictly, file.checks)), blocks=tuple(map(strictly, file.blocks)))
+        for file in report.files
+    )
+    return replace(report, files=tuple(files))
+
+
 VARIANTS = {
     "green-full": ("green", TextOptions(full_runs=True)),
-    "green-strict": ("green", TextOptions(strict=True)),
     "many-quiet": ("many", TextOptions(quiet=True)),
     "green-quiet": ("green", TextOptions(quiet=True)),
     "blocks-full": ("blocks", TextOptions(full_runs=True)),
@@ -57,7 +65,7 @@ def test_an_expected_violation_is_one_line_unless_asked(samples):
 
 def test_strict_makes_a_vacuous_check_red(samples):
     assert report_as_text(samples["green"]).endswith("3 checks: 3 met\n")
-    assert report_as_text(samples["green"], TextOptions(strict=True)).endswith("3 checks: 2 met, 1 not met\n")
+    assert report_as_text(under_strict(samples["green"])).endswith("3 checks: 2 met, 1 not met\n")
 
 
 def test_unknown_is_never_reported_as_success(samples):
@@ -92,7 +100,7 @@ def test_a_block_that_is_met_is_drawn_only_when_asked(samples):
 def test_checks_and_blocks_are_counted_together(samples):
     told = "1 check, 2 schedules and 1 timing block: 2 met, 1 not met, 1 unknown\n"
     assert report_as_text(samples["blocks"]).endswith(f"\n{told}")
-    assert report_as_text(samples["blocks"], TextOptions(strict=True)).endswith("1 met, 2 not met, 1 unknown\n")
+    assert report_as_text(under_strict(samples["blocks"])).endswith("1 met, 2 not met, 1 unknown\n")
 
 
 def test_an_interrupted_block_is_unknown(samples):

@@ -17,6 +17,7 @@ from dscheck.report.exports.github import escaped_message, escaped_property
 from dscheck.report.exports.itf import report_as_itf, typed
 from dscheck.report.exports.shiviz import report_as_shiviz, vector_clocks
 from dscheck.report.formats import FORMATS, render_report
+from dscheck.report.text.columns import printable
 from dscheck.results.graph import GraphEdge, StateGraph
 from tests.support.samples import MUTEX_RUN
 from tests.support.schemas import validate
@@ -259,12 +260,13 @@ def test_a_run_is_a_code_flow_step_by_step(samples):
 @given(st.text())
 def test_escaped_texts_are_read_back_as_they_were(text):
     """Unescaping as GitHub's runner does restores the text, and no delimiter remains unescaped."""
+    visible = "".join(character if character in "\r\n" else printable(character) for character in text)
     message, value = escaped_message(text), escaped_property(text)
     assert not {"\r", "\n"} & {*message}
     assert not {"\r", "\n", ":", ","} & {*value}
-    assert message.replace("%0D", "\r").replace("%0A", "\n").replace("%25", "%") == text
+    assert message.replace("%0D", "\r").replace("%0A", "\n").replace("%25", "%") == visible
     back = value.replace("%0D", "\r").replace("%0A", "\n").replace("%3A", ":").replace("%2C", ",").replace("%25", "%")
-    assert back == text
+    assert back == visible
 
 
 @pytest.mark.parametrize("name", NAMES)

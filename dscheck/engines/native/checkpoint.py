@@ -26,7 +26,7 @@ from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.supervisor import SavedLevels
 from dscheck.engines.native.toolchain.ffi import PROGRAM_PARTS
 from dscheck.engines.native.toolchain.library import Buffer, Part, Program, Search
-from dscheck.host.files import open_for_update, sync_folder
+from dscheck.host.files import open_for_update, sync_file, sync_folder
 from dscheck.options import StoreKind
 from dscheck.record import mutable, record
 from dscheck.version import version
@@ -277,7 +277,7 @@ class CheckpointFiles:
         handle = open_for_update(self.folder / kept.file)
         try:
             checksum = _write_at(handle, new, kept.length)
-            os.fsync(handle)
+            sync_file(handle)
         finally:
             os.close(handle)
         kept.segments.append(_Segment(first, part.items - first, checksum))

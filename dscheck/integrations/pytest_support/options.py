@@ -84,6 +84,7 @@ def check_options(config: pytest.Config, name: str) -> CheckOptions:
     try:
         return CheckOptions(
             checks=(name,),
+            strict=is_strict(config),
             engine=config.getoption("dscheck_engine") or str(config.getini("dscheck_engine")),
             search=SearchMode(
                 config.getoption("dscheck_search") or str(config.getini("dscheck_search")), seed_in(config)

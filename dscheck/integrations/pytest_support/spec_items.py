@@ -11,13 +11,13 @@ from dscheck import pipeline
 from dscheck.diagnostics import SpecError
 from dscheck.engines.registry import UnknownEngine
 from dscheck.inputs import sources
-from dscheck.integrations.pytest_support.options import CheckItem, NotMet, check_options, display_path, is_strict, mark
+from dscheck.integrations.pytest_support.options import CheckItem, NotMet, check_options, display_path, mark
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import TextOptions, status
-from dscheck.results.verdict import BlockResult, CheckResult, FileResult, check_exit_code
+from dscheck.results.verdict import CheckResult, FileResult
 from dscheck.source import contents_with_references
 
 if TYPE_CHECKING:
@@ -65,27 +65,26 @@ class SpecCheck(CheckItem):
             "search": f"{options.search.kind} {options.search.seed}",
             "max_states": options.limits.max_states,
             "store": options.native.store,
-            "strict": is_strict(self.config),
+            "strict": options.strict,
         }
         self.run_cached(self.run_check, lambda: contents_with_references(self.path), settings)
 
     def run_check(self) -> dict[str, int]:
         """Run the check and return its statistics if it passes."""
-        strict = is_strict(self.config)
         try:
             report = pipeline.check_paths([display_path(self.path)], check_options(self.config, self.name))
         except UnknownEngine as error:
             raise NotMet(str(error)) from None
         file = report.files[0]
-        if any(result.interrupted for result in file.questions):
+        if file.interrupted or any(result.interrupted for result in file.questions):
             raise KeyboardInterrupt
         numbers = {}
         for check in file.checks:
             statistics = check.statistics
             numbers = {"states": statistics.states, "transitions": statistics.transitions, "depth": statistics.depth}
         self.user_properties += numbers.items()
-        if report.exit_code(strict=strict) != 0 or not file.questions:
-            raise NotMet("\n\n".join(_failure_sections(file, strict=strict)))
+        if not report.ok or not file.questions:
+            raise NotMet("\n\n".join(_failure_sections(file)))
         return numbers
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:
@@ -106,23 +105,17 @@ class SpecFault(pytest.Item):
         raise self.error
 
 
-def _failure_sections(file: FileResult, *, strict: bool) -> Iterator[str]:
+def _failure_sections(file: FileResult) -> Iterator[str]:
     """Yield the sections of a failure report. The first line also appears in pytest's short summary."""
-    options = TextOptions(full_runs=True, strict=strict)
+    options = TextOptions(full_runs=True)
     if file.diagnostics:
         yield diagnostics_as_text(file.source, file.diagnostics, path=file.path)
     for result in file.questions:
-        yield f"{status(result, strict=strict)[0].lower()}: {_reason(result, strict=strict)}"
+        yield f"{status(result)[0].lower()}: {result.reason}"
         yield result_as_text(file, replace(result, replay=""), options)
         if isinstance(result, CheckResult) and result.met is not True:
             yield from (diagram_as_text(diagram_of(run)) for run in result.counterexamples if run.steps)
         if result.replay:
-            yield f"  next  {result.replay}{' --strict' if strict else ''}"
+            yield f"  next  {result.replay}"
     if not file.diagnostics and not file.questions:
         yield f"{file.path} no longer has this check"
-
-
-def _reason(result: CheckResult | BlockResult, *, strict: bool) -> str:
-    if result.met and check_exit_code(result, strict=strict):
-        return next(warning.text for warning in result.warnings if warning.kind == "vacuity")
-    return result.reason

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from dscheck.diagnostics import SpecError
+from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.findings import listing
@@ -30,7 +31,7 @@ def load_referenced_specs(ctx: Context, read: Callable[[SourceFile], CheckedSpec
         try:
             spec = read(files[path])
         except SpecError as error:
-            advice = f"`dscheck check {ctx.source.folder / path}` shows the details"
+            advice = f"`{dscheck_command('check', [ctx.source.folder / path])}` shows the details"
             ctx.findings.error("DS0424", describe_error(error), node.target.span, advice=advice)
             continue
         if problem := _unsupported(spec, is_object=isinstance(node, syntax.Linearizable)):

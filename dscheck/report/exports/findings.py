@@ -14,6 +14,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.verdict import TraceReport
 
 FindingKind = Literal["met", "not met", "unknown", "error", "warning"]
+_NO_CHECK = "no check applies to this trace"
 
 
 @record
@@ -21,7 +22,7 @@ class Finding:
     """One result or diagnostic.
 
     Attributes:
-        file: the spec or trace file.
+        file: the spec or trace file; empty for a finding about the whole run.
         name: the name of the check or block; empty for a finding about the whole file.
         kind: the status. An `error` prevented checking; a `warning` did not.
         rule: a stable identifier, such as the violated property or the diagnostic code.
@@ -104,3 +105,9 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
                 file, finding.check, kinds[finding.outcome], finding.check, finding.reason.split("\n")[0],
                 0 if first is None else first.place.line, details=finding.reason, seconds=finding.seconds,
             )  # fmt: skip
+        if not trace.answered:
+            reasons = "".join(f"\n{finding.check}: {finding.reason}" for finding in trace.findings)
+            yield Finding(trace.file, "trace", "unknown", "trace", _NO_CHECK, details=_NO_CHECK + reasons)
+    if report.interrupted or not (report.traces or report.errors):
+        reason = "interrupted before all traces were checked" if report.interrupted else "no trace was checked"
+        yield Finding("", "verification", "unknown", "verification", reason, details=reason)

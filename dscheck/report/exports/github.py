@@ -3,7 +3,10 @@
 https://docs.github.com/actions/reference/workflow-commands-for-github-actions
 """
 
+import re
+
 from dscheck.report.exports.findings import Finding, findings_of
+from dscheck.report.text.columns import printable
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
 
@@ -27,8 +30,9 @@ def _command(finding: Finding) -> str:
 
 
 def escaped_message(text: str) -> str:
-    """Escape a message, in which a line break would end the command."""
-    return text.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
+    """Escape a message, in which a line break would end the command. Other control characters are made visible."""
+    visible = re.sub(r"[^\r\n]+", lambda line: printable(line[0]), text)
+    return visible.replace("%", "%25").replace("\r", "%0D").replace("\n", "%0A")
 
 
 def escaped_property(text: str) -> str:

@@ -39,7 +39,7 @@ def _suite(file: str, findings: list[Finding]) -> str:
         name = _name(finding)
         names[name] += 1  # GitLab shows only the first of several cases with the same name.
         cases += _case(finding, name if names[name] == 1 else f"{name} ({names[name]})")
-    return element("testsuite", {**_counts(file, findings), "skipped": 0}, f"\n{cases}") + "\n"
+    return element("testsuite", {**_counts(file or "dscheck", findings), "skipped": 0}, f"\n{cases}") + "\n"
 
 
 def _name(finding: Finding) -> str:
@@ -48,7 +48,7 @@ def _name(finding: Finding) -> str:
 
 
 def _case(finding: Finding, name: str) -> str:
-    attributes = {"classname": finding.file, "name": name, "time": f"{finding.seconds:.3f}"}
+    attributes = {"classname": finding.file or "dscheck", "name": name, "time": f"{finding.seconds:.3f}"}
     if finding.kind == "met":
         return element("testcase", attributes) + "\n"
     tag = "failure" if finding.kind == "not met" else "error"

@@ -4,7 +4,9 @@ A counterexample becomes a code flow, which viewers can step through next to the
 """
 
 import json
+import os
 import re
+import sys
 from typing import Any
 from urllib.parse import quote
 
@@ -37,11 +39,23 @@ def _message(text: str) -> dict[str, str]:
 
 
 def _uri(file: str) -> str:
-    """Convert a path to a URI reference, in which a drive letter or another colon must not look like a scheme."""
-    path = file.replace("\\", "/")
+    """Convert a path to a `file:` URI or, if it is relative, to a relative reference (SARIF section 3.4.3).
+
+    The report may come from another system, so a Windows path is recognised by its form.
+    """
+    is_windows = sys.platform == "win32" or re.match(r"[A-Za-z]:[/\\]|\\\\", file) or _is_windows_relative(file)
+    path = file.replace("\\", "/") if is_windows else file
+    escaped = quote(path, errors="surrogateescape")  # A file name need not be valid UTF-8.
     if re.match("[A-Za-z]:/", path):
-        return f"file:///{path[:2]}{quote(path[2:])}"
-    return quote(path)
+        return f"file:///{path[:2]}{escaped.removeprefix(quote(path[:2]))}"
+    if is_windows and path.startswith("//"):  # \\server\share
+        return f"file:{escaped}"
+    return f"file:///{escaped.lstrip('/')}" if path.startswith("/") else escaped
+
+
+def _is_windows_relative(file: str) -> bool:
+    """Elsewhere a backslash may be part of a name, but then that file exists."""
+    return "\\" in file and "/" not in file and not os.path.lexists(file)
 
 
 def _rule(finding: Finding, *, of_trace: bool) -> dict[str, Any]:
@@ -82,8 +96,9 @@ def _result(finding: Finding, rule_index: int) -> dict[str, Any]:
         "ruleIndex": rule_index,
         "level": _LEVELS[finding.kind],
         "message": _message(f"{message}\n{finding.help}" if finding.help else message),
-        "locations": [{"physicalLocation": _physical_location(finding)}],
     }
+    if finding.file:
+        result["locations"] = [{"physicalLocation": _physical_location(finding)}]
     if finding.run is not None and finding.run.steps:
         result["codeFlows"] = [{"threadFlows": [{"locations": _flow(finding, finding.run)}]}]
     return result

@@ -276,7 +276,9 @@ _AS_TEXT = "The value as text, if that cannot be derived from the JSON value."
 _FORMAT = {"format": Annotated[Literal[1], "The format version. It increases if a key is removed or changes meaning."]}
 
 FORMS: Mapping[type, Form] = {
-    Report: Form(hidden="text", keys={"version": "dscheck"}, kinds=_FORMAT, write=lambda _, __: {"format": 1}),
+    Report: Form(
+        absent="skipped", hidden="text", keys={"version": "dscheck"}, kinds=_FORMAT, write=lambda _, __: {"format": 1}
+    ),
     FileResult: Form(
         absent="source diagnostics blocks interrupted",
         kinds={"source": Annotated[str | None, "The text of the file, to which all source locations refer."]},
@@ -392,7 +394,7 @@ FORMS: Mapping[type, Form] = {
     TimelineOperation: Form(absent="completion state role pending"),
     OperationEnd: Form(absent="file microseconds source"),
     TraceReport: Form(
-        absent="errors interrupted apart",
+        absent="errors interrupted apart skipped",
         hidden="text",
         keys={"version": "dscheck"},
         kinds={

@@ -35,16 +35,14 @@ def report_as_text(
     blocks: list[str] = []
     for file in report.files:
         blocks += _file_blocks(file, options, style)
-    blocks.append(summary_line(report, strict=options.strict, style=style))
+    blocks.append(summary_line(report, style=style))
     return "\n\n".join(blocks) + "\n"
 
 
 def _file_blocks(file: FileResult, options: TextOptions, style: Style) -> Iterator[str]:
     if file.diagnostics:
         yield diagnostics_as_text(file.source, file.diagnostics, path=file.path, style=style)
-    shown = [
-        result for result in file.questions if not options.quiet or status(result, strict=options.strict)[0] != "MET"
-    ]
+    shown = [result for result in file.questions if not options.quiet or status(result)[0] != "MET"]
     if not shown:
         return
     yield style("heading", printable(file.path)) + "  " + style("dim", printable(file.protocol))
@@ -72,16 +70,16 @@ def result_as_text(
         description = _expected(result)
         lines = _check_lines(file, result)
         pictures = _runs(file, result, options, style)
-    shown = [headline(file, result, description, options, name_width=name_width, style=style)]
-    for role, text in (*lines, *_next_command(result, options)):
+    shown = [headline(file, result, description, name_width=name_width, style=style)]
+    for role, text in (*lines, *_next_command(result)):
         shown.append(" " * LEFT + (style(role, text) if role else text))
     return "\n\n".join(["\n".join(shown), *pictures])
 
 
-def _next_command(result: BlockResult | CheckResult, options: TextOptions) -> Iterator[Line]:
+def _next_command(result: BlockResult | CheckResult) -> Iterator[Line]:
     """Yield the suggested next command, unless a counterexample already prints it."""
     has_counterexample = isinstance(result, CheckResult) and (result.counterexamples or result.closest)
-    if result.replay and not has_counterexample and status(result, strict=options.strict)[0] != "MET":
+    if result.replay and not has_counterexample and status(result)[0] != "MET":
         advice = result.advice if isinstance(result, CheckResult) else ""
         yield from keyed("next", sentence_lines(advice, WIDTH - LEFT - KEY) or [printable(result.replay)])
 
@@ -187,19 +185,19 @@ def statistics_line(statistics: Statistics, engine: str) -> str:
     return ", ".join(parts) + ("" if statistics.complete else "; not complete")
 
 
-def summary_line(report: Report, *, strict: bool = False, style: Style = plain) -> str:
-    """Format the totals, such as `5 checks and 2 schedules: 6 met, 1 not met`, and count the invalid files.
-
-    With `strict`, a check that has a vacuity warning counts as not met.
-    """
-    words = [status(result, strict=strict) for file in report.files for result in file.questions]
+def summary_line(report: Report, *, style: Style = plain) -> str:
+    """Format the totals, such as `5 checks and 2 schedules: 6 met, 1 not met`, and count the unchecked files."""
+    words = [status(result) for file in report.files for result in file.questions]
     numbers = [(words.count(step), step) for step in dict.fromkeys(STATUS.values())]
     parts = [style(role, f"{number} {word.lower()}") for number, (word, role) in numbers if number]
     invalid_files = sum(1 for file in report.files if any(d.severity is Severity.ERROR for d in file.diagnostics))
     texts = [f"{_result_counts(report)}: {', '.join(parts)}"] if words else []
     if invalid_files:
         texts.append(style("bad", f"{count(invalid_files, 'file')} could not be checked"))
-    return "; ".join(texts) if texts else "nothing to check"
+    texts = texts or ["nothing to check"]
+    if report.skipped:
+        texts.append(f"{count(len(report.skipped), 'file')} of other tools skipped")
+    return "; ".join(texts)
 
 
 def _result_counts(report: Report) -> str:

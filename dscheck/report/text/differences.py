@@ -1,5 +1,6 @@
 """Comparison of two reports, result by result. Time and memory use are ignored."""
 
+from collections import Counter
 from collections.abc import Iterator
 
 from dscheck.diagnostics import Severity
@@ -15,8 +16,8 @@ _Facts = dict[str, str]  # The compared attributes of one result. The empty key 
 
 def differences_as_text(old: Report | TraceReport, new: Report | TraceReport) -> tuple[str, bool]:
     """Return the differences as text, and whether any of them is a regression."""
-    before = dict(_facts(old))
-    after = dict(_facts(new))
+    before = _by_name(old)
+    after = _by_name(new)
     changed = [name for name in before | after if before.get(name) != after.get(name)]
     lines = []
     regressions = 0
@@ -32,6 +33,16 @@ def differences_as_text(old: Report | TraceReport, new: Report | TraceReport) ->
     return "".join(f"{printable(line)}\n" for line in lines), bool(regressions)
 
 
+def _by_name(report: Report | TraceReport) -> dict[str, _Facts]:
+    """Number the results that share a name, so that a later one cannot hide an earlier one."""
+    seen: Counter[str] = Counter()
+    results = {}
+    for name, facts in _facts(report):
+        seen[name] += 1
+        results[name if seen[name] == 1 else f"{name} ({seen[name]})"] = facts
+    return results
+
+
 def _facts(report: Report | TraceReport) -> Iterator[tuple[str, _Facts]]:
     if isinstance(report, TraceReport):
         yield from ((error.file, {"": "unreadable"}) for error in report.errors)
@@ -40,6 +51,10 @@ def _facts(report: Report | TraceReport) -> Iterator[tuple[str, _Facts]]:
                 (f"{trace.name} {finding.check}", {"": str(finding.outcome), "kind": finding.kind})
                 for finding in trace.answered
             )
+            if not trace.answered:
+                yield trace.name, {"": str(trace.outcome)}
+        if report.interrupted or not (report.traces or report.errors):
+            yield "verification", {"": "incomplete"}
         return
     for file in report.files:
         if any(diagnostic.severity is Severity.ERROR for diagnostic in file.diagnostics):

@@ -36,31 +36,28 @@ class TextOptions:
         full_runs: also print expected counterexamples and the diagrams of blocks that are met. For traces, print
             whole explanations, the reasons for skipped checks, and the order of operations.
         quiet: omit results that meet their expectation.
-        strict: treat a check that has a vacuity warning as not met.
     """
 
     _: KW_ONLY
     full_runs: bool = False
     quiet: bool = False
-    strict: bool = False
 
 
-def status(result: CheckResult | BlockResult, *, strict: bool = False) -> tuple[str, Role]:
+def status(result: CheckResult | BlockResult) -> tuple[str, Role]:
     """Return `MET`, `NOT MET` or `UNKNOWN`, with its style role."""
-    return STATUS[check_exit_code(result, strict=strict)]
+    return STATUS[check_exit_code(result)]
 
 
 def headline(
     file: FileResult,
     result: CheckResult | BlockResult,
     description: str,
-    options: TextOptions,
     *,
     name_width: int = 0,
     style: Style = plain,
 ) -> str:
     """Format a result's first line: status, name, description and, unless it is met, source location."""
-    word, role = status(result, strict=options.strict)
+    word, role = status(result)
     name = pad(printable(result.name), name_width)
     location = f"{printable(file.path)}:{result.line}" if result.line and word != "MET" else ""
     styled = style(role, word) + " " * (LEFT - len(word)) + style("name", name) + "  " + description

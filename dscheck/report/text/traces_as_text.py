@@ -91,6 +91,8 @@ def summary_of_traces(report: TraceReport, *, style: Style = plain) -> str:
         texts.append(style("bad", f"{count(files, 'file')} could not be used"))
     if report.interrupted:
         texts.append(style("unsure", "interrupted"))
+    if report.skipped:
+        texts.append(f"{count(len(report.skipped), 'other file')} skipped")
     return "; ".join(texts) if texts else "no traces to check"
 
 

@@ -56,10 +56,16 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
     """
     start_time = perf_counter()
     expanded: list[str | Trace] = []
+    skipped: list[str] = []
     for source in sources:
-        expanded += trace_files([source]) if isinstance(source, str) else [source]
+        expanded += trace_files([source], skipped) if isinstance(source, str) else [source]
     report = _Verification(with_python_model(options), observer).run(expanded)
-    return replace(report, seconds=perf_counter() - start_time)
+    if not expanded:
+        report = replace(
+            report,
+            errors=(*report.errors, Unreadable("<no input>", 0, "no trace was given", "the list of inputs is empty")),
+        )
+    return replace(report, seconds=perf_counter() - start_time, skipped=tuple(skipped))
 
 
 def unreadable(error: TraceError) -> Unreadable:

@@ -18,6 +18,7 @@ from dscheck.engines.native.toolchain.ffi import (
     queries_struct,
 )
 from dscheck.engines.native.toolchain.library import Program, Runtime
+from dscheck.host.files import sync_file
 from dscheck.host.memory import peak_resident_bytes
 
 ORDINAL_BITS = 44
@@ -228,7 +229,7 @@ class Partition:
             CheckpointError: the journal cannot be written.
         """
         with checkpoint_errors(self._journal.parent), self._journal.open("r+b") as file:
-            os.fsync(file.fileno())
+            sync_file(file.fileno())
             file.seek(self._length)
             while piece := file.read(_CHUNK_BYTES):
                 self._length, self._checksum = self._length + len(piece), zlib.crc32(piece, self._checksum)
