@@ -6,6 +6,7 @@ form a matrix with one column per node.
 
 from collections.abc import Sequence
 from functools import cached_property
+from itertools import pairwise
 
 from dscheck.host.memory import resident_bytes
 from dscheck.record import record
@@ -67,6 +68,10 @@ class Columns:
     def recorded_vectors(self) -> Numbers:
         """The vector clocks of the rows that have one."""
         return vector_matrix(self, np.flatnonzero(marks_of(self.events, "vector")[self.index]))
+
+    def spans(self) -> list[tuple[int, int, int]]:
+        """Return the column, first row and end row of each node that has events."""
+        return [(node, start, end) for node, (start, end) in enumerate(pairwise(self.starts.tolist())) if start < end]
 
     def rank(self) -> Numbers:
         """Return the position of each row within its node, starting at 1."""

@@ -2,7 +2,7 @@
 
 from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.causality.columns import Columns, TableTooLarge
-from dscheck.traces.causality.happens_before import HappensBefore, order_of
+from dscheck.traces.causality.happens_before import HappensBefore, happens_before
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.event import Trace
 from dscheck.traces.packed_events import marks_of
@@ -25,7 +25,7 @@ def effect_before_cause(trace: Trace, columns: Columns, edges: SendOf) -> tuple[
     effects = [index[1:][same_node], edges.deliveries]
     causes = [index[:-1][same_node], edges.sends]
     if marks_of(trace.events, "vector").any():
-        known = _clock_matrix(trace, columns, edges)
+        known = _clock_matrix(trace, columns)
         for start in range(0, len(index), _CHUNK):
             learned = _learned(columns, known, start, min(start + _CHUNK, len(index)))
             effects.append(learned[0])
@@ -39,10 +39,10 @@ def effect_before_cause(trace: Trace, columns: Columns, edges: SendOf) -> tuple[
     return first, int(cause[early[effect[early] == first]].max())
 
 
-def _clock_matrix(trace: Trace, columns: Columns, edges: SendOf) -> Numbers:
+def _clock_matrix(trace: Trace, columns: Columns) -> Numbers:
     if not trace.header.gaps and len(columns.recorded_vectors) == len(columns.index):
         return columns.recorded_vectors
-    order = order_of(trace, columns, edges)
+    order = happens_before(trace)
     if not isinstance(order, HappensBefore):
         raise TableTooLarge(order.reason)
     return order.known

@@ -9,6 +9,7 @@ F. Mattern: Virtual time and global states of distributed systems. 1989.
 
 from bisect import bisect_left
 from collections import deque
+from functools import cached_property
 from typing import Literal
 
 from dscheck.record import record
@@ -29,34 +30,69 @@ class HappensBefore:
     """The happens-before relation on the events of a trace, which are identified by index.
 
     Attributes:
-        known: the clock matrix. An entry counts a node's events in the causal past of a row, including the row
-            itself.
+        matrix: the value of `known`, or None if nothing relates different nodes.
         basis: the source of the relation; `program order` if nothing relates different nodes.
     """
 
     columns: Columns
-    known: Numbers
+    matrix: Numbers | None
     basis: Basis
+
+    @cached_property
+    def known(self) -> Numbers:
+        """The clock matrix. An entry counts a node's events in the causal past of a row, including the row itself.
+
+        Raises:
+            TableTooLarge: it does not fit in memory.
+        """
+        if self.matrix is not None:
+            return self.matrix
+        columns = self.columns
+        require_memory(len(columns.index), len(columns.nodes))
+        known = np.zeros((len(columns.index), len(columns.nodes)), np.int64)
+        known[np.arange(len(known)), columns.node] = columns.rank()
+        return known
 
     def before(self, first: int, second: int) -> bool:
         """Return whether `first` happened before `second`."""
-        row = self.columns.row[first]
-        later = self.columns.row[second]
-        node = self.columns.node[row]
-        return bool(row != later and self.known[later, node] >= self.known[row, node])
+        return bool(self._before(self.columns.row[first], self.columns.row[second]))
 
     def before_all(self, first: Numbers, second: Numbers) -> Marks:
         """Apply `before` elementwise."""
-        rows = self.columns.row[first]
-        later = self.columns.row[second]
+        return self._before(self.columns.row[first], self.columns.row[second])
+
+    def _before(self, rows: Numbers, later: Numbers) -> Marks:
         node = self.columns.node[rows]
-        answer: Marks = (rows != later) & (self.known[later, node] >= self.known[rows, node])
-        return answer
+        if self.matrix is None:
+            return (rows < later) & (node == self.columns.node[later])  # type: ignore[no-any-return]
+        return (rows != later) & (self.matrix[later, node] >= self.matrix[rows, node])  # type: ignore[no-any-return]
 
     def heights(self) -> Numbers:
         """Return the size of each event's causal past. Sorting by it gives a linear extension."""
-        heights: Numbers = self.known.sum(axis=1)[self.columns.row]
-        return heights
+        by_row = self.columns.rank() if self.matrix is None else self.matrix.sum(axis=1)
+        return by_row[self.columns.row]
+
+    def greatest_in_past(self, values: Numbers) -> Numbers:
+        """For each row, return the maximum of `values` over its causal past, including itself. Both are by row."""
+        greatest = values.copy()
+        for node, start, end in self.columns.spans():
+            so_far = np.maximum.accumulate(values[start:end])
+            if self.matrix is None:
+                greatest[start:end] = so_far
+            else:
+                count = self.matrix[:, node]
+                np.maximum(greatest, so_far[count - 1], out=greatest, where=count > 0)
+        return greatest
+
+    def least_in_future(self, values: Numbers) -> Numbers:
+        """For each row, return the minimum of `values` over its causal future, including itself. Both are by row."""
+        least = values.copy()
+        for node, start, end in self.columns.spans():
+            if self.matrix is not None:  # Each row bounds the last event of this node that it knows.
+                knowing = np.flatnonzero(self.matrix[:, node])
+                np.minimum.at(least, start - 1 + self.matrix[knowing, node], values[knowing])
+            least[start:end] = np.minimum.accumulate(least[start:end][::-1])[::-1]
+        return least
 
 
 @record
@@ -72,9 +108,9 @@ class NoOrder:
 
 
 def happens_before(trace: Trace) -> HappensBefore | NoOrder:
-    """Compute the relation from the vector clocks if they are valid, and otherwise from the message ids.
+    """Compute the transitive closure of program order, message ids and vector clocks, wherever each is recorded.
 
-    If only some events have clocks, both sources are combined.
+    A clock may refer to events that the trace lacks. Whether it may is for the causality check to say.
     """
     return order_of(trace, columns_of(trace), matched_messages(trace.events).edges())
 
@@ -82,33 +118,33 @@ def happens_before(trace: Trace) -> HappensBefore | NoOrder:
 def order_of(trace: Trace, columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
     """Compute `happens_before` for a caller that has the columns and the message edges already."""
     stamped = marks_of(trace.events, "vector")[columns.index]
-    if stamped.any():
-        try:
-            require_memory(2 * len(columns.index), len(columns.nodes))
-        except TableTooLarge as error:
-            return NoOrder(str(error))
-        known = _known_from_vectors(columns, stamped, gaps=trace.header.gaps)
-        if known is not None:
-            by_clocks = HappensBefore(columns, known, "vector clocks")
-            return by_clocks if stamped.all() else _joined(by_clocks, edges)
-        if not edges:
-            return NoOrder("its vector clocks are invalid; see the `causality` check")
-    return rebuilt(columns, edges)
+    if not stamped.any():
+        return rebuilt(columns, edges)
+    try:
+        require_memory(2 * len(columns.index), len(columns.nodes))
+    except TableTooLarge as error:
+        return NoOrder(str(error))
+    known = _known_from_vectors(columns, stamped, gaps=trace.header.gaps)
+    if known is None:
+        return NoOrder("its vector clocks are invalid; see the `causality` check")
+    return _joined(HappensBefore(columns, known, "vector clocks"), edges)
 
 
 def rebuilt(columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
     """Compute the transitive closure of program order and `edges`, which maps deliveries to sends by index."""
+    if not edges:
+        return HappensBefore(columns, None, "program order")
     graph = _message_graph(columns, edges)
     if isinstance(graph, NoOrder):
         return graph
     known = _propagate_clocks(columns, graph)
     if isinstance(known, NoOrder):
         return known
-    return HappensBefore(columns, known, "messages" if edges else "program order")
+    return HappensBefore(columns, known, "messages")
 
 
 def _joined(by_clocks: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
-    """Add message edges to the order given by incomplete clocks."""
+    """Add the message edges that the order given by the clocks lacks."""
     columns = by_clocks.columns
     known = by_clocks.known
     messages = np.column_stack([edges.deliveries, edges.sends])
@@ -331,11 +367,10 @@ def _known_from_vectors(columns: Columns, stamped: Marks, *, gaps: bool) -> Numb
     rows = np.flatnonzero(stamped)
     vectors = columns.recorded_vectors
     starts = np.searchsorted(rows, columns.starts)
-    whole = bool(stamped.all()) and not gaps
-    if check_vectors(vectors, starts, gaps=not whole).fault is not None:
-        return None
-    if whole:
+    if stamped.all() and not gaps and check_vectors(vectors, starts).fault is None:
         return vectors
+    if check_vectors(vectors, starts, gaps=True).fault is not None:
+        return None
     rank = columns.rank()
     known = np.zeros((len(rows) + 1, len(columns.nodes)), np.int64)  # row -1 is the zero clock
     number = sequence_numbers(columns.events)[columns.index]

@@ -1,23 +1,150 @@
-"""Determines the order of a trace's events from its header, the options and its timestamps.
+"""The known order of a trace's events: everything that the trace says about which event came first.
 
-Timestamps give a total order if events of different nodes are further apart than the clock error. Otherwise only
-program order is known.
+Its sources are each node's sequence, messages, vector clocks, and either a declared total order or timestamps that
+differ by more than their errors. Each counts pair by pair, wherever it is recorded.
 
-The lines of a history are assumed to be in real-time order, unless their timestamps disagree, as in concatenated
-client logs. Then they are sorted, and with clock skew the result is only one of the possible orders.
+The first three form happens-before. Timestamps give each event an interval of real time, which its causes and effects
+narrow further. One event is then known to precede another if it happened before it, or if its interval ends before
+the other's begins. This union is transitive, because narrowed intervals are monotonic along happens-before.
+
+Without a declared skew, the clocks are assumed to agree, and a result that rests on this says so. Where causality
+refutes the assumption, the contradicted intervals are widened, and all other timestamps still count.
 """
 
-from collections.abc import Sequence
 from dataclasses import replace
-from itertools import groupby, pairwise
+from functools import cached_property
+from itertools import pairwise
 
-from dscheck.traces.arrays import np
-from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.happens_before import HappensBefore, happens_before
+from dscheck.record import record
+from dscheck.traces.arrays import Marks, Numbers, np
+from dscheck.traces.causality.columns import Columns, columns_of, require_memory
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.causality.history_order import in_real_time, line_order_notes
+from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_declared_error, recorded_intervals
 from dscheck.traces.event import Event, Trace
+from dscheck.traces.event_descriptions import placed
 from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.packed_events import PACKED_FROM, kinds_of, marks_of, times_of
+from dscheck.traces.packed_events import marks_of, times_of
+
+IF_CLOCKS_AGREE = "if the clocks of the nodes agree"
+DECLARE_SKEW = "Pass --skew with the largest error of a clock, or --skew 0 if all timestamps come from one clock."
+
+
+@record
+class KnownOrder:
+    """A strict partial order on the events of a trace, which are identified by index.
+
+    Attributes:
+        causal: the part that does not rest on real time.
+        times: the narrowed intervals, or None if no timestamp counts. In a declared total order, the time of an
+            event is its index.
+        assumes_clocks_agree: timestamps without a declared error count as exact.
+        contradiction: a cause and an effect whose times are in the opposite order, by the largest amount.
+    """
+
+    causal: HappensBefore
+    times: Intervals | None = None
+    assumes_clocks_agree: bool = False
+    contradiction: tuple[int, int] | None = None
+
+    @property
+    def columns(self) -> Columns:
+        """The rows of `known` and `times`."""
+        return self.causal.columns
+
+    def before(self, first: int, second: int) -> bool:
+        """Return whether `first` is known to precede `second`."""
+        return bool(self.before_all(np.array([first]), np.array([second]))[0])
+
+    def before_all(self, first: Numbers, second: Numbers) -> Marks:
+        """Apply `before` elementwise."""
+        before = self.causal.before_all(first, second)
+        if self.times is not None:
+            before |= self.times.latest[self.columns.row[first]] < self.times.earliest[self.columns.row[second]]
+        return before
+
+    @cached_property
+    def known(self) -> Numbers:
+        """A matrix whose entries count the events of a node that precede a row or are that row.
+
+        Raises:
+            TableTooLarge: it does not fit in memory.
+        """
+        if self.times is None:
+            return self.causal.known
+        require_memory(len(self.columns.index), len(self.columns.nodes))
+        known = self.causal.known.copy()
+        for node, start, end in self.columns.spans():
+            ended = np.searchsorted(self.times.latest[start:end], self.times.earliest)
+            np.maximum(known[:, node], ended, out=known[:, node])
+        return known
+
+    @cached_property
+    def linear_extension(self) -> Numbers:
+        """All events in an order that extends this one and otherwise follows the timestamps.
+
+        It does not depend on how the lines of different nodes are interleaved, unless their order is declared total.
+        """
+        columns = self.columns
+        timed = marks_of(columns.events, "time")
+        timestamps = np.where(timed, times_of(columns.events), -FOREVER)[columns.index]
+        name = np.argsort(np.argsort(columns.nodes))[columns.node]
+        keys = [name, self.causal.heights()[columns.index], self.causal.greatest_in_past(timestamps)]
+        return columns.index[np.lexsort(keys if self.times is None else [*keys, self.times.earliest])]
+
+    def describe_contradiction(self) -> str:
+        """Return a clause about `contradiction`, or an empty string if there is none."""
+        if self.contradiction is None:
+            return ""
+        cause, effect = (placed(self.columns.events[at]) for at in self.contradiction)
+        return f"{cause} happened before {effect}, but is recorded as later"
+
+
+def is_declared_total(trace: Trace) -> bool:
+    """Return whether the lines are declared to be in real-time order. Lines that were sorted by time are not."""
+    return trace.header.order == "total" and header_value(trace.header, "sort") is None
+
+
+def known_order(trace: Trace) -> KnownOrder | NoOrder:
+    """Return the order of the events, assuming that the clocks agree if no skew is declared.
+
+    There is no order if messages and vector clocks are cyclic or invalid, or if their matrix does not fit in memory.
+    """
+    timed = marks_of(trace.events, "time")
+    order = _order_with(trace, timed)
+    if isinstance(order, NoOrder) or is_declared_total(trace):
+        return order
+    is_assumed = (timed & ~has_declared_error(trace)).any() and np.ptp(order.columns.node[order.columns.row[timed]])
+    return replace(order, assumes_clocks_agree=bool(is_assumed))
+
+
+def certain_order(trace: Trace) -> KnownOrder | NoOrder:
+    """Return the part of `known_order` that holds without the assumption that the clocks agree."""
+    return _order_with(trace, has_declared_error(trace))
+
+
+def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
+    """Combine happens-before with the declared total order, or else with the timestamps of some events."""
+    causal = happens_before(trace)
+    if isinstance(causal, NoOrder):
+        return causal
+    columns = causal.columns
+    if is_declared_total(trace):
+        recorded = Intervals(columns.index, columns.index)
+    elif timed.any():
+        recorded = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
+    else:
+        return KnownOrder(causal)
+    narrowed = recorded.narrowed(causal)
+    late = np.flatnonzero(narrowed.earliest > recorded.latest)
+    if not len(late):
+        return KnownOrder(causal, narrowed)
+    effect = late[(narrowed.earliest[late] / 2 - recorded.latest[late] / 2).argmax()]  # Floats cannot overflow.
+    causes = columns.index[recorded.earliest == narrowed.earliest[effect]]
+    cause = causes[causal.before_all(causes, np.full(len(causes), columns.index[effect]))][-1]
+    times = recorded.reconciled(narrowed).narrowed(causal)
+    return KnownOrder(causal, times, contradiction=(int(cause), int(columns.index[effect])))
 
 
 def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
@@ -71,116 +198,11 @@ def _surely_before(first: Event, second: Event, skew: int) -> bool:
 
 
 def in_causal_order(trace: Trace) -> Trace:
-    """Sort a per-node trace into a canonical linear extension of happens-before, guided by timestamps.
-
-    The trace is unchanged if it declares an order or is too long to sort.
-    """
-    if trace.header.order != "per-node" or not 0 < len(trace.events) < PACKED_FROM:
+    """Sort a per-node trace into the linear extension of its known order. One that declares an order is unchanged."""
+    if trace.header.order != "per-node" or not len(trace.events):
         return trace
-    order = happens_before(trace)
-    columns = order.columns if isinstance(order, HappensBefore) else columns_of(trace)
-    known = order.known if isinstance(order, HappensBefore) else np.diag(np.ones(len(columns.nodes), int))[columns.node]
-    if not isinstance(order, HappensBefore):
-        known = known * columns.rank()[:, None]
-    times = [columns.event(row).time for row in range(len(columns.index))]
-    first = min((time for time in times if time is not None), default=0)
-    timestamps = np.array([0 if time is None else min(time - first, 1 << 62) for time in times], np.int64)
-    latest = np.zeros(len(times), np.int64)  # the largest timestamp in each event's causal past
-    for node, (start, end) in enumerate(zip(columns.starts, columns.starts[1:], strict=False)):
-        so_far = np.maximum.accumulate(np.concatenate([[0], timestamps[start:end]]))
-        latest = np.maximum(latest, so_far[np.minimum(known[:, node], end - start)])
-    name = np.argsort(np.argsort(columns.nodes))[columns.node]
-    rows = np.lexsort((columns.rank(), name, known.sum(axis=1), latest))
-    events = tuple(columns.event(int(row)) for row in rows)
-    return replace(trace, events=events, header=replace(trace.header, nodes=tuple(sorted(columns.nodes))))
-
-
-_OF_HISTORIES = ("invoke", "ok", "fail", "info")
-SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."
-
-OF_LINES = (
-    "The operations lack timestamps, so their lines are assumed to be in real-time order, as if the header "
-    "said `order`: `total`."
-)
-
-
-def in_real_time(trace: Trace) -> Trace:
-    """Sort a history without a declared order by timestamp, unless some are missing or decrease within a process."""
-    if trace.header.order != "per-node" or not _is_timed(trace.events):
-        return trace
-    times = times_of(trace.events)
-    if (times[:-1] < times[1:] if trace.files else times[:-1] <= times[1:]).all():
-        return trace
-    last: dict[str, int] = {}
-    for event in trace.events:
-        assert event.time is not None
-        if event.time < last.get(event.node, event.time):
-            return trace
-        last[event.node] = event.time
-    ordered: list[Event] = []
-    for _, found in groupby(sorted(trace.events, key=lambda event: event.time or 0), key=lambda event: event.time):
-        begin: list[Event] = []
-        rest: list[Event] = []
-        ended: set[str] = set()
-        for event in found:  # at equal timestamps, invocations go first, so that the operations count as concurrent
-            (begin if event.kind == "invoke" and event.node not in ended else rest).append(event)
-            ended.add(event.node)
-        ordered += begin + rest
-    return replace(trace, events=tuple(ordered), notes=(*trace.notes, SORTED))
-
-
-def order_is_uncertain(trace: Trace) -> bool:
-    """Return whether clock error makes the real-time order of the operations uncertain."""
-    errors = trace.header.skew or marks_of(trace.events, "time_error").any()
-    return trace.header.order == "per-node" and bool(errors) and _is_timed(trace.events)
-
-
-def why_unordered(trace: Trace, *, accepted: bool) -> str:
-    """Return the reason why the real-time order of a history is unknown, with a remedy, or an empty string.
-
-    Args:
-        trace: the history, sorted by timestamp where that was possible.
-        accepted: whether it is valid in this order. In a single file, a faulty clock does not excuse a violation.
-    """
-    if _is_spread_over_files(trace):
-        return "The operations are in several files, and nothing orders them. Record timestamps in `ts`."
-    if not _lines_contradict_timestamps(trace):
-        return ""
-    if not marks_of(trace.events, "time").all():
-        return "Some events lack timestamps, and the others contradict the order of the lines. Record `ts` for all."
-    if len(trace.header.nodes) > 1 and (accepted or len(trace.files) > 1):
-        return (
-            "The timestamps of a process decrease, so the operations cannot be sorted. Record `ts` from a monotonic "
-            "clock, or pass --order total if one file has all lines in real-time order."
-        )
-    return ""
-
-
-def _is_spread_over_files(trace: Trace) -> bool:
-    """Return whether a history spans several files and lacks timestamps, so that its real-time order is unknown."""
-    if len(trace.files) < 2 or trace.header.order != "per-node" or marks_of(trace.events, "time").all():
-        return False
-    of_histories = kinds_of(trace.events, _OF_HISTORIES).nonzero()[0]
-    return len({trace.events[int(at)].place.file for at in of_histories}) > 1
-
-
-def _lines_contradict_timestamps(trace: Trace) -> bool:
-    """Return whether a history could not be sorted, although its timestamps require it."""
-    if trace.header.order != "per-node":
-        return False
-    times = times_of(trace.events)[marks_of(trace.events, "time") & kinds_of(trace.events, _OF_HISTORIES)]
-    return bool((times[1:] < times[:-1]).any())
-
-
-def line_order_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note if only the order of the lines relates the operations of different processes."""
-    alone = len(trace.header.nodes) == 1
-    if alone or trace.files or trace.header.order != "per-node" or marks_of(trace.events, "time").all():
-        return ()
-    invocations = kinds_of(trace.events, ("invoke",)).nonzero()[0]
-    first = trace.events[int(invocations[0])].node if len(invocations) else None
-    return (OF_LINES,) if any(trace.events[int(at)].node != first for at in invocations) else ()
-
-
-def _is_timed(events: Sequence[Event]) -> bool:
-    return bool(kinds_of(events, _OF_HISTORIES).any() and marks_of(events, "time").all())
+    order = known_order(trace)
+    if isinstance(order, NoOrder):
+        order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
+    events = tuple(trace.events[at] for at in order.linear_extension.tolist())
+    return replace(trace, events=events, header=replace(trace.header, nodes=tuple(sorted(order.columns.nodes))))

@@ -7,7 +7,7 @@ from types import ModuleType
 from dscheck.diagnostics import Complaint
 from dscheck.record import record
 from dscheck.spelling import hint
-from dscheck.traces.causality.known_order import order_is_uncertain, why_unordered
+from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
 from dscheck.traces.checks import (
     causality,
     clock_bounds,

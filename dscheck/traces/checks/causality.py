@@ -13,7 +13,7 @@ from dscheck.search.watchdog import LimitReached
 from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, message_cycle, order_of
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, message_cycle
 from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
@@ -195,7 +195,7 @@ def _order_fault(
     if not whole:
         cyclic: HappensBefore | NoOrder | None = message_cycle(columns, edges)
         if cyclic is None and edges and "vector clocks" in counts:
-            cyclic = order_of(trace, columns, edges)
+            cyclic = happens_before(trace)
         if isinstance(cyclic, NoOrder) and cyclic.cycle:
             core = tuple(witness(trace.events[at]) for at in cyclic.cycle)
             return Fault(CYCLE, _describe_cycle(trace, cyclic.cycle), core)

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.causality.known_order import order_is_uncertain, why_unordered
+from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, assumptions_of, built_in_words
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, listed

@@ -1,0 +1,65 @@
+"""The interval of real time in which each event happened, from its timestamp and the error of its clock.
+
+K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
+"""
+
+from dscheck.record import record
+from dscheck.traces.arrays import Marks, Numbers, np
+from dscheck.traces.causality.columns import Columns, int64_array
+from dscheck.traces.causality.happens_before import HappensBefore
+from dscheck.traces.event import TimeBase, Trace
+from dscheck.traces.packed_events import marks_of, times_of
+
+FOREVER = (1 << 63) - 1  # the end of an unbounded interval; its negation is the start
+_MAX_ERROR = 1 << 61  # A larger error makes the interval unbounded, so that sums of errors fit in 64 bits.
+
+
+@record
+class Intervals:
+    """A closed interval of time for each row of `Columns`, in the unit of the trace."""
+
+    earliest: Numbers
+    latest: Numbers
+
+    def narrowed(self, order: HappensBefore) -> "Intervals":
+        """Bound each event by its causes and effects too. An interval becomes empty if they contradict it."""
+        return Intervals(order.greatest_in_past(self.earliest), order.least_in_future(self.latest))
+
+    def reconciled(self, narrowed: "Intervals") -> "Intervals":
+        """Widen the intervals that a cause or an effect contradicts, so that narrowing the result leaves none empty.
+
+        Each interval then ends no earlier than the original interval of any cause begins.
+        """
+        return Intervals(np.minimum(self.earliest, narrowed.latest), np.maximum(self.latest, narrowed.earliest))
+
+
+def has_declared_error(trace: Trace) -> Marks:
+    """Return a mask of the events whose timestamp has a bounded error, by the skew or by `ts_err`."""
+    timed = marks_of(trace.events, "time")
+    return timed if trace.header.skew is not None else timed & marks_of(trace.events, "time_error")
+
+
+def resolutions(trace: Trace, columns: Columns) -> Numbers:
+    """Return the resolution of each row's timestamp."""
+    by_node = [trace.time_bases.get(node, TimeBase()).resolution for node in columns.nodes]
+    return int64_array(by_node)[columns.node]
+
+
+def recorded_intervals(trace: Trace, columns: Columns, chosen: Marks, skew: int) -> Intervals:
+    """Return the intervals that the timestamps give.
+
+    Args:
+        chosen: the events whose timestamps count. The intervals of the others are unbounded.
+        skew: the maximum offset of a clock from real time.
+    """
+    error = np.full(len(columns.index), min(skew, _MAX_ERROR))
+    with_error = np.flatnonzero(marks_of(trace.events, "time_error"))
+    own_errors = int64_array([trace.events[at].time_error or 0 for at in with_error.tolist()])
+    error[columns.row[with_error]] += np.minimum(own_errors, _MAX_ERROR)
+    ahead = error + np.minimum(resolutions(trace, columns), _MAX_ERROR) - 1
+    bounded = chosen[columns.index] & (ahead < _MAX_ERROR)
+    time = times_of(trace.events)[columns.index]
+    return Intervals(
+        np.where(bounded, np.maximum(time, error - FOREVER) - error, -FOREVER),
+        np.where(bounded, np.minimum(time, FOREVER - ahead) + ahead, FOREVER),
+    )
