@@ -79,6 +79,23 @@ def test_limits(spec, run, pytester):
     assert run("--dscheck-max-states", "0").ret == pytest.ExitCode.USAGE_ERROR
 
 
+@pytest.mark.parametrize(
+    ("setting", "phrase"),
+    [
+        ("dscheck_timeout = 60\ndscheck_workers = 1\ndscheck_seed = 7", "1 passed"),
+        ("dscheck_timeout = 1e-7", "unknown: stopped after"),
+        ("dscheck_max_states = 2", "2 states"),
+        ("dscheck_max_states = '2'", "2 states"),
+        ("dscheck_max_states = 2.5", "not a number of states"),
+        ("dscheck_timeout = true", "not a number of seconds"),
+    ],
+)
+def test_numeric_settings_in_the_native_toml_table(spec, run, pytester, setting, phrase):
+    pytester.makepyprojecttoml(f"[tool.pytest]\n{setting}")
+    result = run("-k", "all")
+    assert phrase in result.stdout.str() + result.stderr.str()
+
+
 # --- Result cache ---
 
 

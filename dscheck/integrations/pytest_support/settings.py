@@ -71,7 +71,7 @@ def number_in(config: pytest.Config, name: str, unit: str) -> int | None:
     Raises:
         pytest.UsageError: the value is not a positive integer.
     """
-    text = str(config.getini(name)).strip()
+    text = _numeric_text(config, name)
     if text and not (text.isdecimal() and int(text) > 0):
         raise pytest.UsageError(f"{name} is {text!r}, not a number of {unit}")
     return int(text) if text else None
@@ -83,7 +83,7 @@ def seed_in(config: pytest.Config) -> int:
     Raises:
         pytest.UsageError: the value is not a non-negative integer.
     """
-    text = str(config.getoption("dscheck_seed") or config.getini("dscheck_seed")).strip()
+    text = str(config.getoption("dscheck_seed") or _numeric_text(config, "dscheck_seed")).strip()
     if not text.isdecimal():
         raise pytest.UsageError(f"dscheck_seed is {text!r}, not a non-negative integer")
     return int(text)
@@ -95,7 +95,7 @@ def seconds_in(config: pytest.Config, name: str) -> float | None:
     Raises:
         pytest.UsageError: the value is not a positive, finite number.
     """
-    text = str(config.getini(name)).strip()
+    text = _numeric_text(config, name)
     try:
         seconds = float(text) if text else None
     except ValueError:
@@ -118,6 +118,13 @@ def marks_in(config: pytest.Config) -> list[tuple[str, str]]:
             raise pytest.UsageError(f"dscheck_marks: `{line}` is not `MARKER: PATTERN`, as in `slow: specs/big.dsc::*`")
         marks.append((name, pattern))
     return marks
+
+
+def _numeric_text(config: pytest.Config, name: str) -> str:
+    """Return the text of a setting that may be a number or a string in pytest's native TOML tables."""
+    # `getini` accepts only one of the two types there, and pytest before 9.2 cannot declare a union.
+    value = getattr(getattr(config, "_inicfg", {}).get(name), "value", None)
+    return str(value if isinstance(value, int | float) else config.getini(name)).strip()
 
 
 def _number(text: str) -> int:
