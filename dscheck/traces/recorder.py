@@ -6,6 +6,7 @@ checks derive happens-before from the message ids. The same holds for all events
 which therefore needs no state per node or per message.
 """
 
+import mmap
 import os
 import re
 import time
@@ -33,6 +34,10 @@ ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]
 _FIRST_LINE = 2  # line 1 of a file is the header
 _MESSAGE_ID = re.compile(r"m(\d+)-([0-9a-f]{8})")
 _OPERATION_KINDS = ("invoke", "ok", "fail", "info")
+_FORKED = (
+    "a forked process recorded in its copy of an in-memory TraceRecorder, so the event is missing from the trace; "
+    "pass stream_to=FILE, or create a recorder in each process"
+)
 
 
 class _SentMessage(NamedTuple):
@@ -43,6 +48,9 @@ class _SentMessage(NamedTuple):
 
 class TraceRecorder:
     """Records a trace for `dscheck.verify`. Its methods may be called from any thread or task.
+
+    Forked processes can share a recorder only if it has `stream_to`. Otherwise recording in the child raises
+    `RuntimeError`, and so does reading the incomplete trace afterwards.
 
     >>> recorder = TraceRecorder()
     >>> with recorder.call("client", "read", key="x") as read:
@@ -92,6 +100,8 @@ class TraceRecorder:
         self._last_time = 0
         self._pid = 0
         self._process_token = ""
+        self._owner_pid = os.getpid()
+        self._lost_events = mmap.mmap(-1, 1)  # a flag that forked copies share, since a child's error may go unseen
         self._stream = None if stream_to is None else _Stream(Path(stream_to), self._header)
 
     def call(
@@ -278,6 +288,8 @@ class TraceRecorder:
         with self._lock:
             if self._stream is not None:
                 return self._stream.read()
+            if self._lost_events[0]:
+                raise RuntimeError(_FORKED)
             events = tuple(self._events)
         header = replace(self._header, nodes=nodes_in(events))
         return Trace(self._name, "recorded", "it comes from a TraceRecorder", header, events)
@@ -320,6 +332,9 @@ class TraceRecorder:
             if self._stream is not None:
                 self._stream.write(Event(node, 0, kind, time=self._last_time, **fields))
                 return
+            if os.getpid() != self._owner_pid:
+                self._lost_events[0] = 1
+                raise RuntimeError(_FORKED)
             fields = deepcopy(fields)  # the program may modify the values later
             clock = self._clocks.get(node, VectorClock())
             clock = clock.tick(node) if sender_clock is None else clock.receive(sender_clock, node)

@@ -1,6 +1,8 @@
 """The recorder, in memory and streaming, and `dscheck.verify` on recorders and records."""
 
 import asyncio
+import multiprocessing
+import os
 import subprocess
 import sys
 import threading
@@ -138,3 +140,18 @@ def test_verify_takes_records():
         dscheck.verify([*records, "run.jsonl"])
     with pytest.raises(dscheck.TraceError, match="records:5"):
         dscheck.verify([*records, {"role": "leader"}])
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
+@pytest.mark.parametrize("streams", [False, True])
+def test_a_forked_process_can_record_only_to_a_file(tmp_path, streams):
+    recorder = dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl" if streams else None)
+    worker = multiprocessing.get_context("fork").Process(target=recorder.event, args=("worker", "start"))
+    worker.start()
+    worker.join()
+    assert worker.exitcode == (0 if streams else 1)
+    if streams:
+        assert [event.node for event in recorder.trace.events] == ["worker"]
+    else:
+        with pytest.raises(RuntimeError, match="stream_to"):
+            recorder.save(tmp_path / "run.jsonl")
