@@ -38,7 +38,16 @@ from dscheck.search.watchdog import end_of, guarded
 from dscheck.source import SourceFile
 from dscheck.verdicts.block_results import answer_blocks, chosen_blocks, constants_of, proofs_of
 from dscheck.verdicts.check_results import replay_command, result_of, skipped_result, with_resume_command
-from dscheck.verdicts.expectations import assumption_texts, awaited, end_text, expected_steps, judge, without_releases
+from dscheck.verdicts.expectations import (
+    assumption_texts,
+    awaited,
+    depth_bound,
+    end_text,
+    expected_steps,
+    judge,
+    without_longer_runs,
+    without_releases,
+)
 from dscheck.verdicts.follow_up_searches import with_hidden_branches, with_initial_tightness
 from dscheck.verdicts.pruning import after_pruning
 from dscheck.version import version
@@ -370,7 +379,7 @@ def _check(
             search=replace(options.search, needs_shortest=expected_steps(plan.expectation) is not None),
             recorder=recorder,
         )
-        if any(violation.lower_bound is not None for violation in exploration.violations.values()):
+        if exploration.has_unproven_lengths:
             from dscheck.verdicts.shortening import with_shortened_runs
 
             exploration = with_shortened_runs(searched, exploration, limits.after(time.monotonic() - start_time))
@@ -390,7 +399,8 @@ def _check(
             plan = replace(plan, expectation=replace(plan.expectation, steps=None))
     exploration = replace(exploration, notes=(*exploration.notes, *map(system.asymmetry_note, system.asymmetric)))
     exploration = without_releases(after_pruning(system, exploration), system.assumed)
-    judgement = judge(plan.expectation, exploration, limits, options.limits, system.assumed, proofs)
+    exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
+    judgement = judge(plan.expectation, exploration, limits, system.assumed, proofs)
     more: Sequence[Violation] = ()
     if options.counterexamples > 1:
         from dscheck.verdicts.alternative_counterexamples import find_alternatives
@@ -426,7 +436,7 @@ def _proofs(
 
 def limits_of(plan: Plan, limits: Limits) -> Limits:
     """Combine the caller's limits with the check's `within` depth."""
-    within = plan.expectation.within if isinstance(plan.expectation, syntax.ExpectHolds) else None
+    within = depth_bound(plan.expectation)
     if within is None:
         return limits
     return replace(limits, max_depth=within if limits.max_depth is None else min(within, limits.max_depth))

@@ -10,7 +10,7 @@ from dataclasses import replace
 from dscheck.engines.restarts import FINISHED, merge, with_notes
 from dscheck.model.system import System
 from dscheck.options import Limits, SearchMode
-from dscheck.search.exploration import Exploration, SearchEnd, Violation
+from dscheck.search.exploration import Exploration, SearchEnd
 from dscheck.search.queries import queries_of
 from dscheck.search.watchdog import end_of
 
@@ -39,8 +39,6 @@ class Guide:
         self._system = system
         self._stop_at = stop_at
         self._searches = 0
-        self._depth = 0
-        self._shortest: dict[str, int] = {}
 
     def decisive_properties(self) -> set[str]:
         """Return the properties whose violation decides the check. Those that reductions add never do."""
@@ -58,12 +56,6 @@ class Guide:
             effort = f"{result.statistics.states:,} states, with seed {self.mode.seed}"
             self.notes = [f"guided search found a counterexample to {', '.join(names)} after {effort}"]
 
-    def record_breadth_first(self, result: Exploration) -> None:
-        """Take note of a breadth-first search of all interleavings, which gives lower bounds on lengths."""
-        self._depth = max(self._depth, result.statistics.depth)
-        for name, violation in result.violations.items():
-            self._shortest[name] = min(violation.length, self._shortest.get(name, violation.length))
-
     def run(self, guided: Callable[[], Exploration], breadth_first: Callable[[], Exploration]) -> Exploration:
         """Run the searches that the mode needs. Each function runs one kind of search with its reductions."""
         result = self._guided_first(guided, breadth_first) if self.mode.kind == "guided" else breadth_first()
@@ -74,10 +66,9 @@ class Guide:
                 self.cutoff = None
                 self.notes = []
                 result = breadth_first()
-        if result.end in FINISHED and self.mode.kind == "auto" and not _has_guided_run(result):
+        if result.end in FINISHED and self.mode.kind == "auto" and not result.has_unproven_lengths:
             return result
-        violations = {name: self._with_lower_bound(violation) for name, violation in result.violations.items()}
-        return with_notes(replace(result, violations=violations), *self.notes)
+        return with_notes(result, *self.notes)
 
     def _guided_first(self, guided: Callable[[], Exploration], breadth_first: Callable[[], Exploration]) -> Exploration:
         self.is_alone = True
@@ -92,16 +83,6 @@ class Guide:
         except KeyboardInterrupt as interrupt:
             return replace(result, end=end_of(interrupt))
         return later if later.end in FINISHED else with_findings(later, result)
-
-    def _with_lower_bound(self, violation: Violation) -> Violation:
-        if violation.lower_bound is None:
-            return violation
-        bound = min(self._depth, self._shortest.get(violation.property, self._depth))
-        return replace(violation, lower_bound=bound if bound < violation.length else None)
-
-
-def _has_guided_run(result: Exploration) -> bool:
-    return any(violation.lower_bound is not None for violation in result.violations.values())
 
 
 def with_findings(breadth_first: Exploration, guided: Exploration) -> Exploration:

@@ -153,6 +153,8 @@ class ReducedSearch:
             folder = request.options.checkpoint / f"search-{len(self._results) + 1}"
             request = replace(request, options=replace(request.options, checkpoint=folder))
         result = run_search(request)
+        if request.precedences:  # The omitted interleavings may reach a violation in fewer steps.
+            result = replace(result, depths={})
         self._results.append(result)
         if result.end in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
             self._end = result.end

@@ -28,11 +28,18 @@ def merge(earlier: Exploration | None, later: Exploration) -> Exploration:
         violations=dict(sorted(violations.items(), key=lambda item: item[1].length)),
         witnesses={**earlier.witnesses, **later.witnesses},
         unjudged={**earlier.unjudged, **later.unjudged},
+        depths=greatest_depths(earlier, later),
     )
     if later.end in FINISHED or later.statistics.states >= earlier.statistics.states:
         return merged
     statistics = replace(earlier.statistics, seconds=later.statistics.seconds, complete=False)
     return replace(merged, statistics=statistics, notes=tuple(dict.fromkeys((*earlier.notes, *later.notes))))
+
+
+def greatest_depths(first: Exploration, second: Exploration) -> dict[str, int]:
+    """Return the depth to which either of two searches has checked each property."""
+    names = {**first.depths, **second.depths}
+    return {name: max(first.depths.get(name, -1), second.depths.get(name, -1)) for name in names}
 
 
 def not_searched(system: System, like: Exploration, end: SearchEnd) -> Exploration:

@@ -177,7 +177,7 @@ class Counterexample:
         fairness: for a lasso, why it satisfies each fairness condition, or which counters grow in each cycle.
         sent: the messages sent by `on start`, which are in flight initially.
         shows: for a witness, what it demonstrates, such as `contention is reached`.
-        lower_bound: present if guided search found the run and it may not be the shortest. No counterexample has
+        lower_bound: present if the run is finite and not proven to be the shortest. No counterexample has
             fewer steps than this.
         open_with: a command that opens the run in the explorer, or draws it if the explorer cannot open it.
         causes: the steps that wrote the offending values, and the earlier ones from which their data came.

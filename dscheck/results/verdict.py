@@ -54,6 +54,8 @@ class PropertyResult:
         note: a remark, such as why it is unknown.
         least: for a `chance` or `mean` property, the minimum over all fair schedulers.
         greatest: for a `chance` or `mean` property, the maximum over all fair schedulers.
+        depth: no run of at most this many steps violates the property. Present for `holds_within`, and for
+            `unknown` if the search got that far.
     """
 
     name: str
@@ -62,6 +64,7 @@ class PropertyResult:
     note: str = ""
     least: Probability | None = None
     greatest: Probability | None = None
+    depth: int | None = None
 
 
 @record

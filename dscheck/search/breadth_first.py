@@ -197,17 +197,19 @@ class _Search:
             self.results.violated(name, "failure", self.store.failing(position, rule, failed), failed)
 
     def _edge_of_depth(self, begin: int, end: int) -> SearchEnd:
-        """Check the states at the depth limit for deadlock, without storing their successors."""
+        """Check the states at the depth limit for deadlock and stuttering, without storing their successors."""
         self.branches, complete = self.stepper.branches_taken(), True  # Later steps do not count towards coverage.
         for position in range(begin, end):
             if position % _POLL_INTERVAL == 0:
                 self._poll(position)
             state = self.store.states[position]
-            edges = self.stepper.edges(state)
+            if self.fair is None:
+                edges = self.stepper.edges(state)
+            else:
+                edges, obligations = self.stepper.fair_edges(state)
+                self.fair.add_at_depth_limit(edges, obligations)
             complete = complete and not edges
             self._check_final(position, state, edges)
-        if complete and self.fair is not None:
-            self.fair.without_steps(end - begin)
         return SearchEnd.EXHAUSTED if complete else SearchEnd.MAX_DEPTH
 
     def _poll(self, position: int) -> None:
@@ -336,6 +338,7 @@ class _Search:
             complete=self.end is SearchEnd.EXHAUSTED,
         )
         self.results.unexercised = tuple(self.unexercised)
+        self.results.record_depths(self.queries.kinds, self.end, self.depth)
         branches = self.stepper.branches_taken() if self.branches is None else self.branches
         return self.results.exploration(
             self.queries.kinds, self.end, statistics, fired=tuple(self.fired), branches=branches

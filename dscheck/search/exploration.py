@@ -9,7 +9,7 @@ from dataclasses import field
 from enum import StrEnum
 from typing import Any
 
-from dscheck.model.system import Property
+from dscheck.model.system import LIVENESS_KINDS, Property
 from dscheck.record import mutable, record
 from dscheck.results.verdict import Outcome, Statistics
 from dscheck.search.queries import PropertyKind
@@ -52,7 +52,7 @@ class Loop:
 
 @record
 class Violation:
-    """A shortest execution that violates a property. A lasso is short, but not necessarily shortest.
+    """An execution that violates a property. `Exploration.lower_bound` says whether it is a shortest one.
 
     Attributes:
         property: The property's name, or for a failure the implicit property, such as `range`.
@@ -60,7 +60,6 @@ class Violation:
         failed: The failure, if `kind` is `failure`.
         formula: The property whose formula had no value, if that caused the failure.
         loop: The cycle, for a liveness violation.
-        lower_bound: For an execution from guided search that may not be shortest, the proven minimum length.
         instance: For `always reachable`, the index of the instance whose goal is out of reach.
     """
 
@@ -70,17 +69,12 @@ class Violation:
     failed: Failed | None = None
     formula: str = ""
     loop: Loop | None = None
-    lower_bound: int | None = None
     instance: int = 0
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:
         """The number of steps."""
         return len(self.schedule.steps)
-
-    def may_be_shortest_at(self, steps: int) -> bool:
-        """Return whether it is undecided if the shortest counterexample has this many steps."""
-        return self.lower_bound is not None and self.lower_bound <= steps <= self.length
 
 
 @record
@@ -101,6 +95,9 @@ class Exploration:
         engine: The name of the engine that ran the search, if known.
         notes: Sentences about how the search ran, such as the reason for a fallback to another engine.
         assumptions: Assumptions that the search method adds to the outcomes.
+        depths: For a property that is violated or unknown, a number of steps within which no execution violates it.
+            This is the only evidence for `holds within` and for the minimality of a counterexample. Only a
+            breadth-first search of all interleavings provides it, so a missing entry means that nothing is known.
     """
 
     end: SearchEnd
@@ -116,6 +113,21 @@ class Exploration:
     engine: str = ""
     notes: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()
+    depths: Mapping[str, int] = field(default_factory=dict)
+
+    def lower_bound(self, name: str) -> int | None:
+        """Return the proven minimum length of a property's counterexamples, if its own may not be a shortest one.
+
+        Return None if it is a shortest one, and for a lasso, which is never claimed to be.
+        """
+        violation = self.violations[name]
+        bound = self.depths.get(name, -1) + 1
+        return bound if violation.loop is None and bound < violation.length else None
+
+    @property
+    def has_unproven_lengths(self) -> bool:
+        """Whether some finite counterexample may not be a shortest one."""
+        return any(self.lower_bound(name) is not None for name in self.violations)
 
 
 @mutable
@@ -132,6 +144,7 @@ class PartialResults:
     unexercised: tuple[tuple[str, str], ...] = ()
     unjudged: dict[str, Failed] = field(default_factory=dict)
     run_outcomes: dict[str, Outcome] = field(default_factory=dict)
+    depths: dict[str, int] = field(default_factory=dict)
 
     def violated(
         self,
@@ -163,6 +176,25 @@ class PartialResults:
         else:
             self.witnesses[prop.name] = schedule
 
+    def record_depths(self, checked: Mapping[str, PropertyKind], end: SearchEnd, depth: int) -> None:
+        """Record how far a breadth-first search has checked each property, after its violations have been recorded.
+
+        Args:
+            checked: The properties that the search evaluated, with their kinds.
+            end: Why it ended.
+            depth: The last level whose states are all stored. All earlier levels are expanded.
+        """
+        for name, kind in checked.items():
+            violation = self.violations.get(name)
+            steps = _checked_steps(kind, end, depth)
+            if violation is None:
+                if steps >= 0 and name not in self.unjudged and end is not SearchEnd.EXHAUSTED:
+                    self.depths[name] = steps
+            elif violation.loop is None:
+                # The rounds of a bound find its shortest counterexample first, however the search ends.
+                is_shortest = end is SearchEnd.EXHAUSTED or kind == "bound"
+                self.depths[name] = violation.length - 1 if is_shortest else min(steps, violation.length - 1)
+
     def exploration(
         self, kinds: Mapping[str, PropertyKind], end: SearchEnd, statistics: Statistics, **fields: Any
     ) -> Exploration:
@@ -190,5 +222,18 @@ class PartialResults:
             witnesses=self.witnesses,
             unexercised=self.unexercised,
             unjudged=self.unjudged,
+            depths=self.depths,
             **fields,
         )
+
+
+def _checked_steps(kind: PropertyKind, end: SearchEnd, depth: int) -> int:
+    """Return the length up to which an incomplete breadth-first search has checked all executions, or -1."""
+    if kind in {"invariant", "assumption", "step", "release"}:
+        # At depth 0, a limit may have stopped the search among the initial states.
+        return depth if depth or end is SearchEnd.MAX_DEPTH else -1
+    if kind in {"deadlock", "failure"}:  # `final` is evaluated, and may fail, only when a state is expanded.
+        return depth if end is SearchEnd.MAX_DEPTH else depth - 1
+    if kind == "bound" or kind in LIVENESS_KINDS - {"always reachable"}:
+        return depth if end is SearchEnd.MAX_DEPTH else -1
+    return -1  # The other kinds depend on executions of every length.

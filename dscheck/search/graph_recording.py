@@ -23,11 +23,13 @@ class FairGraphBuilder:
         graph: The graph of the states that have been closed.
         rules: The rule of each transition.
         numbers: The numbering of the obligations.
+        truncated: The states at the depth limit that have transitions, which the graph omits.
     """
 
     def __init__(self, fairness: Fairness) -> None:
         self.rules = array("i")
         self.numbers = ObligationNumbers(fairness)
+        self.truncated: list[int] = []
         self._fairness = fairness
         self._sets = ObligationSets()
         self._pieces: dict[
@@ -74,11 +76,12 @@ class FairGraphBuilder:
         """Finish the current state."""
         self._first.append(len(self._targets))
 
-    def without_steps(self, count: int) -> None:
-        """Add `count` states that have no transitions."""
-        for _ in range(count):
-            self.open([], [])
-            self.close()
+    def add_at_depth_limit(self, edges: list[Edge], per_edge: list[tuple[KeyedObligation, ...]]) -> None:
+        """Add a state without its transitions. Its enabled obligations decide whether a run may stutter there."""
+        if edges:
+            self.truncated.append(len(self.graph))
+        self.open(edges, per_edge)
+        self.close()
 
     def _moved(self, raw: State) -> int:
         clocks = self._fairness.clocks

@@ -100,6 +100,8 @@ class _LivenessChecker:
             for target in graph.targets[graph.first[state] : graph.first[state + 1]]:
                 predecessors[min(target, unexpanded)].append(state)
         escapes = [*is_goal, True]
+        for state in self.record.truncated:
+            escapes[state] = True
         worklist = [state for state, escaped in enumerate(escapes) if escaped]
         for state in worklist:
             for predecessor in predecessors[state]:

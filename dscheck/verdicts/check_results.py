@@ -72,8 +72,11 @@ def result_of(
         from dscheck.verdicts.opening import Opener
 
         opener = Opener(checked, plan, options, replay_command(checked, plan, options))
-        violations = (*exploration.violations.values(), *more)
-        counterexamples = tuple(counterexample_of(system, violation, opener) for violation in violations)
+        counterexamples = tuple(
+            replace(counterexample_of(system, violation, opener), lower_bound=exploration.lower_bound(name))
+            for name, violation in exploration.violations.items()
+        )
+        counterexamples += tuple(counterexample_of(system, violation, opener) for violation in more)
         witnesses = tuple(witness_of(system, name, schedule, opener) for name, schedule in reached)
     return CheckResult(
         name=plan.name,

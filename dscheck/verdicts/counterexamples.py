@@ -60,7 +60,6 @@ def counterexample_of(system: System, violation: Violation, opener: Opener | Non
         line=system.source.line_of(_location(violation, prop)),
         loop_from=None if loop is None else loop.begins,
         fairness=() if lasso is None else lasso.fairness,
-        lower_bound=violation.lower_bound,
         open_with="" if opener is None else opener.command(system, run),
     )
     return replace(explained, causes=causes_of(system, run, explained, obstacles.omissions, obstacles.slots))

@@ -14,6 +14,7 @@ from dscheck.search.limits import memory_limit_text
 from dscheck.verdicts.pruning import SAFETY_KINDS
 
 DEADLOCK = "deadlock"
+_UNBOUNDED_KINDS = frozenset({"always reachable", "chance", "mean"})  # These depend on runs of every length.
 _PRUNED = (
     "the constraint pruned states, so the properties of the whole state graph are unknown; `only` can exclude them"
 )
@@ -52,6 +53,29 @@ def expected_steps(expectation: syntax.Expectation) -> int | None:
     return None if isinstance(expectation, syntax.ExpectHolds) else expectation.steps
 
 
+def depth_bound(expectation: syntax.Expectation) -> int | None:
+    """Return the `k` of `expect holds within k steps`, if the check states one."""
+    return expectation.within if isinstance(expectation, syntax.ExpectHolds) else None
+
+
+def without_longer_runs(exploration: Exploration, within: int | None) -> Exploration:
+    """Set aside the finite counterexamples of more than `within` steps, which do not refute `holds within`."""
+    longer = {
+        name: violation.length
+        for name, violation in exploration.violations.items()
+        if within is not None and violation.loop is None and violation.length > within
+    }
+    return replace(
+        exploration,
+        outcomes={**exploration.outcomes, **dict.fromkeys(longer, Outcome.UNKNOWN)},
+        violations={name: violation for name, violation in exploration.violations.items() if name not in longer},
+        notes=(
+            *exploration.notes,
+            *(f"{_violation_text(name, exploration)}, beyond the bound of this check" for name in longer),
+        ),
+    )
+
+
 def awaited(expectation: syntax.Expectation, assumed: Iterable[Assumption] = ()) -> Callable[[str], bool]:
     """Return a predicate for the violations that decide the check, after whose level the search may stop.
 
@@ -66,7 +90,6 @@ def judge(
     expectation: syntax.Expectation,
     exploration: Exploration,
     limits: Limits,
-    given: Limits,
     assumed: Sequence[Assumption],
     blocks: Mapping[str, BlockResult],
 ) -> Judgement:
@@ -74,13 +97,12 @@ def judge(
 
     Args:
         expectation: the check's `expect` clause.
-        exploration: the search result, after `without_releases`.
+        exploration: the search result, after `without_releases` and `without_longer_runs`.
         limits: the limits that the search used.
-        given: the user's limits. A depth set only by `within` is a bounded check, not an early stop.
         assumed: the timing assumptions.
         blocks: the results of the blocks that prove them.
     """
-    judgement = _of_search(expectation, exploration, limits, given)
+    judgement = _of_search(expectation, exploration, limits)
     if judgement.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN}:
         if (pruned := exploration.statistics.pruned) is not None:
             qualified = f"holds under the constraint, which pruned {pruned:,} {'state' if pruned == 1 else 'states'}"
@@ -94,41 +116,41 @@ def judge(
     return judgement
 
 
-def _of_search(expectation: syntax.Expectation, exploration: Exploration, limits: Limits, given: Limits) -> Judgement:
-    bounded = exploration.end is SearchEnd.MAX_DEPTH and limits.max_depth != given.max_depth
+def _of_search(expectation: syntax.Expectation, exploration: Exploration, limits: Limits) -> Judgement:
+    within = depth_bound(expectation)
     expected = expected_property(expectation)
     stop_reason = "the first violation" if expected is None else "the expected violation"
-    properties = tuple(_properties(exploration, stop_reason, bounded=bounded))
+    properties = tuple(_property(name, exploration, stop_reason, within) for name in exploration.outcomes)
     if expected is None:
-        return _judge_holds(exploration, limits, properties, bounded=bounded)
+        return _judge_holds(exploration, limits, properties, within)
     return _judge_violated(expectation, expected, exploration, limits, properties)
 
 
-def _properties(exploration: Exploration, stop_reason: str, *, bounded: bool) -> list[PropertyResult]:
-    results = []
-    for name, outcome in exploration.outcomes.items():
-        kind = exploration.kinds[name]
-        note = ""
-        if outcome is Outcome.UNKNOWN:
-            if exploration.statistics.pruned and kind not in SAFETY_KINDS:
-                note = "the constraint pruned states"
-            elif bounded and kind not in {"reachable", "tight", "always reachable"}:
-                outcome = Outcome.HOLDS_WITHIN  # noqa: PLW2901
-            elif exploration.end is SearchEnd.FOUND:
-                note = f"the search stopped at {stop_reason}"
-        elif outcome is Outcome.VIOLATED and kind == "reachable":
-            note = "no reachable state satisfies it"
-        elif outcome is Outcome.VIOLATED and kind == "tight":
-            note = "no run with a nonzero count attains the bound"
-        elif outcome is Outcome.VIOLATED and kind == "assumption" and name not in exploration.violations:
-            never = (name, DELAYS) in exploration.unexercised
-            note = "it never delayed the timeout" if never else "a delayed timeout was never released"
-        results.append(PropertyResult(name, kind, outcome, note))
-    return results
+def _property(name: str, exploration: Exploration, stop_reason: str, within: int | None) -> PropertyResult:
+    outcome = exploration.outcomes[name]
+    kind = exploration.kinds[name]
+    note = ""
+    depth = None
+    if outcome is Outcome.UNKNOWN:
+        depth = None if name in exploration.unjudged else exploration.depths.get(name)
+        if within is not None and depth is not None and depth >= within:
+            outcome = Outcome.HOLDS_WITHIN
+        elif exploration.statistics.pruned and kind not in SAFETY_KINDS:
+            note = "the constraint pruned states"
+        elif exploration.end is SearchEnd.FOUND:
+            note = f"the search stopped at {stop_reason}"
+    elif outcome is Outcome.VIOLATED and kind == "reachable":
+        note = "no reachable state satisfies it"
+    elif outcome is Outcome.VIOLATED and kind == "tight":
+        note = "no run with a nonzero count attains the bound"
+    elif outcome is Outcome.VIOLATED and kind == "assumption" and name not in exploration.violations:
+        never = (name, DELAYS) in exploration.unexercised
+        note = "it never delayed the timeout" if never else "a delayed timeout was never released"
+    return PropertyResult(name, kind, outcome, note, depth=depth)
 
 
 def _judge_holds(
-    exploration: Exploration, limits: Limits, properties: tuple[PropertyResult, ...], *, bounded: bool
+    exploration: Exploration, limits: Limits, properties: tuple[PropertyResult, ...], within: int | None
 ) -> Judgement:
     violated = [result for result in properties if result.outcome is Outcome.VIOLATED]
     if violated:
@@ -138,18 +160,21 @@ def _judge_holds(
         text += f": {first.note}" if first.kind == "assumption" and first.note else ""
         return Judgement(outcome, False, text, properties)
     undecided = [result for result in properties if result.outcome is Outcome.UNKNOWN]
-    if exploration.statistics.pruned and undecided and (bounded or exploration.end is SearchEnd.EXHAUSTED):
+    if not any(result.outcome is Outcome.HOLDS_WITHIN for result in properties):
+        if exploration.end is not SearchEnd.EXHAUSTED or undecided:
+            return Judgement(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
+        return Judgement(Outcome.HOLDS, True, "the search was exhaustive", properties)
+    if exploration.statistics.pruned and undecided:
         return Judgement(Outcome.UNKNOWN, None, _PRUNED, properties)
-    if bounded:
-        if names := ", ".join(result.name for result in undecided if result.kind == "always reachable"):
-            text = f"{names} cannot be decided up to a depth; remove `within`, or select other properties with `only`"
-            return Judgement(Outcome.UNKNOWN, None, text, properties)
-        # A `reachable` goal may lie beyond the bound, so missing it only produces a remark.
-        text = f"no violation within {limits.max_depth} steps, not exhaustive"
-        return Judgement(Outcome.HOLDS_WITHIN, True, text, properties)
-    if exploration.end is not SearchEnd.EXHAUSTED or undecided:
+    if exploration.unjudged:
+        return Judgement(Outcome.UNKNOWN, None, _unjudged_text(exploration), properties)
+    if names := ", ".join(result.name for result in undecided if result.kind in _UNBOUNDED_KINDS):
+        text = f"{names} cannot be decided up to a depth; remove `within`, or select other properties with `only`"
+        return Judgement(Outcome.UNKNOWN, None, text, properties)
+    # A witness may lie beyond the bound, so missing it only produces a remark.
+    if any(result.kind not in {"reachable", "tight"} for result in undecided):
         return Judgement(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
-    return Judgement(Outcome.HOLDS, True, "the search was exhaustive", properties)
+    return Judgement(Outcome.HOLDS_WITHIN, True, f"no violation within {within} steps, not exhaustive", properties)
 
 
 def _judge_violated(
@@ -166,7 +191,8 @@ def _judge_violated(
             steps = expected_steps(expectation)
             violation = exploration.violations.get(expected)
             text = _violation_text(expected, exploration)
-            if steps is not None and violation is not None and violation.may_be_shortest_at(steps):
+            bound = None if violation is None else exploration.lower_bound(expected)
+            if steps is not None and violation is not None and bound is not None and bound <= steps <= violation.length:
                 return Judgement(Outcome.UNKNOWN, None, f"{text}; {stop_text(exploration, limits)}", properties)
             if steps is not None and (violation is None or violation.length != steps):
                 return Judgement(whole, False, f"{text}, not in {steps}", properties)
@@ -195,9 +221,12 @@ def stop_text(exploration: Exploration, limits: Limits) -> str:
     if exploration.end is SearchEnd.EXHAUSTED and exploration.statistics.pruned:
         return _PRUNED
     if exploration.end is SearchEnd.EXHAUSTED:
-        names = ", ".join(exploration.unjudged) or "a property"
-        return f"{names} could not be evaluated in every state"
+        return _unjudged_text(exploration)
     return end_text(exploration.end, limits)
+
+
+def _unjudged_text(exploration: Exploration) -> str:
+    return f"{', '.join(exploration.unjudged) or 'a property'} could not be evaluated in every state"
 
 
 def end_text(end: SearchEnd, limits: Limits) -> str:

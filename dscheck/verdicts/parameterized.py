@@ -148,7 +148,7 @@ class _Check:
             exploration.statistics, seconds=time.monotonic() - self._start_time, complete=proof is not None
         )
         exploration = replace(exploration, outcomes=outcomes, statistics=statistics, end=SearchEnd.EXHAUSTED, notes=())
-        judgement = judge(self._plan.expectation, exploration, self._options.limits, self._options.limits, (), {})
+        judgement = judge(self._plan.expectation, exploration, self._options.limits, (), {})
         result = result_of(self._checked, self._plan, system, self._options, exploration, judgement)
         instance = ", ".join(f"{name} = {system.settings[name]}" for name in self._least)
         if exploration.violations:

@@ -23,7 +23,14 @@ def after_pruning(system: System, exploration: Exploration) -> Exploration:
         name: exploration.outcomes[name] if is_whole or kind in SAFETY_KINDS or name in has_run else Outcome.UNKNOWN
         for name, kind in kinds.items()
     }
+    depths = {
+        name: depth
+        for name, depth in exploration.depths.items()
+        if name in kinds and (is_whole or kinds[name] in SAFETY_KINDS or name in has_run)
+    }
     counts = exploration.statistics
     transitions = max(0, counts.transitions - pruned)
     statistics = replace(counts, transitions=transitions, pruned=pruned, complete=counts.complete and is_whole)
-    return replace(exploration, statistics=statistics, outcomes=outcomes, kinds=kinds, fired=tuple(fired))
+    return replace(
+        exploration, statistics=statistics, outcomes=outcomes, kinds=kinds, depths=depths, fired=tuple(fired)
+    )

@@ -1,4 +1,4 @@
-"""Shortening the counterexamples of random walks and guided search by delta debugging."""
+"""Shortening the counterexamples of random walks and incomplete searches by delta debugging."""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
@@ -23,30 +23,32 @@ _MIN_SECONDS = 2.0  # Shortening gets this long even if the search has used up t
 
 
 def with_shortened_runs(system: System, exploration: Exploration, limits: Limits) -> Exploration:
-    """Shorten the counterexamples of guided search, and add a note for each that may still not be the shortest."""
+    """Shorten the counterexamples that are not proven shortest, and add a note for each that still is not."""
     violations = dict(exploration.violations)
     end = exploration.end
     try:
         with guarded(Limits(timeout=None if limits.timeout is None else max(limits.timeout, _MIN_SECONDS))):
             shrinker = Shrinker(system)
             for name, violation in exploration.violations.items():
-                for shorter in _shorter_violations(shrinker, violation):
-                    violations[name] = shorter
+                if exploration.lower_bound(name) is not None and shrinker.evaluates(violation):
+                    for shorter in _shorter_violations(shrinker, violation):
+                        violations[name] = shorter
     except LimitReached:
         pass  # The shortest runs so far are reported.
     except KeyboardInterrupt:
         end = SearchEnd.INTERRUPTED
+    shortened = replace(exploration, end=end, violations=violations)
     notes = [
-        f"the counterexample to {name} may not be the shortest; none has fewer than {violation.lower_bound} steps"
+        f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps"
         for name, violation in violations.items()
-        if violation.lower_bound is not None
+        if (bound := shortened.lower_bound(name)) is not None and violation.kind != "release"
     ]
-    return replace(exploration, end=end, violations=violations, notes=(*exploration.notes, *notes))
+    return replace(shortened, notes=(*exploration.notes, *notes))
 
 
 def _shorter_violations(shrinker: "Shrinker", violation: Violation) -> Iterator[Violation]:
     start = violation.schedule.initial
-    if violation.lower_bound is None or start is None:
+    if start is None:
         return
     states = [start, *(step.successor for step in violation.schedule.steps if step.successor is not None)]
     kind = (violation.formula, violation.property) if violation.failed else (violation.property, "")
@@ -55,8 +57,7 @@ def _shorter_violations(shrinker: "Shrinker", violation: Violation) -> Iterator[
             ScheduledStep(step.rule, step.successor and shrinker.stepper.normalise(step.successor), None, step.failed)
             for step in finding.steps
         )
-        bound = violation.lower_bound if violation.lower_bound < len(steps) else None
-        yield replace(violation, schedule=Schedule(start, steps), failed=finding.failed, lower_bound=bound)
+        yield replace(violation, schedule=Schedule(start, steps), failed=finding.failed)
 
 
 class Finding(NamedTuple):
@@ -81,6 +82,11 @@ class Shrinker:
         steps = Steps(system, ReferenceStepper)
         self._transitions = lru_cache(maxsize=10_000)(lambda rule, state: tuple(steps.of_rule(rule, state, {})))
         self._findings_in = lru_cache(maxsize=10_000)(lambda state: tuple(self._findings(state)))
+
+    def evaluates(self, violation: Violation) -> bool:
+        """Return whether replay detects this violation. It ignores goals, bounds and liveness properties."""
+        culprit = violation.formula if violation.failed else violation.property
+        return culprit in {"", DEADLOCK, *self._questions.invariants, *self._questions.steps}
 
     def _findings(self, state: State) -> Iterator[Finding]:
         def violations_of(

@@ -81,6 +81,7 @@ class SearchJob:
                 from dscheck.engines.native.liveness import LivenessChecker
 
                 end = LivenessChecker(model, search, schedules, supervisor).check(results) or end
+            results.record_depths(model.queries.kinds, end, search.report().depth)
             result = self.exploration(end, search.report(), results, supervisor)
             result = replace(result, fired=tuple(search.fired()), branches=bytes(search.branches()))
             if self.request.recorder is not None and end is SearchEnd.EXHAUSTED:

@@ -16,6 +16,7 @@ from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.native.toolchain.ffi import (
     FAIR_COLUMNS,
+    FAIR_TRUNCATED,
     LASSO_LOST,
     FairnessStruct,
     LassoStruct,
@@ -150,11 +151,14 @@ class _FairnessData:
             taken.append(sets.of(self.lists[number].numbers))
             moved.append(shifted)
         self._truths: list[int] = []  # per mark
+        self._is_truncated: list[bool] = []  # per mark
         enabled = array("I")
         words = -(-len(self._formulas) // 32)
         for items in self._lists(tables.marks):
             self._truths.append(sum([truths << 32 * word for word, truths in enumerate(items[:words])]))
-            enabled.append(sets.of([number for index in items[words:] for number in self.lists[index].enabling]))
+            lists = [self.lists[index] for index in items[words:] if index != FAIR_TRUNCATED]
+            self._is_truncated.append(FAIR_TRUNCATED in items[words:])
+            enabled.append(sets.of([number for obligations in lists for number in obligations.enabling]))
         self._sets = sets.listed
         self._enabled = enabled
         self._taken = taken
@@ -165,6 +169,8 @@ class _FairnessData:
         """Return the fairness constraints and the cycle query for the runtime."""
         right, left = (1 << self._formulas.index(number) for number in (query.right, query.left))
         at_goal = [bool(truths & right) for truths in self._truths]
+        if query.kind == "always reachable":  # The omitted steps of a state may lead to the goal.
+            at_goal = list(map(max, at_goal, self._is_truncated))
         triggers = bytearray(bool(truths & left) for truths in self._truths)
         fairness = self._fairness
         allowed = bytearray(not truth for truth in at_goal)

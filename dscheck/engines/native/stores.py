@@ -91,7 +91,7 @@ def _why_not_compact(full: Exploration, request: Request) -> str:
 
 
 def _without_the_graph(result: Exploration, names: Sequence[str]) -> Exploration:
-    """Attribute undecided graph properties to the memory limit, so that they are not reported as `holds within`."""
+    """Attribute undecided graph properties to the memory limit."""
     unknown = [name for name in names if result.outcomes[name] is Outcome.UNKNOWN]
     if not unknown:
         return result

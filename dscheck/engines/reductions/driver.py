@@ -9,6 +9,7 @@ from dscheck.engines.errors import Refused, TakesLong
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, symmetry
 from dscheck.engines.reductions.second_pass import StopAt, explore_with_partial_order
+from dscheck.engines.restarts import FINISHED, greatest_depths
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System
 from dscheck.options import REDUCTIONS, Limits
@@ -158,10 +159,12 @@ def _without_dead_messages(
     if auxiliary & (result.violations.keys() | result.unjudged.keys()):
         return explore(system)
     if DEADLOCK in result.violations:
-        # The original system must deliver the dead messages first, so its shortest deadlock may be a different one.
+        # The original system must deliver the dead messages first, so its shortest deadlock may be a different one,
+        # or lie beyond the depth limit. Omitting deliveries makes no run longer, so the reduced depths are valid.
         unreduced = explore(system)
-        if DEADLOCK in unreduced.violations:
+        if DEADLOCK in unreduced.violations or unreduced.end in FINISHED:
             return unreduced
+        result = replace(result, end=unreduced.end, depths=greatest_depths(result, unreduced))
     result = _lift_runs(system, smaller, result)
     violations = dict(result.violations)
     if DEADLOCK in violations:

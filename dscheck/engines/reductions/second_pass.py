@@ -50,11 +50,8 @@ def explore_with_partial_order(system: System, order_keeping: Callable[[int], Or
             if name not in whole.violations and not violation.formula
         }
         outcomes = {**whole.outcomes, **dict.fromkeys(more, Outcome.VIOLATED)}
-        return (
-            _note_not_shortest(replace(whole, outcomes=outcomes, violations={**whole.violations, **more}))
-            if more
-            else whole
-        )
+        combined = replace(whole, outcomes=outcomes, violations={**whole.violations, **more})
+        return _note_not_shortest(combined) if more else whole
     if result.end is not SearchEnd.EXHAUSTED:
         return _note_not_shortest(result)
     fired = [rule for rule, count in enumerate(result.fired) if count]

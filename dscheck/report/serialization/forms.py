@@ -305,7 +305,7 @@ FORMS: Mapping[type, Form] = {
             _read_met(check) | {"settings": {name: text_of(value) for name, value in check["settings"].items()}}
         ),
     ),
-    PropertyResult: Form(absent="note least greatest"),
+    PropertyResult: Form(absent="note least greatest depth"),
     Probability: Form(absent="exact"),
     BlockResult: Form(absent="decided interrupted", kinds=_MET, write=_write_met, read=_read_met),
     ClaimResult: Form(

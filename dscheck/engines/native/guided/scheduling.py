@@ -91,8 +91,6 @@ class Companion:
             result = breadth_first()
             supervisor.companion = None
             self._closing.set()
-            if not self._attempt.request.precedences:
-                self._guide.record_breadth_first(result)
             return result if result.end in FINISHED else self._with_findings(result)
         finally:
             self._closing.set()

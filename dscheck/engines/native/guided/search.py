@@ -125,7 +125,6 @@ class GuidedSearch:
         self.close()
         schedules = job.schedules(self._model, traced)
         results = results_of(self._model.system, self._queries, traced, schedules, job.failures)
-        results.violations = {name: replace(run, lower_bound=0) for name, run in results.violations.items()}
         return job.finish(job.exploration(end, self.report(), results, supervisor), schedules, self.report())
 
     def _read_runs(self) -> PartitionedFindings:

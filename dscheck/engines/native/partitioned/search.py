@@ -59,6 +59,15 @@ def search_partitioned(
     report = levels.report()
     schedules = job.schedules(model, levels.traced)
     results = results_of(model.system, queries, levels.traced, schedules, job.failures)
+    unknown = list(job.graph_properties)
+    # Liveness formulas were not evaluated, so a run-time failure in one of them cannot be ruled out.
+    if model.queries.progress:
+        unknown += [
+            name for name, kind in queries.kinds.items() if kind == "failure" and name not in results.violations
+        ]
+    if levels.totals and not levels.is_restoring:  # Otherwise some findings were not collected.
+        checked = {name: kind for name, kind in queries.kinds.items() if name not in unknown}
+        results.record_depths(checked, end, min(status.depth for status in levels.statuses))
     result = job.exploration(end, report, results, supervisor)
     if levels.totals:
         fired, branches, peaks = zip(*levels.totals, strict=True)
@@ -68,10 +77,6 @@ def search_partitioned(
             branches=bytes(map(any, zip(*branches, strict=True))),
             statistics=replace(result.statistics, peak_memory_bytes=sum(peaks) if options.cluster else max(peaks)),
         )
-    unknown = list(job.graph_properties)
-    # Liveness formulas were not evaluated, so a run-time failure in one of them cannot be ruled out.
-    if model.queries.progress:
-        unknown += [name for name, kind in result.kinds.items() if kind == "failure" and name not in result.violations]
     result = replace(
         result,
         outcomes={**result.outcomes, **dict.fromkeys(unknown, Outcome.UNKNOWN)},

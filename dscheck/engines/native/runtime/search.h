@@ -148,6 +148,7 @@ struct list_table {
 /* The fairness data that the model reported. A mark describes a state: a bit set of the `progress` formulas that are
  * true, in 32-bit words, followed by the obligation lists of its enabled transitions. `increments` has `columns`
  * integers per weight, of which the last FAIR_COLUMNS are about fairness. */
+#define FAIR_TRUNCATED UINT32_MAX /* in place of a list: the state is at the depth limit, and its edges are omitted */
 struct fair_tables {
     struct list_table obligation_lists, marks;
     const int32_t *increments;

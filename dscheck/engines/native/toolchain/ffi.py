@@ -18,6 +18,7 @@ NO_PARENT = 2**32 - 1
 QUIET = 2**31  # Added to an entry of `NativeQueries.pending` to suppress reports that the formula is undefined.
 MAX_PARTS = 16
 PROGRAM_PARTS = ("pool", "codes")
+FAIR_TRUNCATED = 2**32 - 1
 FAIR_COLUMNS = 2  # The columns after a weight's counters: the fairness list taken, and the clocks shifted.
 LASSO_LOST = 2  # A value of `LassoStruct.found`: a fair cycle exists, but could not be constructed.
 

@@ -366,11 +366,11 @@ static const struct labels *peek_steps(struct worker *worker, const word *state)
     labels->fired = worker->fired_discarded;
     labels->branches = worker->branches_discarded;
     labels->count = 0;
+    worker->enabled_count = 0;
     clear_labels(labels);
     worker->search->model->expand(state, labels);
     labels->fired = worker->fired;
     labels->branches = worker->branches;
-    worker->enabled_count = 0;
     return labels;
 }
 
@@ -385,8 +385,12 @@ bool check_at_depth_limit(struct worker *worker, uint64_t position, const word *
         atomic_store_explicit(&worker->search->has_steps_at_limit, true, memory_order_relaxed);
     if (!labels->progress)
         check_final(worker, position, state);
-    if (labels->labels == 0 && worker->search->model->fair && worker->search->kind != STORE_NONE)
-        mark_state(worker, (uint32_t)position, state); /* it has no steps, so it counts as expanded */
+    if (worker->search->model->fair && worker->search->kind != STORE_NONE) {
+        /* The state gets no edges, but its enabled obligations decide whether a run may stutter there. */
+        if (labels->labels)
+            labels->enable(&worker->batches[0].labels, FAIR_TRUNCATED);
+        mark_state(worker, (uint32_t)position, state);
+    }
     return true;
 }
 
