@@ -82,8 +82,8 @@ def _read(path: FileName | Iterable[FileName], form: str | None, options: ReadOp
     """Return the executions, and the reason why the files were not merged, if they were not."""
     names = _names(path)
     runs = Runs(options, len(names), raised)
-    traces = tuple(run.trace for run in runs.of(names, lambda name: read_files([name], form, runs.reading)))
-    return traces, runs.apart
+    traces = [run.trace for run in runs.of(names, lambda name: read_files([name], form, runs.reading))]
+    return tuple(replace(trace, events=tuple(trace.events)) for trace in traces), runs.apart
 
 
 def _reading(

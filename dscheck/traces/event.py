@@ -193,7 +193,7 @@ class Trace:
         name: the file name, followed by a title if the file holds several executions.
         format: the name of the input format.
         why: a sentence that explains the choice of format.
-        events: the events in file order. A long trace stores them in columns.
+        events: the events in file order. They are a tuple for a caller of the API, and columns inside a verification.
         notes: sentences about assumptions made while reading.
         files: the input files, if the trace was merged from several.
         spans: the tracing spans behind the events, kept until it is known whether other files continue the run.

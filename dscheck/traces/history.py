@@ -11,14 +11,13 @@ from typing import Any, Literal
 
 from dscheck.record import record
 from dscheck.traces.arrays import Numbers, np
-from dscheck.traces.event import NOTHING, Event, Place, Trace
-from dscheck.traces.packed_events import RESULT_FIELDS, PackedEvents, SharedFields
+from dscheck.traces.event import NOTHING, Event, Place
+from dscheck.traces.packed_events import RESULT_FIELDS, REVISION_FIELDS, PackedEvents, SharedFields, packed
 from dscheck.traces.recorded_values import Truth, frozen
 
 FAULT_INJECTOR = "nemesis"  # Jepsen's fault injection process. Its events are not operations.
 OPERATION_KINDS = ("invoke", "ok", "fail", "info")
 TRANSACTION = frozenset({"txn", "transaction"})
-REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in which a store numbers its updates
 
 ACKNOWLEDGEMENTS = (None, Truth.TRUE, "ok", "OK")  # results that only confirm success
 
@@ -99,35 +98,11 @@ class History:
     event_count: int
 
 
-def history_of(trace: Trace, words: Mapping[str, str] = NOTHING) -> History:
-    """Pair invocations with completions. A process may have several open operations if each has its own id.
-
-    Args:
-        trace: a trace whose events are in real-time order.
-        words: replacement names for operations, by their recorded names in lower case.
-
-    Raises:
-        HistoryError: a completion matches no invocation, or two open operations cannot be distinguished.
-    """
-    operations: list[Operation] = []
-    wrong_key: list[Operation] = []
-    for invocation, position, completion in _pairs(trace.events):
-        operations.append(_operation(invocation, words, position, completion))
-        if completion is not None and _names_another_key(completion, invocation[1]):
-            wrong_key.append(operations[-1])
-    operations.sort(key=lambda operation: operation.call)
-    return History(
-        operations=tuple(operation for operation in operations if operation.outcome != "fail"),
-        failed=tuple(operation for operation in operations if operation.outcome == "fail"),
-        irregular=Irregularities(
-            tuple(sorted(wrong_key, key=lambda operation: operation.call)), tuple(filter(has_stray_result, operations))
-        ),
-        event_count=sum(1 if operation.completed is None else 2 for operation in operations),
-    )
-
-
 class OperationTable:
     """The operations of a trace as columns, in invocation order. An `Operation` is built only when it is accessed.
+
+    The events must be in real-time order. A process may have several open operations if each has its own id. `words`
+    has replacement names for operations, by their recorded names in lower case.
 
     Attributes:
         calls: the position of each invocation in the trace.
@@ -135,11 +110,11 @@ class OperationTable:
         outcomes: `OK`, `FAILED` or `INDETERMINATE`.
 
     Raises:
-        HistoryError: as for `history_of`.
+        HistoryError: a completion matches no invocation, or two open operations cannot be distinguished.
     """
 
     def __init__(self, events: Sequence[Event], words: Mapping[str, str] = NOTHING) -> None:
-        self.events = events if isinstance(events, PackedEvents) else PackedEvents(events)
+        self.events = packed(events)
         self._words = words
         self.calls, self.ends = _alternating_pairs(self.events) or _paired_positions(events)
         outcomes = self.events.map_rows(lambda row: _OUTCOMES.get(row.kind, INDETERMINATE), np.int8)
@@ -195,8 +170,7 @@ class OperationTable:
 
 def operation_names(events: Sequence[Event], words: Mapping[str, str]) -> tuple[str, ...]:
     """Return the distinct names of the invoked operations after renaming, sorted."""
-    rows: Sequence[Event | SharedFields] = events.rows() if isinstance(events, PackedEvents) else events
-    names = {_name(row) for row in rows if row.kind == "invoke" and _is_operation(row)}
+    names = {_name(row) for row in packed(events).rows() if row.kind == "invoke" and _is_operation(row)}
     return tuple(sorted({words.get(name.lower(), name) for name in names}))
 
 

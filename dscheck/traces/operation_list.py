@@ -10,8 +10,7 @@ from typing import Literal, Protocol, overload
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, dense_codes, np
 from dscheck.traces.event import Trace
-from dscheck.traces.history import FAILED, OK, OPEN, History, Operation, OperationTable, history_of
-from dscheck.traces.packed_events import PackedEvents
+from dscheck.traces.history import FAILED, OK, OPEN, History, Operation, OperationTable
 
 NEVER = (1 << 31) - 1  # the position of the return of an operation that did not succeed
 
@@ -171,15 +170,11 @@ class OperationList(Sequence[Operation]):
 
 
 def bulk_history_of(trace: Trace, words: Mapping[str, str]) -> History:
-    """Return the same as `history_of`, with an `OperationList` for the operations and one for those that failed.
+    """Pair the events of a trace into operations. Those that failed, and the others, are each an `OperationList`.
 
     Raises:
-        HistoryError: as for `history_of`.
+        HistoryError: as for `OperationTable`.
     """
-    if not isinstance(trace.events, PackedEvents):
-        history = history_of(trace, words)
-        operations = OperationList.of(history.operations)
-        return History(operations, OperationList.of(history.failed), history.irregular, history.event_count)
     table = OperationTable(trace.events, words)
     everything = OperationList(_ColumnStore(table), np.arange(len(table), dtype=np.int32))
     failed = table.outcomes == FAILED

@@ -1,4 +1,4 @@
-"""Columnar storage for the events of a long trace, in about a tenth of the memory.
+"""Columnar storage for the events of a trace. Readers produce it, and all checks read it, at every length.
 
 An `Event` with an eight-entry vector clock takes over a thousand bytes, of which the causality check needs
 eighty. Here, numeric fields are stored in arrays, and repetitive fields such as the node and the action are
@@ -6,9 +6,9 @@ dictionary-encoded. An `Event` is rebuilt on each access.
 """
 
 import re
-import sys
 from array import array
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
+from copy import copy
 from dataclasses import MISSING, fields
 from functools import cache
 from itertools import chain, count, filterfalse
@@ -20,16 +20,19 @@ from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.event import Event, Place, draft, finished
 from dscheck.traces.recorded_values import SCALAR_TYPES
 
-PACKED_FROM = 50_000  # Shorter traces stay tuples, which are faster.
+PACKED_FROM = 50_000
+MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
 # Variables that the checks read even without a spec, and the event attributes that they stand for.
 CHECKED_VARIABLES = {"lock": "lock", "hold": "holds", "role": "role", "term": "term"}
 RESULT_FIELDS = ("result", "ret", "output", "response")  # where a log may put a result that belongs in `value`
-CHECKED_OTHER_FIELDS = (*RESULT_FIELDS, "observes")  # entries of `Event.other` that affect verdicts without a spec
+REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in which a store numbers its updates
+CHECKED_OTHER_FIELDS = (*RESULT_FIELDS, *REVISION_FIELDS, "observes")  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {"variables": tuple(CHECKED_VARIABLES), "other": CHECKED_OTHER_FIELDS}
 _GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
 _BATCH_SIZE = 4096
 _CHUNK_SIZE = 1 << 16  # events; bounds the size of temporary arrays
 ABSENT = -(1 << 63)  # in a column of integers. Readers only accept magnitudes below 2**63.
+_CLAMP = (1 << 63) - 1
 
 
 class SharedFields(NamedTuple):
@@ -175,7 +178,8 @@ class PackedEvents(Sequence[Event]):
 
     Args:
         events: the first events. `extend` may add more until the first event is accessed.
-        unread: fields to drop, because no check will read them.
+        unread: fields that no check will read. The events lack them at every length, so that no verdict can depend on
+            whether `restored` still has them.
     """
 
     def __init__(self, events: Sequence[Event] = (), unread: frozenset[str] = frozenset()) -> None:
@@ -190,6 +194,7 @@ class PackedEvents(Sequence[Event]):
         self._first_count = array("q")
         self._more: dict[int, dict[str, Any]] = {}
         self._unread = unread
+        self._set_aside: dict[int, dict[str, Any]] | None = {}  # the unread fields; None once any was dropped
         self.extend(events)
 
     def extend(self, events: Sequence[Event]) -> None:
@@ -199,27 +204,38 @@ class PackedEvents(Sequence[Event]):
         messages = self._messages
         shapes = self._shapes
         start = len(self._row)
+        oversized = []
         self._row.extend([shared[row] for row in map(_shared, events)])
         self._file.extend([files[event.place.file] for event in events])
         self._line.extend([event.place.line for event in events])
         for name, column in self._numbers.items():
-            column.extend([ABSENT if value is None else value for value in map(attrgetter(name), events)])
+            values = [ABSENT if value is None else value for value in map(attrgetter(name), events)]
+            if not _extend_clamped(column, values):
+                oversized.append(name)
         self._message.extend([-1 if event.msg is None else messages[event.msg] for event in events])
         for name in ("key", "value"):
-            values = map(attrgetter(name), events)
-            self._codes[name].extend([0 if value is None else self._values.code(value) for value in values])
+            recorded = map(attrgetter(name), events)
+            self._codes[name].extend([0 if value is None else self._values.code(value) for value in recorded])
         self._codes["op"].extend([0 if event.op is None else self._id_code(event.op, event.node) for event in events])
         clocks = [event.vector for event in events]
         self._shape.extend([-1 if clock is None else shapes[tuple(clock)] for clock in clocks])
-        self._counts.extend(chain.from_iterable([clock.values() for clock in clocks if clock is not None]))
+        if not _extend_clamped(self._counts, [*chain.from_iterable([clock.values() for clock in clocks if clock])]):
+            oversized.append("vector")
+        if self._unread and len(self) > MAX_RESTORABLE_EVENTS:
+            self._set_aside = None
         for at, rest in enumerate(map(_rest, events), start):
+            if rest == _BLANK:
+                continue
             if more := self._kept_fields(rest):
                 self._more[at] = more
+            if self._unread and self._set_aside is not None:
+                self._set_aside[at] = {name: getattr(events[at - start], name) for name in self._unread}
+        for name in oversized:  # Only events that a program built can be that large. They keep their exact values.
+            for at, event in enumerate(events, start):
+                self._more.setdefault(at, {})[name] = getattr(event, name)
 
     def _kept_fields(self, rest: tuple[Any, ...]) -> dict[str, Any]:
         """Return the fields that have no column, are set, and may be read."""
-        if rest == _BLANK:
-            return {}
         more = {}
         for name, value, blank in zip(_REST, rest, _BLANK, strict=True):
             kept = _checked_entries(name, value) if name in self._unread else value
@@ -232,6 +248,8 @@ class PackedEvents(Sequence[Event]):
         start = len(self)
         templates = columns.templates
         size = len(templates.codes)
+        if self._unread:
+            self._set_aside = None
         _append(self._row, templates.translated(self._shared.numbers(list(map(_shared, templates.table))), -1))
         _append(self._file, np.full(size, self._files[columns.file], np.int32))
         _append(self._line, np.arange(columns.first_line, columns.first_line + size))
@@ -287,6 +305,10 @@ class PackedEvents(Sequence[Event]):
         self._line.extend(other._line)
         self._more.update({start + at: more for at, more in other._more.items()})
         self._unread |= other._unread
+        if self._set_aside is not None and other._set_aside is not None:
+            self._set_aside.update({start + at: unread for at, unread in other._set_aside.items()})
+        else:
+            self._set_aside = None
         other.__init__()  # type: ignore[misc]  # frees the remaining columns
 
     def arrange(self, order: Numbers) -> None:
@@ -295,7 +317,11 @@ class PackedEvents(Sequence[Event]):
         Args:
             order: for each new position, the current index of the event that moves there.
         """
-        self._first_count = array("q", self._numbers_of(self._starts())[order].tobytes())
+        counts = array("q")
+        for start in range(0, len(order), _CHUNK_SIZE):
+            _append(counts, self._clock_entries(order[start : start + _CHUNK_SIZE])[2])
+        self._counts = counts
+        self._first_count = array("q")
         for column in (
             self._row,
             self._file,
@@ -310,11 +336,41 @@ class PackedEvents(Sequence[Event]):
         place = np.empty(len(order), np.int64)
         place[order] = np.arange(len(order))
         self._more = {int(place[at]): more for at, more in self._more.items()}
+        if self._set_aside:
+            self._set_aside = {int(place[at]): unread for at, unread in self._set_aside.items()}
 
-    @property
-    def unread(self) -> frozenset[str]:
-        """The fields that were dropped."""
-        return self._unread
+    def reordered(self, order: Numbers) -> "PackedEvents":
+        """Return a copy in another order, which is given as for `arrange`. The copy must not be extended."""
+        other = copy(self)
+        for name in ("_row", "_file", "_line", "_message", "_shape"):
+            setattr(other, name, getattr(self, name)[:])
+        other._numbers = {name: column[:] for name, column in self._numbers.items()}
+        other._codes = {name: column[:] for name, column in self._codes.items()}
+        other.arrange(order)
+        return other
+
+    def mapped(self, change: Callable[[Event], Event]) -> "PackedEvents":
+        """Return a copy in which each event is changed."""
+        other = PackedEvents()
+        for start in range(0, len(self), _BATCH_SIZE):
+            other.extend(list(map(change, self[start : start + _BATCH_SIZE])))
+        other._unread = self._unread
+        other._set_aside = self._set_aside
+        return other
+
+    def restored(self) -> "PackedEvents | None":
+        """Return the events with their unread fields, or None if those were dropped to save memory."""
+        if self._set_aside is None:
+            return None
+        if not self._set_aside:
+            return self
+        other = copy(self)
+        other._more = dict(self._more)
+        for at, unread in self._set_aside.items():
+            other._more[at] = self._more.get(at, {}) | {name: value for name, value in unread.items() if value}
+        other._unread = frozenset()
+        other._set_aside = {}
+        return other
 
     def __len__(self) -> int:
         return len(self._row)
@@ -370,7 +426,7 @@ class PackedEvents(Sequence[Event]):
 
     def _starts(self) -> "array[int]":
         """Return the offset of each event's vector clock in the array of all entries."""
-        if len(self._first_count) < len(self):
+        if len(self._first_count) <= len(self):
             lengths = [*(len(names) for names in self._shapes.known), 0]  # The last entry serves -1 (no clock).
             self._first_count = array("q", [0])
             self._first_count.frombytes(np.array(lengths, np.int64)[self._numbers_of(self._shape)].cumsum().tobytes())
@@ -462,7 +518,7 @@ class PackedEvents(Sequence[Event]):
         return self._coded(1)
 
     def numbers(self, attribute: str) -> Numbers:
-        """Return the column `seq`, `time` or `lamport`. Absent values are unspecified."""
+        """Return the column `seq`, `time` or `lamport`. Absent values are `ABSENT`, and oversized ones are clamped."""
         return self._numbers_of(self._numbers[attribute])
 
     def are_numbered_consecutively(self) -> bool:
@@ -481,19 +537,39 @@ class PackedEvents(Sequence[Event]):
     def own_entries(self) -> Numbers:
         """Return each event's vector clock entry for its own node, or 0 if there is none."""
         names, node = self.nodes()
-        shape, first, counts = map(self._numbers_of, (self._shape, self._starts(), self._counts))
+        number = {name: at for at, name in enumerate(names)}
         own = np.zeros(len(self), np.int64)
-        for number, entries in enumerate(self._shapes.known):
-            for at, name in enumerate(names):
-                if name in entries:
-                    rows = np.flatnonzero((shape == number) & (node == at))
-                    own[rows] = counts[first[rows] + entries.index(name)]
+        for indices, rows, columns, counts in self._entries_by_column(np.arange(len(self)), number):
+            is_own = columns == node[indices][rows]
+            own[indices[rows[is_own]]] = counts[is_own]
         return own
+
+    def _clock_entries(self, indices: Numbers) -> tuple[Numbers, Numbers, Numbers]:
+        """Return the vector clock entries of some events: the index into `indices`, the offset, and the count."""
+        starts = self._numbers_of(self._starts())
+        first = starts[indices]
+        lengths = starts[indices + 1] - first
+        rows = np.repeat(np.arange(len(indices)), lengths)
+        offsets = np.arange(len(rows)) - (lengths.cumsum() - lengths)[rows]
+        return rows, offsets, self._numbers_of(self._counts)[first[rows] + offsets]
+
+    def _entries_by_column(
+        self, indices: Numbers, column: Mapping[str, int]
+    ) -> Iterator[tuple[Numbers, Numbers, Numbers, Numbers]]:
+        """Yield chunks of `indices` with their entries as in `_clock_entries`, but with a column or -1 as offset."""
+        shapes = self._shapes.known
+        columns = np.array([column.get(name, -1) for names in shapes for name in names], np.int64)
+        first_column = np.array([0, *map(len, shapes)]).cumsum()
+        for start in range(0, len(indices), _CHUNK_SIZE):
+            chunk = indices[start : start + _CHUNK_SIZE]
+            rows, offsets, counts = self._clock_entries(chunk)
+            yield chunk, rows, columns[first_column[self._numbers_of(self._shape)[chunk]][rows] + offsets], counts
 
     def forget_clocks(self) -> None:
         """Drop all vector clocks."""
         self._shape = array("i", [-1]) * len(self)
         self._counts = array("q")
+        self._first_count = array("q")
 
     def messages(self) -> tuple[Numbers, tuple[str | None, ...], Numbers]:
         """Return each event's message number (or -1), the peers that occur, and each event's index into them."""
@@ -518,7 +594,7 @@ class PackedEvents(Sequence[Event]):
         shapes.update({shape: number for number, shape in enumerate(shapes.known)})
 
     def vectors(self, indices: Numbers, column: dict[str, int]) -> Numbers:
-        """Return the vector clocks of some events as matrix rows. `column` gives the column of each name."""
+        """Return the vector clocks of some events as matrix rows. `column` lists the names to include."""
         shape = self._numbers_of(self._shape)[indices]
         first = self._numbers_of(self._starts())[indices]
         counts = self._numbers_of(self._counts)
@@ -526,10 +602,11 @@ class PackedEvents(Sequence[Event]):
             offsets = np.argsort([column[name] for name in self._shapes.known[0]])
             return counts.take(first[:, None] + offsets)
         matrix = np.zeros((len(indices), len(column)), np.int64)
-        for number, names in enumerate(self._shapes.known):
-            rows = np.flatnonzero(shape == number)
-            for offset, name in enumerate(names):
-                matrix[rows, column[name]] = counts[first[rows] + offset]
+        done = 0
+        for chunk, rows, columns, entries in self._entries_by_column(indices, column):
+            listed = columns >= 0
+            matrix[done + rows[listed], columns[listed]] = entries[listed]
+            done += len(chunk)
         return matrix
 
     def _coded(self, position: int) -> tuple[tuple[Any, ...], Numbers]:
@@ -550,106 +627,91 @@ def _checked_entries(field: str, entries: Mapping[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in entries.items() if name in names or field != "other"}
 
 
+def _extend_clamped(column: "array[int]", values: list[int]) -> bool:
+    """Append integers, and return whether all fit into 64 bits. The others are clamped."""
+    try:
+        column.fromlist(values)  # which appends nothing if it fails
+    except OverflowError:
+        column.fromlist([value if value == ABSENT else max(-_CLAMP, min(value, _CLAMP)) for value in values])
+        return False
+    return True
+
+
 def _append(column: "array[int]", values: Numbers) -> None:
     column.frombytes(np.ascontiguousarray(values, column.typecode).view(np.uint8).data)
 
 
 class EventList:
-    """Collects events while a file is read, and switches to columnar storage when there are many.
+    """Collects events while a file is read, and stores them in batches.
 
-    Args:
-        packed_from: the number of events at which to switch; None for never.
-        unread: fields that columnar storage may drop.
+    Attributes:
+        unread: as for `PackedEvents`.
     """
 
-    def __init__(self, packed_from: int | None = None, unread: frozenset[str] = frozenset()) -> None:
-        self._list: list[Event] = []
-        self._packed: PackedEvents | None = None
-        self._limit = sys.maxsize if packed_from is None else packed_from
+    def __init__(self, unread: frozenset[str] = frozenset()) -> None:
+        self._batch: list[Event] = []
+        self._packed = PackedEvents((), unread)
         self.unread = unread
 
     def append(self, event: Event) -> None:
         """Append one event."""
-        self._list.append(event)
-        if len(self._list) >= self._limit:
-            self._pack()
-
-    def would_pack(self, more: int) -> bool:
-        """Return whether the events would be stored in columns after adding this many."""
-        return self._packed is not None or len(self._list) + more >= self._limit
+        self._batch.append(event)
+        if len(self._batch) >= _BATCH_SIZE:
+            self.events()
 
     def extend_columns(self, columns: EventColumns) -> None:
-        """Append events that are in columns, and store all events that way."""
-        self._pack().extend_columns(columns)
-
-    def _pack(self) -> PackedEvents:
-        if self._packed is None:
-            self._packed = PackedEvents(self._list, self.unread)
-        else:
-            self._packed.extend(self._list)
-        self._limit = _BATCH_SIZE
-        self._list.clear()
-        return self._packed
+        """Append events that are in columns."""
+        self.events().extend_columns(columns)
 
     def __len__(self) -> int:
-        return len(self._list) + (0 if self._packed is None else len(self._packed))
+        return len(self._batch) + len(self._packed)
 
-    def events(self) -> Sequence[Event]:
+    def events(self) -> PackedEvents:
         """Return all events."""
-        if self._packed is None:
-            return tuple(self._list)
-        return self._pack()
+        if self._batch:
+            self._packed.extend(self._batch)
+            self._batch.clear()
+        return self._packed
+
+
+def packed(events: Sequence[Event]) -> PackedEvents:
+    """Return events as columns. This costs nothing for a trace that a reader or the runner has supplied."""
+    return events if isinstance(events, PackedEvents) else PackedEvents(events)
 
 
 def marks_of(events: Sequence[Event], attribute: str) -> Marks:
     """Return a mask of the events that have a field."""
-    if isinstance(events, PackedEvents):
-        return events.marks(attribute)
-    value_of = attrgetter(attribute)
-    return np.fromiter((value_of(event) is not None for event in events), bool, len(events))
+    return packed(events).marks(attribute)
 
 
 def column_of(events: Sequence[Event], attribute: str) -> list[Any]:
     """Return a field of each event."""
-    return events.column(attribute) if isinstance(events, PackedEvents) else list(map(attrgetter(attribute), events))
+    return packed(events).column(attribute)
 
 
 def kinds_of(events: Sequence[Event], chosen: tuple[str, ...]) -> Marks:
     """Return a mask of the events of the given kinds."""
-    if isinstance(events, PackedEvents):
-        mask: Marks = events.map_rows(lambda row: row.kind in chosen, bool)
-        return mask
-    return np.fromiter((event.kind in chosen for event in events), bool, len(events))
+    mask: Marks = packed(events).map_rows(lambda row: row.kind in chosen, bool)
+    return mask
 
 
 def at_nodes(events: Sequence[Event], nodes: Container[str]) -> Marks:
     """Return a mask of the events that happen at one of the given nodes."""
-    if isinstance(events, PackedEvents):
-        mask: Marks = events.map_rows(lambda row: row.node in nodes, bool)
-        return mask
-    return np.fromiter((event.node in nodes for event in events), bool, len(events))
+    mask: Marks = packed(events).map_rows(lambda row: row.node in nodes, bool)
+    return mask
 
 
 def sequence_numbers(events: Sequence[Event]) -> Numbers:
     """Return `seq` of each event, as Python integers if one exceeds 64 bits."""
-    if isinstance(events, PackedEvents):
-        return events.numbers("seq")
-    values = [event.seq for event in events]
-    try:
-        return np.array(values, np.int64)
-    except OverflowError:
-        return np.array(values, object)
+    numbers = packed(events).numbers("seq")
+    return np.array([event.seq for event in events], object) if (numbers == _CLAMP).any() else numbers
 
 
 def times_of(events: Sequence[Event]) -> Numbers:
     """Return the timestamp of each event. Absent values are unspecified."""
-    if isinstance(events, PackedEvents):
-        return events.numbers("time")
-    return np.array([event.time or 0 for event in events], np.int64)
+    return packed(events).numbers("time")
 
 
 def nodes_in(events: Sequence[Event]) -> tuple[str, ...]:
     """Return the nodes that occur, in order of appearance."""
-    if isinstance(events, PackedEvents):
-        return tuple(dict.fromkeys(row.node for row in events.rows()))
-    return tuple(dict.fromkeys([event.node for event in events]))
+    return tuple(dict.fromkeys(row.node for row in packed(events).rows()))

@@ -156,7 +156,8 @@ def test_bulk_reading_changes_nothing(name, seeds, monkeypatch):
         rng = random.Random(seed)
         data = damaged_text(rng, list(FORMATS[name](rng)))
         unread = rng.choice([frozenset(), UNREAD])
-        options = ReadOptions(packed_from=rng.choice([1, 8]), unread=unread, unmatched=rng.choice([None, "skip"]))
+        monkeypatch.setattr(bulk_reading, "BULK_FROM", rng.choice([1, 8]))
+        options = ReadOptions(unread=unread, unmatched=rng.choice([None, "skip"]))
         arguments = (data, rng.choice([300, 10_000]), name, options)
         in_bulk = outcome(*arguments)
         with monkeypatch.context() as without_runtime:
@@ -179,7 +180,8 @@ def test_bulk_reading_changes_nothing(name, seeds, monkeypatch):
 )
 def test_each_odd_value_is_read_as_without_the_scanner(name, line, values, monkeypatch):
     texts = [(line.replace("VALUE", value) + "\n").encode() * 6 for value in values]
-    options = ReadOptions(packed_from=1)
+    options = ReadOptions()
+    monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
     in_bulk = [outcome(text, 10_000, name, options) for text in texts]
     monkeypatch.setattr(bulk_reading, "native_library", lambda: None)
     assert in_bulk == [outcome(text, 10_000, name, options) for text in texts]

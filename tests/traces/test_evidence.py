@@ -137,7 +137,7 @@ def test_events(records, options, outcome, phrase, tmp_path):
 
 
 def test_locks_in_variables_survive_columnar_storage(tmp_path, monkeypatch):
-    monkeypatch.setattr("dscheck.traces.runner.verification.PACKED_FROM", 1)
+    monkeypatch.setattr("dscheck.traces.packed_events.MAX_RESTORABLE_EVENTS", 1)
     records = [{"node": node, "vars": {"lock": "L", "hold": True}, "vc": {node: 1}} for node in "ab"]
     assert_result(dscheck.verify(write(tmp_path / "t.jsonl", [TOTAL, *records])), REJECTED)
 
@@ -249,9 +249,9 @@ def test_a_clock_that_steps_back_does_not_hide_a_read_from_the_future(separate, 
     assert_result(verify([100, 110, 109, 130], order="total"), UNKNOWN if separate else ACCEPTED)
 
 
-@pytest.mark.parametrize("packed_from", [400, 50_000])
-def test_an_observation_does_not_release_a_lock_in_a_long_trace(packed_from, tmp_path, monkeypatch):
-    monkeypatch.setattr("dscheck.traces.runner.verification.PACKED_FROM", packed_from)
+@pytest.mark.parametrize("restorable", [400, 50_000])
+def test_an_observation_does_not_release_a_lock_in_a_long_trace(restorable, tmp_path, monkeypatch):
+    monkeypatch.setattr("dscheck.traces.packed_events.MAX_RESTORABLE_EVENTS", restorable)
 
     def holding(node, hold, **fields):
         return {"node": node, "vars": {"lock": "L", "hold": hold}, **fields}

@@ -4,8 +4,9 @@ import pytest
 
 from dscheck.traces.checks import linearizability, sequential, sessions
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.history import HistoryError, history_of
+from dscheck.traces.history import HistoryError
 from tests.support.history_traces import history_trace
+from tests.support.plain_history import history_of
 
 
 def test_an_operation_has_its_argument_its_result_and_both_places() -> None:

@@ -6,9 +6,9 @@ import pytest
 
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.history import history_of
 from dscheck.traces.linearizability.objects.catalogue import detect_object, object_named
 from tests.support.history_traces import history_trace, one_by_one
+from tests.support.plain_history import history_of
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 

@@ -12,11 +12,11 @@ from dscheck.traces.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.history import history_of
 from dscheck.traces.linearizability.objects.catalogue import object_named
 from dscheck.traces.linearizability.objects.object_type import Assumptions
 from dscheck.traces.linearizability.partitioning import partition
 from dscheck.traces.linearizability.result import is_linearization
+from tests.support.plain_history import history_of
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
 pytestmark = pytest.mark.skipif(

@@ -12,7 +12,6 @@ from hypothesis import strategies as st
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.history import history_of
 from dscheck.traces.linearizability.budget import WorkBudget
 from dscheck.traces.linearizability.checker import decide, shortcut_for
 from dscheck.traces.linearizability.first_violation import earlier_violations
@@ -22,6 +21,7 @@ from dscheck.traces.linearizability.partitioning import Partition, partition
 from dscheck.traces.linearizability.problem import Prunings
 from dscheck.traces.linearizability.result import is_linearization
 from dscheck.traces.linearizability.shrinking import shrink
+from tests.support.plain_history import history_of
 
 VALUE = st.integers(1, 3)
 MAYBE = st.none() | VALUE

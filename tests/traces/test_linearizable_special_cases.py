@@ -15,7 +15,6 @@ from hypothesis import strategies as st
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.history import history_of
 from dscheck.traces.linearizability import checker
 from dscheck.traces.linearizability.budget import WorkBudget
 from dscheck.traces.linearizability.checker import decide, shortcut_for
@@ -27,6 +26,7 @@ from dscheck.traces.linearizability.result import is_linearization
 from dscheck.traces.linearizability.revisions import METHOD as BY_REVISION
 from dscheck.traces.linearizability.shrinking import shrink
 from tests.support.history_traces import history_trace, one_by_one
+from tests.support.plain_history import history_of
 from tests.traces.test_linearizability_properties import PLAIN, has_order
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED

@@ -11,7 +11,6 @@ import pytest
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats import bulk_reading
-from dscheck.traces.history import history_of
 from dscheck.traces.linearizability import checker, expectations, native_search, zones
 from dscheck.traces.linearizability.budget import WorkBudget
 from dscheck.traces.linearizability.checker import MAX_NODES, decide
@@ -24,6 +23,7 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
 from tests.support.history_traces import history_trace, one_by_one
+from tests.support.plain_history import history_of
 from tests.support.simulated_histories import simulated_lines, simulated_trace
 
 MODELS = ["register", "cas-register", "kv", "lock", "owned-lock", "counter", "element-set"]
@@ -218,7 +218,7 @@ def test_the_fast_path_gives_the_result_of_the_general_path(model, seeds, tmp_pa
             general.setattr(native_search, "native_library", lambda: None)
             expected = summary(verification.verify([str(path)], options))
         with monkeypatch.context() as fast:
-            fast.setattr(verification, "PACKED_FROM", 1)
+            fast.setattr(bulk_reading, "BULK_FROM", 1)
             fast.setattr(bulk_reading, "MIN_RUN", 2)
             fast.setattr(bulk_reading, "LEADING_LINES", 1)
             for module in (native_search, checker, expectations):

@@ -5,32 +5,28 @@ import io
 import json
 import sys
 from collections.abc import Sequence
-from contextlib import nullcontext
 from dataclasses import replace
-from itertools import product
 from pathlib import Path
 from typing import Any
-from unittest.mock import patch
 
+import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.traces.causality.columns import columns_of, vector_matrix
-from dscheck.traces.causality.messages import matched_messages
-from dscheck.traces.checks import NAMES, causality
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.checks import NAMES
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
-from dscheck.traces.formats.fields import KINDS
+from dscheck.traces.formats import bulk_reading
+from dscheck.traces.formats.fields import KINDS, EventBuilder
 from dscheck.traces.formats.json_text import DECODER, fast_decode
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.packed_events import EventList, PackedEvents, nodes_in
-from dscheck.traces.runner import verification as trace_answers
 from dscheck.traces.runner.verification import verify
-from tests.support.executions import executions, trace_of
-from tests.support.log_samples import NATIVE, NDJSON, NDJSON_MAPPING
+from tests.support.log_samples import NATIVE
 
 OF_SPECS = frozenset({"arguments", "variables", "before", "other"})
 NAMED = st.sampled_from(["a", "b", "c"])
@@ -55,57 +51,53 @@ def read(text: str, **options: Any) -> tuple[Trace, ...]:
     return read_source(source_of(text, "run.jsonl"), "native", ReadOptions(**options))
 
 
-def packed(trace: Trace) -> Trace:
-    return replace(trace, events=PackedEvents(trace.events, OF_SPECS))
-
-
 def answers(traces: Sequence[Trace], checks: tuple[str, ...] = ()) -> list[Any]:
-    is_packed = isinstance(traces[0].events, PackedEvents)
-    # Otherwise the runner would unpack a short trace.
-    with patch.object(trace_answers, "PACKED_FROM", 1) if is_packed else nullcontext():
-        report = verify(traces, VerifyOptions(checks=checks, delivery=("fifo", "causal", "lossless"), skew=2))
+    report = verify(traces, VerifyOptions(checks=checks, delivery=("fifo", "causal", "lossless"), skew=2))
     return [replace(finding, seconds=0.0) for trace in report.traces for finding in trace.findings]
 
 
+def built(records):
+    builder = EventBuilder()
+    return tuple(builder.event(record, Place("run.jsonl", line)) for line, record in enumerate(records, 1))
+
+
 @settings(deadline=None)
-@given(HEADERS, RECORDS)
-def test_the_events_are_the_same(header: dict[str, Any], records: list[dict[str, Any]]) -> None:
-    text = "".join(json.dumps(each) + "\n" for each in (header, *records))
-    plain, columns = read(text), read(text, packed_from=2)
-    assert plain == columns
-    assert isinstance(columns[0].events, PackedEvents) == (len(records) > 1)
-    events, again = plain[0].events, columns[0].events
-    assert [again[at] for at in range(-len(again), len(again))] == [*events, *events]
-    assert again[1:3] == events[1:3]
-    assert nodes_in(again) == nodes_in(events)
-    assert matched_messages(again) == matched_messages(events)
-    assert list(matched_messages(again).send_of) == list(matched_messages(events).send_of)
-    one, two = columns_of(plain[0]), columns_of(columns[0])
-    assert (one.nodes, one.index.tolist(), one.starts.tolist()) == (two.nodes, two.index.tolist(), two.starts.tolist())
-    assert vector_matrix(one, one.row).tolist() == vector_matrix(two, two.row).tolist()
+@given(RECORDS)
+def test_columns_give_back_the_events(records):
+    events = built(records)
+    columns = PackedEvents(events)
+    assert [columns[at] for at in range(-len(columns), len(columns))] == [*events, *events]
+    assert columns[1:3] == events[1:3]
+    assert nodes_in(columns) == tuple(dict.fromkeys(event.node for event in events))
+    assert columns.own_entries().tolist() == [(event.vector or {}).get(event.node, 0) for event in events]
+    matrix = columns.vectors(np.arange(len(events)), {"c": 0, "a": 1})
+    assert matrix.tolist() == [[(event.vector or {}).get(name, 0) for name in "ca"] for event in events]
+
+
+@settings(deadline=None)
+@given(RECORDS, RECORDS, st.randoms())
+def test_reordering_and_joining_keep_clocks_and_unread_fields(first, second, rng):
+    events = built(first)
+    order = rng.sample(range(len(events)), len(events))
+    original = PackedEvents(events, OF_SPECS)
+    joined = PackedEvents(built(second), OF_SPECS)
+    joined.absorb(
+        original.reordered(np.array(order)).mapped(lambda event: event).reordered(np.arange(len(order))[::-1])
+    )
+    assert joined.restored() == (*built(second), *(events[at] for at in reversed(order)))
+
+
+def test_integers_beyond_64_bits_keep_their_values():
+    events = (Event("a", 1, time=5), Event("a", 2**70, time=-(2**70), lamport=2**64, vector={"a": 2**70}))
+    assert PackedEvents(events) == events
 
 
 @settings(deadline=None, max_examples=60)
 @given(HEADERS, RECORDS)
-def test_any_trace_gets_the_same_answers(header: dict[str, Any], records: list[dict[str, Any]]) -> None:
+def test_dropping_unread_fields_changes_no_finding(header: dict[str, Any], records: list[dict[str, Any]]) -> None:
     text = "".join(json.dumps(each) + "\n" for each in (header, *records))
     everything = tuple(name for name in NAMES if name != "conformance")
-    assert answers(read(text), everything) == answers(read(text, packed_from=1, unread=OF_SPECS), everything)
-
-
-@settings(deadline=None, max_examples=100)
-@given(executions(12), st.data())
-def test_good_and_mutated_executions_get_the_same_answers(events: tuple[Event, ...], data: st.DataObject) -> None:
-    trace = trace_of(events, data.draw(st.sampled_from(["per-node", "causal"])))
-    if events and data.draw(st.booleans()):
-        at = data.draw(st.integers(0, len(events) - 1))
-        event = events[at]
-        names = sorted(event.vector or {"a": 0})
-        bumped = {**(event.vector or {}), data.draw(st.sampled_from(names)): data.draw(st.integers(0, 5))}
-        mutated = data.draw(st.sampled_from(["drop", "bump", "double"]))
-        middle = {"drop": (), "bump": (replace(event, vector=bumped),), "double": (event, event)}[mutated]
-        trace = replace(trace, events=(*events[:at], *middle, *events[at + 1 :]))
-    assert answers([trace]) == answers([packed(trace)])
+    assert answers(read(text), everything) == answers(read(text, unread=OF_SPECS), everything)
 
 
 def test_clocks_that_all_list_the_same_nodes_are_put_into_the_right_columns() -> None:
@@ -114,40 +106,23 @@ def test_clocks_that_all_list_the_same_nodes_are_put_into_the_right_columns() ->
     assert columns.recorded_vectors.tolist() == [[1, 2, 3], [2, 4, 6]]
 
 
-def test_lamport_clocks_get_the_same_answers() -> None:
-    events = (Event("a", 1, "send", "m"), Event("b", 1), Event("b", 2, "recv", "m"))
-    for clocks in product((None, 1, 2), repeat=len(events)):
-        stamped = tuple(replace(event, lamport=clock) for event, clock in zip(events, clocks, strict=True))
-        trace = replace(trace_of(events, "per-node"), events=stamped)
-        assert answers([trace], ("causality",)) == answers([packed(trace)], ("causality",))
-
-
-def test_what_nobody_asks_for_is_left_out_unless_the_header_names_a_spec() -> None:
-    (trace,) = read(NATIVE, packed_from=1, unread=OF_SPECS)
+def test_unread_fields_are_set_aside_unless_the_header_names_a_spec() -> None:
+    (trace,) = read(NATIVE, unread=OF_SPECS)
     assert all(not event.variables and not event.other for event in trace.events)
+    assert trace.events.restored() == read(NATIVE)[0].events
     named = NATIVE.replace('"order"', '"spec":"x.dsc","order"', 1)
-    (kept,) = read(named, packed_from=1, unread=OF_SPECS)
+    (kept,) = read(named, unread=OF_SPECS)
     assert kept.events == read(named)[0].events
     assert any(event.variables for event in kept.events)
 
 
-def test_a_mapped_log_is_packed_too() -> None:
-    options = ReadOptions(mapping=NDJSON_MAPPING)
-    (plain,) = read_source(source_of(NDJSON, "log"), None, options)
-    (columns,) = read_source(source_of(NDJSON, "log"), None, replace(options, packed_from=1))
-    assert isinstance(columns.events, PackedEvents)
-    assert plain == columns
-
-
-def test_a_list_is_packed_when_it_grows_long() -> None:
+def test_an_event_list_stores_its_batches_in_order() -> None:
     events = [Event("a", at, place=Place("f", at)) for at in range(1, 10_001)]
-    for limit in (None, 1, 4_000, 9_999, 10_000, 10_001):
-        held = EventList(limit)
-        for event in events:
-            held.append(event)
-        assert len(held) == len(events)
-        assert isinstance(held.events(), PackedEvents) == (limit is not None and limit <= 10_000)
-        assert held.events() == tuple(events)
+    held = EventList()
+    for event in events:
+        held.append(event)
+    assert len(held) == len(events)
+    assert held.events() == tuple(events)
 
 
 def test_a_large_compressed_stream_is_packed_and_explained(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -157,7 +132,7 @@ def test_a_large_compressed_stream_is_packed_and_explained(tmp_path: Path, monke
     file.write_bytes(gzip.compress("\n".join(lines).encode()))
     said = []
     for limit in (5, 10_000):
-        monkeypatch.setattr(trace_answers, "PACKED_FROM", limit)
+        monkeypatch.setattr(bulk_reading, "BULK_FROM", limit)
         with file.open("rb") as opened:
             monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(opened))
             (result,) = verify(["-"], VerifyOptions(checks=("causality",))).traces
@@ -185,15 +160,3 @@ def test_the_fast_decoder_understands_what_it_accepts_as_the_other_does(text: st
     except ValueError:
         return
     assert repr(DECODER.decode(text)) == repr(fast)
-
-
-@pytest.mark.parametrize(
-    "change",
-    [{}, {"seq": 9}, {"seq": 2}, {"node": "b"}, {"kind": "recv"}, {"msg": "m"}, {"lamport": 1}, {"vector": {"a": 7}}],
-)
-def test_causality_gives_the_same_result_on_columns_without_clocks(change, monkeypatch):
-    monkeypatch.setattr("dscheck.traces.packed_events._CHUNK_SIZE", 3)
-    events = [Event("ab"[line % 2], line // 2 + 1, place=Place("log", line + 1)) for line in range(8)]
-    events[4] = replace(events[4], **change)
-    trace = Trace("log", "test", "", TraceHeader("total"), tuple(events))
-    assert causality.check(replace(trace, events=PackedEvents(events))) == causality.check(trace)

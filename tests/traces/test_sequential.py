@@ -9,8 +9,9 @@ from hypothesis import strategies as st
 from dscheck.traces.checks.linearizability import check as linearizability
 from dscheck.traces.checks.sequential import check
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.history import Operation, history_of
+from dscheck.traces.history import Operation
 from tests.support.history_traces import history_trace, one_by_one
+from tests.support.plain_history import history_of
 
 Calls = list[tuple[str, str, Any, Any, str]]
 

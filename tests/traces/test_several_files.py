@@ -6,6 +6,7 @@ import json
 import pytest
 
 import dscheck
+from dscheck.traces import packed_events
 from dscheck.traces.errors import TraceError
 from dscheck.traces.runner import verification as trace_answers
 
@@ -94,7 +95,7 @@ def test_packed_files_are_one_trace_too(written, monkeypatch):
     seen = []
     monkeypatch.setattr(trace_answers, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     for limit in (1, 4, 9):
-        monkeypatch.setattr(trace_answers, "PACKED_FROM", limit)
+        monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
         packed = dscheck.verify(names)
         assert [each.outcome for each in packed.traces[0].findings] == [
             each.outcome for each in said.traces[0].findings
@@ -126,7 +127,7 @@ RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node"
     ],
 )  # fmt: skip
 def test_a_node_may_go_on_in_another_file(files, numbers, note, limit, written, monkeypatch):
-    monkeypatch.setattr(trace_answers, "PACKED_FROM", limit)
+    monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
     seen = []
     monkeypatch.setattr(trace_answers, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     report = dscheck.verify(written(**files), merge=True)
@@ -206,7 +207,7 @@ def test_the_spans_of_several_services_tell_their_messages(one, other, messages,
     assert {event.place.file for event in trace.events} == {"a", "b"}
     assert not trace.spans
     assert dscheck.verify(names).ok
-    monkeypatch.setattr(trace_answers, "PACKED_FROM", 1)
+    monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", 1)
     assert dscheck.verify(names).ok
 
 
@@ -256,7 +257,7 @@ def test_headers_that_contradict_each_other_are_told_with_both_places(one, other
 
 
 def test_what_a_spec_judges_by_is_read_from_all_files_or_asked_for(written, monkeypatch):
-    monkeypatch.setattr(trace_answers, "PACKED_FROM", 1)
+    monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", 1)
     names = written(a=[{**each, "vars": {"x": 1}} for each in A], b=[header(spec="x.dsc"), *B], c=[header(nodes=["c"])])
     (error,) = dscheck.verify(names).errors
     assert (error.file, error.help) == ("a", "name it for all files: --spec x.dsc")

@@ -15,7 +15,6 @@ from dscheck.traces.checks import sequential
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.event import Trace
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.history import history_of
 from dscheck.traces.linearizability.checker import decide
 from dscheck.traces.linearizability.objects.catalogue import object_named
 from dscheck.traces.linearizability.objects.object_type import Assumptions, ObjectType, Unknown
@@ -24,6 +23,7 @@ from dscheck.traces.linearizability.objects.spec_object import SpecObjects
 from dscheck.traces.linearizability.partitioning import partition
 from dscheck.traces.runner.specs import STEPPER, system_as_declared
 from tests.support.history_traces import history_trace, one_by_one
+from tests.support.plain_history import history_of
 from tests.traces.test_linearizability_properties import CALLS, has_order, traces
 
 SPECS = Path(__file__).parents[2] / "specs"

@@ -45,27 +45,25 @@ def test_a_clock_is_read_as_it_is_printed(text: str, clock: object) -> None:
     assert clock_in_text(text) == clock
 
 
-@pytest.mark.parametrize("packed_from", [None, 1])
 @pytest.mark.parametrize(
     ("nodes", "names"),
     [("p0 p1 p2", "p0 p1 p2"), ("n3 n1 n2", "n1 n2 n3"), ("C A B", "A B C"), ("w0 w2", "w0 process 1 w2")],
 )
-def test_the_entries_of_a_list_are_named_by_the_nodes(nodes: str, names: str, packed_from: int | None) -> None:
+def test_the_entries_of_a_list_are_named_by_the_nodes(nodes: str, names: str) -> None:
     order = names.replace("process 1", "-").split()
     text = "".join(f"{node} {[int(each == node) for each in order]} begins\n" for node in nodes.split())
-    (trace,) = read(text, pattern=PATTERN, packed_from=packed_from)
+    (trace,) = read(text, pattern=PATTERN)
     assert [event.vector[event.node] for event in trace.events] == [1] * len(trace.events)
     assert f"those of {names.replace(' ', ', ').replace('process, ', 'process ')}, in this order" in trace.notes[0]
     assert check(trace).outcome is TraceOutcome.ACCEPTED
 
 
-@pytest.mark.parametrize("packed_from", [None, 1])
-def test_entries_may_have_the_numbers_of_the_nodes(packed_from: int | None) -> None:
+def test_entries_may_have_the_numbers_of_the_nodes() -> None:
     text = "P0 {0: 1, 1: 0, 2: 0} begins\nP1 {0: 1, 1: 1, 2: 0} goes on\n"
-    (trace,) = read(text, pattern=PATTERN, packed_from=packed_from)
+    (trace,) = read(text, pattern=PATTERN)
     assert trace.events[1].vector == {"P0": 1, "P1": 1, "2": 0}
     assert check(trace).outcome is TraceOutcome.ACCEPTED
-    (wrong,) = read(text.replace("P0", "0"), pattern=PATTERN, packed_from=packed_from)
+    (wrong,) = read(text.replace("P0", "0"), pattern=PATTERN)
     assert check(wrong).outcome is TraceOutcome.REJECTED
 
 

@@ -6,7 +6,7 @@ from functools import cached_property
 from dscheck.record import record
 from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.event import Event
-from dscheck.traces.packed_events import PackedEvents, kinds_of
+from dscheck.traces.packed_events import PackedEvents, kinds_of, packed
 
 
 class SendOf(Mapping[int, int]):
@@ -95,15 +95,7 @@ def matched_messages(events: Sequence[Event]) -> Matching:
 
     One send may have several receivers (multicast). Sends that share an id are distinguished by their peers.
     """
-    if isinstance(events, PackedEvents):
-        return _matched_by_number(events)
-    sends = [at for at, event in enumerate(events) if event.kind == "send" and event.msg is not None]
-    receipts = [at for at, event in enumerate(events) if event.kind == "recv" and event.msg is not None]
-    msg = [event.msg for event in events]
-    node = [event.node for event in events]
-    peer = [event.peer for event in events]
-    seq = [event.seq for event in events]
-    return _matched(_Endpoints(sends, receipts, msg, node, peer, seq))
+    return _matched_by_number(packed(events))
 
 
 def _matched_by_number(events: PackedEvents) -> Matching:

@@ -19,9 +19,10 @@ from dscheck.traces.formats.joined_traces import Part, joined
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import group_rotations
-from dscheck.traces.packed_events import PackedEvents, kinds_of, marks_of, nodes_in
+from dscheck.traces.packed_events import kinds_of, marks_of, nodes_in, packed
 
 _MERGE_REQUESTED = "The files are one run, as requested."
+_MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
 
 
 class Runs:
@@ -45,7 +46,6 @@ class Runs:
         self.apart = ""
         self.reading = replace(options, among_others=files > 1 and options.merge is not False)
         self._merge = options.merge
-        self._packed_from = options.packed_from
         self._refuse = refuse
         self._form = form
 
@@ -71,7 +71,7 @@ class Runs:
         logs = self._logs(sources)
         for log in logs:
             file = _name_of(log[0])
-            if self._merge is None and not apart and any(isinstance(part.trace.events, PackedEvents) for part in held):
+            if self._merge is None and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
             parts = [Part(_name_of(source), trace) for source in log for trace in read(source)]
@@ -84,8 +84,6 @@ class Runs:
             del parts
             if apart or self._merge is False:
                 yield from self._each(held)
-            elif self._packed_from is not None and sum(len(part.trace.events) for part in held) >= self._packed_from:
-                held = [_packed(part) for part in held]
         if len(held) > 1:
             with limited():
                 held, unclear = _with_names(held)
@@ -109,7 +107,7 @@ class Runs:
         oldest = parts[0].file
         why = f"The {len(parts)} files from {oldest} to {parts[-1].file} are read as one rotated log."
         try:
-            trace = joined(parts, why, self._packed_from, rotated=True)
+            trace = joined(parts, why, rotated=True)
         except TraceError as error:
             self._refuse(error)
             return []
@@ -121,7 +119,7 @@ class Runs:
         try:
             if unclear is not None:
                 raise unclear
-            run = Part(first, joined(held, why, self._packed_from))
+            run = Part(first, joined(held, why))
         except TraceError as error:
             self._refuse(error)
         else:
@@ -139,13 +137,9 @@ class Runs:
                 del run
 
     def _alone(self, part: Part) -> Part:
-        """Finish a trace that will not be merged: name its clock entries, drop its spans, and unpack it if it is
-        short.
-        """
+        """Finish a trace that will not be merged: name its clock entries, and drop its spans."""
         trace = part.trace
         events = part.trace.events
-        if isinstance(events, PackedEvents) and self._packed_from is not None and len(events) < self._packed_from:
-            events = tuple(events)
         events, assumed = with_names(events, (), part.file) if self.reading.among_others else (events, ())
         return Part(part.file, replace(trace, events=events, notes=(*trace.notes, *assumed), spans=()))
 
@@ -185,13 +179,6 @@ def _apart(file: str, traces: Sequence[Trace], whose: dict[str, str]) -> str:
 
 def _in_two(nodes: Iterable[str], file: str, whose: Mapping[str, str]) -> str:
     return next((f"{node} appears in {whose[node]} and in {file}" for node in nodes if node in whose), "")
-
-
-def _packed(part: Part) -> Part:
-    events = part.trace.events
-    return (
-        part if isinstance(events, PackedEvents) else Part(part.file, replace(part.trace, events=PackedEvents(events)))
-    )
 
 
 def _with_names(parts: list[Part]) -> tuple[list[Part], TraceError | None]:
@@ -239,10 +226,7 @@ def _link(parts: Sequence[Part]) -> str:
 
 def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
     """Yield the nodes that vector clocks and versions refer to."""
-    if isinstance(events, PackedEvents):
-        yield from events.clock_names()
-    else:
-        yield from dict.fromkeys(name for event in events for name in event.vector or ())
+    yield from packed(events).clock_names()
     for field in ("version", "context"):
         for at in marks_of(events, field).nonzero()[0]:
             yield from getattr(events[int(at)], field)
@@ -252,8 +236,5 @@ def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
 
 def _sent(events: Sequence[Event], messages: Container[str | None]) -> Iterator[Event]:
     """Yield the send events of the given messages."""
-    if isinstance(events, PackedEvents):
-        chosen = events.messages_among(messages) & kinds_of(events, ("send",))
-        yield from (events[int(at)] for at in chosen.nonzero()[0])
-    else:
-        yield from (event for event in events if event.kind == "send" and event.msg in messages)
+    chosen = packed(events).messages_among(messages) & kinds_of(events, ("send",))
+    yield from (events[int(at)] for at in chosen.nonzero()[0])

@@ -20,6 +20,7 @@ from dscheck.traces.native.scanner import Column, Dialect, Scan, scan_lines
 from dscheck.traces.packed_events import CodedColumn, EventColumns, EventList
 
 LEADING_LINES = 200  # Readers learn the conventions of a file from its first lines.
+BULK_FROM = 50_000  # lines. For a shorter file, loading the runtime takes longer than it saves.
 MIN_RUN = 100  # Fewer consecutive regular lines are faster to read one by one.
 _MAX_CACHED_TEMPLATES = 1 << 14
 _MAX_LOOKAHEAD_BYTES = 64 << 20
@@ -41,7 +42,7 @@ class BulkReader(Protocol):
 
 
 def irregular_lines(
-    blocks: Iterable[LineBlock], file: str, dialect: Dialect, reader: BulkReader, packed_from: int | None
+    blocks: Iterable[LineBlock], file: str, dialect: Dialect, reader: BulkReader
 ) -> Iterator[tuple[int, str]]:
     """Pass runs of regular lines to a reader as columns, and yield all other lines with their numbers.
 
@@ -52,11 +53,10 @@ def irregular_lines(
         file: its name.
         dialect: their syntax.
         reader: receives the columns.
-        packed_from: the number of events from which a trace is stored in columns; None for never.
     """
     template = lru_cache(_MAX_CACHED_TEMPLATES)(lambda text: _template(reader, text))
-    for block in blocks if packed_from is None else _with_lookahead(iter(blocks), packed_from + LEADING_LINES):
-        is_long = block.first_line > LEADING_LINES and reader.events.would_pack(block.line_count)
+    for block in _with_lookahead(iter(blocks), BULK_FROM + LEADING_LINES):
+        is_long = block.first_line > LEADING_LINES and len(reader.events) + block.line_count >= BULK_FROM
         library = native_library() if is_long and block.line_count >= MIN_RUN else None
         if library is None:
             yield from block.lines()
@@ -69,7 +69,8 @@ def irregular_lines(
             yield from scanned.lines(done, start + 1)
             done = start + 1
             is_current = fields.items() <= reader.scanned_fields().items()  # A header may have changed them.
-            if is_current and reader.events.would_pack(end - done) and reader.add_columns(scanned.columns(done, end)):
+            is_long = len(reader.events) + end - done >= BULK_FROM
+            if is_current and is_long and reader.add_columns(scanned.columns(done, end)):
                 done = end
         yield from scanned.lines(done, block.line_count)
 

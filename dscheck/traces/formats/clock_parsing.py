@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Event, Place
 from dscheck.traces.formats.json_text import DECODER
-from dscheck.traces.packed_events import PackedEvents, nodes_in
+from dscheck.traces.packed_events import nodes_in, packed
 
 _BRACKETS = re.compile(r"(?:<class 'int'>,\s*)?[\w.%#]*[\[{(](.*)[\]})]")
 _ENTRY = re.compile(
@@ -111,9 +111,7 @@ def _shown(names: Iterable[str]) -> str:
 
 def _entries(events: Sequence[Event]) -> int:
     """Return the length of the longest clock that was written as a list."""
-    if isinstance(events, PackedEvents):
-        return sum(name.startswith("[") and name.endswith("]") for name in events.clock_names())
-    return max((len(event.vector) for event in events if event.vector and _position(0) in event.vector), default=0)
+    return sum(name.startswith("[") and name.endswith("]") for name in packed(events).clock_names())
 
 
 def _order(nodes: tuple[str, ...], entries: int) -> Sequence[str] | None:
@@ -128,11 +126,11 @@ def _order(nodes: tuple[str, ...], entries: int) -> Sequence[str] | None:
 
 def _by_number(files: Sequence[Sequence[Event]], nodes: tuple[str, ...]) -> Mapping[str, str]:
     """Map entries such as `0` and `1` to nodes such as `P0` and `P1`, if the names have that form."""
-    clocked = [events for events in files if not isinstance(events, PackedEvents) or events.clock_names()]
+    clocked = [events for events in files if packed(events).clock_names()]
     first = next((event for events in clocked for event in events if event.vector), None)
     if first is None or not first.vector or first.node in first.vector:
         return {}
-    names = {name for events in clocked for event in events if event.vector for name in event.vector}
+    names = {name for events in clocked for name in packed(events).clock_names()}
     numbers = {match[1]: node for node in nodes if (match := _NUMBERED.fullmatch(node))}
     fits = len(numbers) == len(nodes) and numbers.keys() <= names and not names & set(nodes)
     return {name: numbers.get(name, name) for name in sorted(names)} if fits else {}
@@ -142,6 +140,6 @@ def renamed(events: Sequence[Event], names: Mapping[str, str]) -> Sequence[Event
     """Rename the entries of all vector clocks."""
     if not names:
         return events
-    packed = events if isinstance(events, PackedEvents) else PackedEvents(events)
-    packed.rename_entries(names)
-    return packed if packed is events else tuple(packed)
+    events = packed(events)
+    events.rename_entries(names)
+    return events

@@ -4,7 +4,7 @@ The field names are those of `dscheck-trace/1`; mapping files and tables use the
 """
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -17,7 +17,7 @@ from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.numbering import OPERATION_KINDS, Pairing, numbered
 from dscheck.traces.formats.tagged_values import decode
 from dscheck.traces.formats.timestamps import TimestampParser
-from dscheck.traces.packed_events import ABSENT, EventColumns
+from dscheck.traces.packed_events import ABSENT, EventColumns, PackedEvents
 
 KINDS: tuple[EventKind, ...] = ("internal", "send", "recv", "invoke", "ok", "fail", "info")
 KIND_SYNONYMS: dict[str, str] = {
@@ -366,18 +366,19 @@ class EventBuilder:
             raise TraceError(place, message, f"write an integer number of {self._unit}, or omit `unit`")
         return time
 
-    def in_order(self, events: Iterable[Event]) -> "tuple[Sequence[Event], EventBuilder]":
+    def in_order(self, events: PackedEvents) -> "tuple[PackedEvents, EventBuilder]":
         """Renumber and re-pair reordered events, and return them with the builder that holds the new pairing."""
         builder = EventBuilder()
-        changed = []
-        for event in events:
+
+        def renumbered(event: Event) -> Event:
             seq = event.seq if "seq" in self.given else builder._last.get(event.node, 0) + 1
             builder._last[event.node] = seq
             op = event.op
             if "op" not in self.given and event.kind in OPERATION_KINDS:
                 op = builder.pairing.operation(event.node, event.kind, event.place)
-            changed.append(replace(event, seq=seq, op=op))
-        return tuple(changed), builder
+            return replace(event, seq=seq, op=op)
+
+        return events.mapped(renumbered), builder
 
 
 def _keep(other: dict[str, Any], name: str, value: Any) -> None:

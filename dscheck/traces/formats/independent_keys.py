@@ -9,7 +9,7 @@ from typing import Any
 
 from dscheck.traces.arrays import np
 from dscheck.traces.event import Event
-from dscheck.traces.packed_events import CodedColumn, PackedEvents, SharedFields, kinds_of
+from dscheck.traces.packed_events import CodedColumn, PackedEvents, SharedFields, kinds_of, packed
 
 _SPLIT = "Each value is read as [key, value], as jepsen.independent writes it: each key is an object."
 _NOT_SPLIT = "Values are pairs of one object: if they are [key, value], the invocations of reads lack the key."
@@ -21,11 +21,10 @@ def with_independent_keys(events: Sequence[Event]) -> tuple[Sequence[Event], tup
     Args:
         events: a history with generated operation ids. Columns are changed in place.
     """
+    events = packed(events)
     first = next((event for event in events if event.kind == "invoke"), None)
-    if first is not None and _is_pair(first.value):
-        packed = events if isinstance(events, PackedEvents) else PackedEvents(events)
-        if _split(packed):
-            return (packed if packed is events else tuple(packed)), (_SPLIT,)
+    if first is not None and _is_pair(first.value) and _split(events):
+        return events, (_SPLIT,)
     return events, (_NOT_SPLIT,) if _all_are_pairs(events) else ()
 
 
@@ -62,18 +61,15 @@ def _split(events: PackedEvents) -> bool:
     return True
 
 
-def _all_are_pairs(events: Sequence[Event]) -> bool:
+def _all_are_pairs(events: PackedEvents) -> bool:
     """Whether there are values outside comparisons and transactions, and all of them are pairs without a key."""
-    if isinstance(events, PackedEvents):
-        positions = np.flatnonzero(events.map_rows(_has_plain_value, bool) & events.marks("value"))
-        valued = (events[position] for position in positions.data)
-    else:
-        valued = (event for event in events if event.value is not None and _has_plain_value(event))
+    positions = np.flatnonzero(events.map_rows(_has_plain_value, bool) & events.marks("value"))
+    valued = (events[position] for position in positions.data)
     verdicts = (_is_pair(event.value) and event.key is None for event in valued)
     return next(verdicts, False) and all(verdicts)
 
 
-def _has_plain_value(event: Event | SharedFields) -> bool:
+def _has_plain_value(event: SharedFields) -> bool:
     return event.kind != "internal" and event.function not in ("cas", "txn")
 
 

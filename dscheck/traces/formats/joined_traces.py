@@ -21,9 +21,9 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.draft_mapping import rule_length
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
-from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.spans import trace_of_spans
-from dscheck.traces.packed_events import PackedEvents, kinds_of, marks_of, nodes_in
+from dscheck.traces.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
@@ -38,13 +38,12 @@ class Part:
     trace: Trace
 
 
-def joined(parts: list[Part], why: str, packed_from: int | None = None, *, rotated: bool = False) -> Trace:
+def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
     """Merge the traces of one run.
 
     Args:
         parts: the traces in argument order. The list is emptied, so that no event is held twice.
         why: the note that explains why they are one run.
-        packed_from: the number of events from which they are stored as columns; None for never.
         rotated: the parts are the rotations of one log, oldest first.
 
     Raises:
@@ -53,7 +52,7 @@ def joined(parts: list[Part], why: str, packed_from: int | None = None, *, rotat
     """
     header = _header(parts)
     if header.spec is not None:
-        _require_spec_fields(parts, header.spec)
+        parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
     files = tuple(dict.fromkeys(file for part in parts for file in part.trace.files or (part.file,)))
     traces = [part.trace for part in parts]
     parts.clear()
@@ -69,7 +68,7 @@ def joined(parts: list[Part], why: str, packed_from: int | None = None, *, rotat
         spans = [span for trace in traces for span in trace.spans]
         traces.clear()
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
-        made = trace_of_spans(spans, name, ReadOptions(packed_from=packed_from), formats[0], chosen, unit)
+        made = trace_of_spans(spans, name, NO_OPTIONS, formats[0], chosen, unit)
         header = replace(header, nodes=made.header.nodes)
         return replace(
             made, header=header, notes=(why, *made.notes), files=files, spans=tuple(spans) if rotated else (), **unread
@@ -91,14 +90,16 @@ def joined(parts: list[Part], why: str, packed_from: int | None = None, *, rotat
     )
 
 
-def _require_spec_fields(parts: Sequence[Part], spec: str) -> None:
-    for part in parts:
-        if isinstance(part.trace.events, PackedEvents) and part.trace.events.unread:
-            raise TraceError(
-                _place(part),
-                f"its header names no spec, so the fields that {spec} needs were not kept",
-                f"name it for all files: --spec {spec}",
-            )
+def _with_spec_fields(part: Part, spec: str) -> Part:
+    """Restore the fields that only conformance reads, for a file whose own header names no spec."""
+    events = packed(part.trace.events).restored()
+    if events is None:
+        raise TraceError(
+            _place(part),
+            f"its header names no spec, so the fields that {spec} needs were not kept",
+            f"name it for all files: --spec {spec}",
+        )
+    return Part(part.file, replace(part.trace, events=events))
 
 
 def _events(traces: list[Trace], *, by_time: bool, rotated: bool) -> Sequence[Event]:
@@ -106,21 +107,13 @@ def _events(traces: list[Trace], *, by_time: bool, rotated: bool) -> Sequence[Ev
     timed = by_time or not any(
         rotated or kinds_of(trace.events, _CALLS).any() or not marks_of(trace.events, "time").all() for trace in traces
     )
-    whole = any(isinstance(trace.events, PackedEvents) for trace in traces)
-    packed = None
-    latest: list[Numbers] = []
+    latest = [np.maximum.accumulate(times_of(trace.events)) for trace in traces] if timed else []
+    events = packed(traces.pop(0).events)
     while traces:
-        part = traces.pop(0).events
-        part = part if isinstance(part, PackedEvents) else PackedEvents(part)
-        latest += [np.maximum.accumulate(part.numbers("time"))] if timed else []
-        if packed is None:
-            packed = part
-        else:
-            packed.absorb(part)
-    assert packed is not None  # there are at least two
+        events.absorb(packed(traces.pop(0).events))
     if timed:
-        packed.arrange(np.argsort(np.concatenate(latest), kind="stable"))
-    return packed if whole else tuple(packed)
+        events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
+    return events
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:
@@ -195,10 +188,10 @@ def resolve_restarts(
     events: Sequence[Event], nodes: Collection[str], *, rotated: bool = False
 ) -> tuple[Sequence[Event], tuple[str, ...]]:
     """Resolve restarted sequence numbers and clocks of the nodes that span several files; return events and notes."""
-    packed = events if isinstance(events, PackedEvents) else PackedEvents(events)
-    (names, node) = packed.nodes()
-    own = packed.own_entries()
-    seq = packed.numbers("seq")
+    events = packed(events)
+    (names, node) = events.nodes()
+    own = events.own_entries()
+    seq = events.numbers("seq")
     notes: tuple[str, ...] = ()
     several = np.isin(node, [at for at, name in enumerate(names) if name in nodes])
     if _has_duplicates(node[several], seq[several]):
@@ -214,9 +207,9 @@ def resolve_restarts(
         )
     clocked = several & (own > 0)
     if _has_duplicates(node[clocked], own[clocked]):
-        packed.forget_clocks()
+        events.forget_clocks()
         notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")
-    return packed if packed is events else tuple(packed), notes
+    return events, notes
 
 
 def _shown(nodes: Collection[str]) -> str:

@@ -5,11 +5,12 @@ Implicit sequence numbers and operation ids depend on the order, so they are rec
 
 from collections.abc import Sequence
 
+from dscheck.traces.arrays import np
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Event, TraceHeader
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import marks_of
+from dscheck.traces.packed_events import marks_of, packed, times_of
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."
@@ -58,7 +59,7 @@ def in_order_of_time(
         without = next((event for event in events if event.time is None), None)
         if without is not None:
             raise TraceError(without.place, MISSING_TIMESTAMP)
-        return *builder.in_order(sorted(events, key=lambda event: event.time or 0)), (SORTED,)
+        return *builder.in_order(packed(events).reordered(np.argsort(times_of(events), kind="stable"))), (SORTED,)
     if header.order == "per-node" and "seq" not in builder.given and newest_first(events):
-        return *builder.in_order(events[::-1]), (NEWEST_FIRST,)
+        return *builder.in_order(packed(events).reordered(np.arange(len(events))[::-1])), (NEWEST_FIRST,)
     return events, builder, ()

@@ -24,8 +24,7 @@ class ReadOptions:
         merge: whether several files are one run; None to detect it.
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
-        packed_from: the number of events from which they are stored as columns; None for never.
-        unread: event attributes that may be dropped to save memory, unless the header names a spec.
+        unread: event attributes that no check will read, unless the header names a spec.
     """
 
     pattern: str | None = None
@@ -37,7 +36,6 @@ class ReadOptions:
     merge: bool | None = None
     among_others: bool = False
     files: tuple[str, ...] = ()
-    packed_from: int | None = None
     unread: frozenset[str] = frozenset()
 
 

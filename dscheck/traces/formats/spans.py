@@ -215,7 +215,7 @@ def trace_of_spans(
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
     builder = EventBuilder()
-    events = EventList(options.packed_from, options.unread)
+    events = EventList(options.unread)
     messages, late = _messages(spans)
     for _, moment, place in sorted(_span_events(spans, messages), key=lambda each: each[0]):
         events.append(builder.event(moment, place))

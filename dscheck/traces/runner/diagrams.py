@@ -12,7 +12,7 @@ from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.writers.shiviz import described
 from dscheck.traces.linearizability.formatting import format_value
-from dscheck.traces.packed_events import PackedEvents, nodes_in
+from dscheck.traces.packed_events import nodes_in, packed
 from dscheck.traces.recorded_values import frozen
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_timestamp
@@ -29,6 +29,7 @@ _KINDS: Mapping[str, EventKind] = {"send": "send", "recv": "receive"}
 def with_diagrams(result: TraceResult, trace: Trace, drawn_from: int | None) -> TraceResult:
     """Attach a diagram to each rejection. Any other trace is drawn from the line `drawn_from`, unless that is None."""
     result = replace(result, findings=tuple(_with_timelines(finding, result.outcome) for finding in result.findings))
+    trace = replace(trace, events=packed(trace.events).restored() or trace.events)  # Labels show the unread fields.
     if result.outcome is not TraceOutcome.REJECTED:
         return result if drawn_from is None else _with_overview(result, trace, drawn_from)
     findings = tuple(
@@ -76,9 +77,7 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
 
 def _at_lines(trace: Trace, lines: set[int]) -> list[int]:
     """Return the positions of the events with the given line numbers, in any file."""
-    if isinstance(trace.events, PackedEvents):
-        return [int(at) for at in np.flatnonzero(np.isin(trace.events.lines(), list(lines)))]
-    return [at for at, event in enumerate(trace.events) if event.place.line in lines]
+    return [int(at) for at in np.flatnonzero(np.isin(packed(trace.events).lines(), list(lines)))]
 
 
 def _with_overview(result: TraceResult, trace: Trace, line: int) -> TraceResult:
@@ -200,9 +199,7 @@ def _chosen(trace: Trace, core: list[int]) -> set[int]:
 
 def _candidates(trace: Trace, core: list[int]) -> Iterable[tuple[int, Event]]:
     """Return a superset of the core's neighbours and message ends. Unpacking all events of a long trace is slow."""
-    events = trace.events
-    if not isinstance(events, PackedEvents):
-        return enumerate(events)
+    events = packed(trace.events)
     _, nodes = events.nodes()
     sequence_numbers = events.numbers("seq")
     positions = set(np.flatnonzero(events.messages_among({events[at].msg for at in core} - {None})).tolist())

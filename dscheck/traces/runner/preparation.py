@@ -9,7 +9,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.event import EVERYWHERE, Event, Trace
 from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.packed_events import CHECKED_VARIABLES, PACKED_FROM, EventList, marks_of
+from dscheck.traces.packed_events import CHECKED_VARIABLES, marks_of, packed
 from dscheck.traces.recorded_values import plain
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
@@ -112,7 +112,4 @@ def _field_value(name: str, value: Any) -> str | int | None:
 
 
 def _map_events(trace: Trace, change: Callable[[Event], Event]) -> Trace:
-    events = EventList(PACKED_FROM)
-    for event in trace.events:
-        events.append(change(event))
-    return replace(trace, events=events.events())
+    return replace(trace, events=packed(trace.events).mapped(change))

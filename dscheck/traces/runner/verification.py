@@ -29,7 +29,7 @@ from dscheck.traces.input_files import is_directory, trace_files
 from dscheck.traces.linearizability.objects.object_type import ModelError
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.packed_events import PACKED_FROM, nodes_in
+from dscheck.traces.packed_events import nodes_in, packed
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
@@ -94,7 +94,7 @@ class _Verification:
         options = self._options
         # Only conformance reads these fields. A reader keeps them anyway if the header names a spec.
         unread = frozenset[str]() if CONFORMANCE in options.checks or options.spec is not None else _CONFORMANCE_FIELDS
-        reading = replace(options.reading, packed_from=PACKED_FROM, unread=unread)
+        reading = replace(options.reading, unread=unread)
         runs = Runs(reading, len(sources), self._report_unreadable, options.format)
         try:
             self._load_named_spec()
@@ -129,7 +129,7 @@ class _Verification:
         """Return the executions in a source, or none if it cannot be read."""
         self._observer(_progress(_name_of(source), "reading"))
         if isinstance(source, Trace):
-            return (source,)
+            return (replace(source, events=packed(source.events)),)
         if is_directory(source):
             help_text = "check the path and its permissions, or name the files"
             self._errors.append(Unreadable(source, 0, "no trace file was found in this directory", help_text))

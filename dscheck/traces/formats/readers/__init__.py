@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 
 from dscheck.host.interpreter import gc_paused
@@ -25,7 +26,7 @@ from dscheck.traces.formats.readers import (
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
 from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.long_runs import collector_paused
-from dscheck.traces.packed_events import nodes_in
+from dscheck.traces.packed_events import nodes_in, packed
 
 # Detection tries the readers in this order.
 READERS: tuple[Reader, ...] = (
@@ -121,7 +122,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     reader, why = choose(source, name, options)
     try:
         with collector_paused(), gc_paused():  # collecting among millions of live events would take a third of the time
-            return reader.read(source, options, why)
+            return tuple(replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why))
     except TraceError as error:
         raise TraceError(error.place, error.message, error.help, why) from None
 

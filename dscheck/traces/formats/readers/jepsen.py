@@ -123,7 +123,7 @@ def read_log(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...
     """Read the history in a Jepsen log, skipping all other lines."""
     skipped = SkippedLines(source.name, permitted=True)
     history = _History(source.name, options, lambda text: _log_line(text, "", 0))
-    lines = irregular_lines(source.line_blocks(), source.name, Dialect.JEPSEN_LOG, history, options.packed_from)
+    lines = irregular_lines(source.line_blocks(), source.name, Dialect.JEPSEN_LOG, history)
     for number, line in lines:
         if (operation := _log_line(line, source.name, number)) is not None:
             history.add(operation, number)
@@ -187,7 +187,7 @@ class _History:
     """
 
     def __init__(self, file: str, options: ReadOptions, parse_line: Callable[[str], dict[str, Any] | None]) -> None:
-        self.events = EventList(options.packed_from, options.unread)
+        self.events = EventList(options.unread)
         self._file = file
         self._options = options
         self._parse_line = parse_line
@@ -201,7 +201,7 @@ class _History:
     ) -> None:
         """Add an operation per line. From the first line that is anything else, `parse_text` reads the rest."""
         blocks = source.line_blocks(limit_length=False)
-        lines = irregular_lines(blocks, self._file, dialect, self, self._options.packed_from)
+        lines = irregular_lines(blocks, self._file, dialect, self)
         for number, line in lines:
             if (operation := self._parse_line(line)) is not None:
                 self.add(operation, number)

@@ -84,7 +84,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         for number, record in objects_in_array(source.text(), source.name):
             reader.add(decoded(record, Place(source.name, number)), number)
     else:
-        reader.add_lines(irregular_lines(source.line_blocks(), source.name, Dialect.JSON, reader, options.packed_from))
+        reader.add_lines(irregular_lines(source.line_blocks(), source.name, Dialect.JSON, reader))
     return reader.finish()
 
 
@@ -190,7 +190,7 @@ class _NativeReader:
         self._header_notes = notes
         self._builder = EventBuilder() if header is None else EventBuilder(header.nodes, header.unit)
         has_spec = header is not None and header.spec is not None
-        self.events = EventList(self._options.packed_from, frozenset() if has_spec else self._options.unread)
+        self.events = EventList(frozenset() if has_spec else self._options.unread)
 
     def _finish_execution(self) -> None:
         if self._header is None and not len(self.events):

@@ -231,7 +231,7 @@ class MappedReader:
         hold whole operations are always sorted.
         """
         unread = frozenset[str]() if self.mapping.names_a_spec else self._options.unread
-        events = EventList(self._options.packed_from, unread)
+        events = EventList(unread)
         to_sort: list[tuple[dict[str, Any], Place]] = []
         operations: list[tuple[Endpoint, Endpoint]] = []
         for place, _, native in entries:
