@@ -8,10 +8,12 @@ from typing import Any
 from dscheck.options import setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.traces.causality.run_grouping import Runs, raised
+from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
 from dscheck.traces.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
 from dscheck.traces.input_files import trace_files
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
@@ -30,6 +32,9 @@ def read_trace(
     pattern: str | None = None,
     delimiter: str | None = None,
     skip_unmatched: bool = False,
+    time_zone: str | None = None,
+    year: int | None = None,
+    time_unit: TimeUnit | None = None,
 ) -> Trace:
     """Read one execution from a file in any supported format, or from several files of one run.
 
@@ -41,12 +46,16 @@ def read_trace(
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines between executions in a ShiViz log.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
+        time_zone: the zone of timestamps that name none, such as `UTC`, `+02:00` or `Europe/Berlin`.
+        year: the year in which a log begins whose dates have none.
+        time_unit: the unit of timestamps that are plain numbers: `s`, `ms`, `us` or `ns`.
 
     Raises:
         TraceError: a file cannot be read.
         ValueError: there are several executions; use `read_traces`.
     """
-    options = _reading(mapping, pattern, delimiter, skip_unmatched=skip_unmatched, merge=merge)
+    times = TimeDefaults(time_zone, year, time_unit)
+    options = _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge)
     traces, apart = _read(path, format, options)
     if len(traces) == 1:
         return traces[0]
@@ -64,13 +73,19 @@ def read_traces(
     pattern: str | None = None,
     delimiter: str | None = None,
     skip_unmatched: bool = False,
+    time_zone: str | None = None,
+    year: int | None = None,
+    time_unit: TimeUnit | None = None,
 ) -> tuple[Trace, ...]:
     """Read all executions in one or several files. The arguments are those of `read_trace`.
 
     Raises:
         TraceError: a file cannot be read.
     """
-    return _read(path, format, _reading(mapping, pattern, delimiter, skip_unmatched=skip_unmatched, merge=merge))[0]
+    times = TimeDefaults(time_zone, year, time_unit)
+    return _read(
+        path, format, _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge)
+    )[0]
 
 
 def _names(path: FileName | Iterable[FileName]) -> list[str]:
@@ -87,14 +102,23 @@ def _read(path: FileName | Iterable[FileName], form: str | None, options: ReadOp
 
 
 def _reading(
-    mapping: str | None, pattern: str | None, delimiter: str | None, *, skip_unmatched: bool, merge: bool | None
+    mapping: str | None,
+    pattern: str | None,
+    delimiter: str | None,
+    times: TimeDefaults,
+    *,
+    skip_unmatched: bool,
+    merge: bool | None,
 ) -> ReadOptions:
+    if problem := times.problem():
+        raise WrongQuestion(problem)
     return ReadOptions(
         pattern=pattern,
         delimiter=delimiter,
         mapping=mapping,
         unmatched="skip" if skip_unmatched else None,
         merge=merge,
+        times=times,
     )
 
 
@@ -133,6 +157,9 @@ def verify(
     pattern: str | None = None,
     delimiter: str | None = None,
     skip_unmatched: bool = False,
+    time_zone: str | None = None,
+    year: int | None = None,
+    time_unit: TimeUnit | None = None,
 ) -> TraceReport:
     """Run the trace checks on logs, histories or recorded events.
 
@@ -180,19 +207,25 @@ def verify(
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines between executions in a ShiViz log.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
+        time_zone: the zone of timestamps that name none, such as `UTC`, `+02:00` or `Europe/Berlin`.
+        year: the year in which a log begins whose dates have none.
+        time_unit: the unit of timestamps that are plain numbers: `s`, `ms`, `us` or `ns`.
 
     Returns:
         The report, which prints as on the command line. It also lists the files that could not be read.
 
     Raises:
-        WrongQuestion: the name of a check, model or delivery guarantee is unknown.
+        WrongQuestion: the name of a check, model, delivery guarantee or time zone is unknown.
         TraceError: one of the dicts is not a valid event.
     """
+    times = TimeDefaults(time_zone, year, time_unit)
     options = VerifyOptions(
         checks=((checks,) if isinstance(checks, str) else tuple(checks or ()))
         + (("could-precede",) if could_precede is not None else ()),
         format=format,
-        reading=replace(_reading(mapping, pattern, delimiter, skip_unmatched=skip_unmatched, merge=merge), order=order),
+        reading=replace(
+            _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge), order=order
+        ),
         spec=None if spec is None else fspath(spec),
         spec_check=check,
         constants=setting_texts(constants),

@@ -19,6 +19,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Trace
 from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.formats.readers import read_traces
+from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, shiviz
 from dscheck.traces.input_files import trace_files
 from dscheck.traces.runner.verification import unreadable
@@ -62,10 +63,10 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
 
 
 def _moved(trace: Trace, file: str, folder: Path) -> Trace:
-    """Rewrite the spec paths in a header relative to the output directory."""
+    """Rewrite the spec paths in a header relative to the output directory, and add the time bases."""
 
     def named(spec: str) -> str:
         resolved = resolve_spec_path(file, spec)
         return path_relative_to(folder, resolved) if Path(resolved).is_file() else spec
 
-    return replace(trace, header=with_specs(trace.header, named))
+    return replace(trace, header=with_specs(header_with_time_bases(trace), named))

@@ -11,6 +11,7 @@ from dscheck.cli.console import os_error_text
 from dscheck.traces.event import ORDERS
 from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
 
 _FORMATS = ", ".join(reader.name for reader in READERS)
 READING_OPTIONS = (
@@ -38,6 +39,9 @@ READING_OPTIONS = (
         type=click.Choice(ORDERS),
         help="Order of the lines: real time (total), causes first (causal), or only within each node (per-node).",
     ),
+    click.option("--time-zone", metavar="ZONE", help="Zone of timestamps that name none: UTC, +02:00, Europe/Berlin."),
+    click.option("--year", type=int, metavar="YEAR", help="Year in which a log begins whose dates have none."),
+    click.option("--time-unit", type=click.Choice(TIME_UNITS), help="Unit of timestamps that are plain numbers."),
     click.option(
         "--merge/--separate",
         default=None,
@@ -53,8 +57,11 @@ def reading_from(given: Mapping[str, Any]) -> ReadOptions:
     """Build the reading options from the values of `READING_OPTIONS`.
 
     Raises:
-        click.UsageError: the mapping file cannot be read.
+        click.UsageError: the mapping file cannot be read, or the zone or year is invalid.
     """
+    times = TimeDefaults(given["time_zone"], given["year"], given["time_unit"])
+    if problem := times.problem():
+        raise click.UsageError(problem)
     mapping: Path | None = given["mapping"]
     text = None
     if mapping is not None:
@@ -71,6 +78,7 @@ def reading_from(given: Mapping[str, Any]) -> ReadOptions:
         mapping=text,
         unmatched="skip" if given["skip_unmatched"] else None,
         merge=given["merge"],
+        times=times,
         mapping_file="mapping" if mapping is None else str(mapping),
     )
 

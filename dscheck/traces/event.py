@@ -179,10 +179,12 @@ class TimeBase:
         scale: describes the origin and unit of the timestamps, such as `UTC` or `local time without a year`. The
             timestamps of two nodes prove an order only if their scales are equal. Otherwise they are on one axis by
             a guess, which may reject a trace but never accept it.
+        period: the nanoseconds after which the format repeats itself, such as a day; 0 if it never does.
     """
 
     resolution: int = 1
     scale: str = ""
+    period: int = 0
 
 
 @record
@@ -201,6 +203,8 @@ class Trace:
         unparsed: one sentence for each group of skipped lines that may be events. Such a trace is never accepted.
         advice: a draft mapping file, shown when the checks cannot interpret the trace.
         time_bases: the time base of each node. A node without an entry has `TimeBase()`.
+        has_header: a header of the native format declares it to be one execution.
+        is_guessed: the fields of a service log were recognized by their names, so the report names the nodes found.
     """
 
     name: str
@@ -214,4 +218,6 @@ class Trace:
     skipped: int = 0
     unparsed: tuple[str, ...] = ()
     advice: str = ""
-    time_bases: Mapping[str, TimeBase] = field(default_factory=dict)
+    time_bases: Mapping[str, TimeBase] = field(default_factory=dict, compare=False)
+    has_header: bool = field(default=False, compare=False)
+    is_guessed: bool = field(default=False, compare=False)

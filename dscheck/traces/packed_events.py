@@ -18,7 +18,7 @@ from typing import Any, NamedTuple, overload
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.event import Event, Place, draft, finished
-from dscheck.traces.recorded_values import SCALAR_TYPES
+from dscheck.traces.recorded_values import SCALAR_TYPES, exact_number
 
 PACKED_FROM = 50_000
 MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
@@ -170,7 +170,7 @@ class _Values:
 def _json_decoder() -> Callable[[bytes], Any]:
     import msgspec
 
-    return msgspec.json.Decoder().decode
+    return msgspec.json.Decoder(float_hook=exact_number).decode
 
 
 class PackedEvents(Sequence[Event]):

@@ -5,9 +5,11 @@ enum members and dataclasses, which `plain` converts.
 """
 
 import json
+import math
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import fields, is_dataclass
+from decimal import Decimal
 from enum import Enum
 from numbers import Integral
 from typing import Any
@@ -52,6 +54,7 @@ class Truth(Enum):
         return self.name.lower()
 
 
+_EXACT_DIGITS = 15  # a double distinguishes all decimal numbers of this length
 SCALAR_TYPES = frozenset({type(None), int, str})  # common types whose values are equal only if they are the same
 _PLAIN = frozenset({type(None), bool, int, float, str, list, tuple, dict, set, frozenset, Tuple, Map, Record})
 _COLLECTIONS: tuple[tuple[type, Callable[[Any], Any]], ...] = (
@@ -59,6 +62,27 @@ _COLLECTIONS: tuple[tuple[type, Callable[[Any], Any]], ...] = (
     (AbstractSet, frozenset),
     (Mapping, dict),
 )
+
+
+def exact_number(text: str) -> float | str:
+    """Parse a number with a fraction or an exponent. One that a double would round stays a string, with all digits.
+
+    Otherwise two different recorded values could be equal.
+
+    Raises:
+        ValueError: it is too large for a double.
+    """
+    value = float(text)
+    if not math.isfinite(value):
+        raise ValueError(f"{text} is too large a number")
+    if (value and len(text) <= _EXACT_DIGITS) or repr(value) == text:
+        return value
+    written = Decimal(text)
+    digits = "".join(map(str, written.as_tuple().digits)).rstrip("0")
+    # C and Java may print a double with more digits than it needs.
+    if not digits or written in (Decimal(repr(value)), Decimal(f"{value:.{len(digits) - 1}e}")):
+        return value
+    return text if "e" in text.lower() else text.rstrip("0").removesuffix(".")
 
 
 def frozen(value: Any) -> Hashable:

@@ -23,18 +23,19 @@ from dscheck.record import record
 from dscheck.traces.durations import in_unit
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 
 SIDECAR = ".trace.toml"
 RECORDED = (".trace.jsonl", ".trace.jsonl.gz")
 _OUTCOMES = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
-_TEXTS = ("spec", "check", "expect", "by", "model", "format", "mapping", "trace")
+_TEXTS = ("spec", "check", "expect", "by", "model", "format", "mapping", "trace", "time_zone", "time_unit")
 _DURATIONS = ("skew", "delay_min", "delay_max", "lease")
 _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
 _TABLES = ("set", "nodes", "words")
-_KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "initial")
+_KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
 _KEY = re.compile(rf"^\s*(?:\[\s*)?(?:{'|'.join(_KEYS)})\s*[]=]", re.MULTILINE)
 _MAX_HEADER_LENGTH = 1 << 22  # In characters.
 _HEADER_KEYS = ("expect", "by", "line", "hidden", "ignored")  # The trace reader handles the other header keys.
@@ -123,6 +124,9 @@ def _expected(
     spec = None if "spec" not in table else str(shown.parent / table["spec"])
     mapping = None if "mapping" not in table else shown.parent / table["mapping"]
     numbers: dict[str, Any] = {name: table.get(name) for name in _NUMBERS if name != "line"}
+    times = TimeDefaults(table.get("time_zone"), table.get("year"), table.get("time_unit"))
+    if problem := times.problem():
+        raise WrongSidecar(f"{shown}: {problem}")
     options = VerifyOptions(
         checks=tuple(table.get("checks", ())),
         format=table.get("format"),
@@ -130,6 +134,7 @@ def _expected(
             mapping=None if mapping is None else mapping.read_text("utf-8"),
             mapping_file=str(mapping or "mapping"),
             merge=len(traces) > 1 or None,
+            times=times,
         ),
         spec=spec,
         spec_check=table.get("check"),
@@ -176,7 +181,7 @@ def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
         texts = isinstance(value, list) and all(isinstance(item, str) for item in value)
         kinds = {
             **dict.fromkeys(_TEXTS, ("a string", isinstance(value, str))),
-            **dict.fromkeys(_NUMBERS, ("a number", isinstance(value, int) and not isinstance(value, bool))),
+            **dict.fromkeys((*_NUMBERS, "year"), ("a number", isinstance(value, int) and not isinstance(value, bool))),
             **dict.fromkeys(_LISTS, ("a list of strings", texts)),
             **dict.fromkeys(_TABLES, ("a table", isinstance(value, dict))),
             "trace": ("a string, or a list of strings", isinstance(value, str) or (texts and bool(value))),
@@ -229,7 +234,7 @@ def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | None) -
         yield from ("--from", table["format"])
     if "initial" in table:
         yield from ("--initial", json.dumps(table["initial"]))
-    for name in ("model", "skew", "drift_ppm", "delay_min", "delay_max", "lease"):
+    for name in ("model", "skew", "drift_ppm", "delay_min", "delay_max", "lease", "time_zone", "year", "time_unit"):
         if name in table:
             yield from (f"--{name.replace('_', '-')}", str(table[name]))
 

@@ -6,12 +6,13 @@ elements and map keys are converted to hashable values.
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Place
 from dscheck.traces.formats.json_text import CUT_OFF
-from dscheck.traces.recorded_values import Map, frozen
+from dscheck.traces.recorded_values import Map, exact_number, frozen
 
 _TOKEN = re.compile(
     r"""[\s,]*(?:
@@ -147,7 +148,8 @@ def _atom(kind: str, written: str) -> Any:
     if written in _CONSTANTS:
         return _CONSTANTS[written]
     if _FLOAT.fullmatch(written) and len(written) < _MAX_FLOAT_LENGTH:
-        return float(written.rstrip("M"))
+        with suppress(ValueError):  # a number beyond the range of doubles stays a string too
+            return exact_number(written.rstrip("M"))
     return written  # a symbol, or a number that Python has no literal for, such as 1/2
 
 

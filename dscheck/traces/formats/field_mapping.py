@@ -31,7 +31,13 @@ from dscheck.traces.formats.header_fields import (
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.log_pattern import put
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.timestamps import date_in_nanoseconds, seconds_in_nanoseconds
+from dscheck.traces.formats.timestamps import (
+    NO_DEFAULTS,
+    Seconds,
+    TimeDefaults,
+    date_in_nanoseconds,
+    seconds_in_nanoseconds,
+)
 from dscheck.traces.formats.whole_operations import FIELDS_OF_OPERATIONS
 
 _MAX_NOTES = 12
@@ -94,7 +100,13 @@ _SETTINGS = {
     "unmatched": ("skip", "refuse"),
     "sort": ("time",),
     "messages": ("in-order",),
+    "time_zone": (),
+    "year": (),
+    "time_unit": (),
 }
+_TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
+_TIME_FIELDS = ("ts", "call", "return")
+_FIELDS_OF_GROUPS = ("role", "term", "lock", "hold", "f", "key", "value")
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
@@ -169,6 +181,22 @@ class FieldMapping:
     messages: str | None = None
     file: str = "mapping"
     fields: frozenset[str] = frozenset()
+    times: TimeDefaults = NO_DEFAULTS
+
+    @property
+    def source_keys(self) -> frozenset[str]:
+        """The keys of a record at which the paths of the rules begin."""
+        rules = (*self.rules, *((self.keep,) if self.keep else ()))
+        return frozenset(rule.lines[0].path for rule in rules)
+
+    def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
+        """Return the mapping with a rule such as `lock = lock` for each such group of a pattern that it never uses."""
+        used = {word for rule in self.rules for word in re.findall(r"\w+", rule.lines[0].text)} | self.source_keys
+        names = [name for name in groups if name in _FIELDS_OF_GROUPS and name not in used and not self.is_partial]
+        rules = [_rule(name, name, Place(self.file, 0)) for name in names]
+        for rule in rules:
+            rule.lines[0].fits = True  # it is on no line that could be reported
+        return replace(self, rules=(*self.rules, *rules), fields=self.fields.union(names))
 
     @property
     def is_partial(self) -> bool:
@@ -266,7 +294,12 @@ def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
             raise TraceError(place, f"expected `field = path`, found {shortened(line)}")
         name = match["name"]
         value = match["value"]
-        if name in _SETTINGS:
+        if name in _TIME_SETTINGS:
+            setting_value = constant(value) if name == "year" else value
+            settings["times"] = replace(settings.get("times", NO_DEFAULTS), **{_TIME_SETTINGS[name]: setting_value})
+            if problem := settings["times"].problem():
+                raise TraceError(place, problem)
+        elif name in _SETTINGS:
             if _SETTINGS[name] and value not in _SETTINGS[name]:
                 raise TraceError(place, f"`{name}` is {shortened(value)}, not one of {', '.join(_SETTINGS[name])}")
             settings[name] = value
@@ -313,7 +346,26 @@ def _rule(name: str, value: str, place: Place) -> Rule:
     if part and not may_be_a_path(part):
         held = setting(part, value, place)
         return Rule(target, None, lambda _, __: held, (), lines)
+    function = _FUNCTION.fullmatch(value)
+    if target in _TIME_FIELDS and function and function[1] != "own" and " + " not in value:
+        return Rule(target, kind, _timestamp(function[1], _path(function[2], place)), (), lines)
     return Rule(target, kind, _joined([_term(word.strip(), place) for word in value.split(" + ")]), (), lines)
+
+
+def _timestamp(function: str, look_up: Term) -> Term:
+    """Validate the argument of `date` or `seconds`, but leave it to the reader, which keeps its resolution and zone."""
+
+    def written(of: Mapping[str, Any], node: str) -> Any:
+        found = look_up(of, node)
+        if found is ABSENT:
+            return found
+        if function == "date":
+            date_in_nanoseconds(found)
+            return found
+        seconds_in_nanoseconds(found)
+        return Seconds(found)
+
+    return written
 
 
 def _joined(terms: list[Term]) -> Term:

@@ -16,7 +16,7 @@ from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.numbering import OPERATION_KINDS, Pairing, numbered
 from dscheck.traces.formats.tagged_values import decode
-from dscheck.traces.formats.timestamps import TimestampParser
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser
 from dscheck.traces.packed_events import ABSENT, EventColumns, PackedEvents
 
 KINDS: tuple[EventKind, ...] = ("internal", "send", "recv", "invoke", "ok", "fail", "info")
@@ -271,8 +271,8 @@ class EventBuilder:
         unknown: the first location of each field that is not native.
     """
 
-    def __init__(self, nodes: tuple[str, ...] = (), unit: str = "ns") -> None:
-        self.times = TimestampParser(".")
+    def __init__(self, nodes: tuple[str, ...] = (), unit: str = "ns", times: TimeDefaults = NO_DEFAULTS) -> None:
+        self.times = TimestampParser(".", times)
         self._times_are_whole = False
         self._unit = unit
         self.given: set[str] = set()
@@ -289,7 +289,7 @@ class EventBuilder:
         """
         time = record.get("ts")
         if time is not None and not (self._times_are_whole and time.__class__ is int):
-            record = {**record, "ts": self._time(time, place)}
+            record = {**record, "ts": self._time(time, place, record.get("node"))}
         event_draft = draft(place)
         name = ""
         value = None
@@ -358,8 +358,12 @@ class EventBuilder:
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
         return (f"No check reads {', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}.",) if descriptions else ()
 
-    def _time(self, value: Any, place: Place) -> int:
-        time = self.times.read("ts", value, place)
+    def other_spellings(self) -> list[tuple[str, Place]]:
+        """Return each unread field that differs from a native one only in case, with its first location."""
+        return [(name, place) for name, place in self.unknown.items() if name.lower() in FIELDS]
+
+    def _time(self, value: Any, place: Place, node: object) -> int:
+        time = self.times.read("ts", value, place, node)
         self._times_are_whole = self.times.are_whole
         if time and not self._times_are_whole and self._unit != "ns":
             message = f"`ts` holds {shortened(str(value))}, where the header says that times are in {self._unit}"

@@ -23,6 +23,7 @@ from dscheck.traces.formats.draft_mapping import rule_length
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.spans import trace_of_spans
+from dscheck.traces.formats.time_bases import in_common_unit, joined_time_bases
 from dscheck.traces.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 
 _CALLS = ("invoke", "ok", "fail", "info")
@@ -50,6 +51,7 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
         TraceError: two headers conflict, or one names a spec whose fields were dropped when another file was
             read.
     """
+    parts[:] = map(Part, [part.file for part in parts], in_common_unit([part.trace for part in parts]))
     header = _header(parts)
     if header.spec is not None:
         parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
@@ -63,6 +65,8 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
         "skipped": sum(trace.skipped for trace in traces),
         "unparsed": tuple(sentence for trace in traces for sentence in trace.unparsed),
         "advice": max((trace.advice for trace in traces), key=rule_length),
+        "has_header": all(trace.has_header for trace in traces),
+        "is_guessed": any(trace.is_guessed for trace in traces),
     }
     if len(formats) == 1 and all(trace.spans for trace in traces):  # messages connect spans of different files
         spans = [span for trace in traces for span in trace.spans]
@@ -74,6 +78,8 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
             made, header=header, notes=(why, *made.notes), files=files, spans=tuple(spans) if rotated else (), **unread
         )
     notes = (why, *dict.fromkeys(chain.from_iterable(trace.notes for trace in traces)))
+    unread["time_bases"], assumed = joined_time_bases(traces)
+    notes = (*notes, *assumed)
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}

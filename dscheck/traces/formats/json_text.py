@@ -1,7 +1,6 @@
 """JSON parsing with line numbers."""
 
 import json
-import math
 import re
 from collections.abc import Callable, Iterator
 from functools import cache
@@ -9,6 +8,7 @@ from typing import Any, NoReturn
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Place
+from dscheck.traces.recorded_values import exact_number
 
 CUT_OFF = "the file ends in the middle of a value; remove the incomplete record and close any open brackets"
 ONLY_RECORDS = "expected JSON here"
@@ -20,16 +20,10 @@ def _refuse_constant(name: str) -> NoReturn:
     raise ValueError(f"{name} is not a JSON number")
 
 
-def _finite(text: str) -> float:
-    value = float(text)
-    if not math.isfinite(value):
-        raise ValueError(f"{text} is too large a number")
-    return value
-
-
-DECODER = json.JSONDecoder(parse_constant=_refuse_constant, parse_float=_finite)
+DECODER = json.JSONDecoder(parse_constant=_refuse_constant, parse_float=exact_number)
 # Python's `json.dumps` writes NaN and Infinity. They become strings, which are equal to themselves and can be saved.
-RECORD_DECODER = json.JSONDecoder(parse_constant=str, parse_float=_finite)
+RECORD_DECODER = json.JSONDecoder(parse_constant=str, parse_float=exact_number)
+_MEMBERS_DECODER = json.JSONDecoder(parse_constant=str, parse_float=exact_number, object_pairs_hook=tuple)
 
 
 @cache
@@ -41,7 +35,7 @@ def fast_decode() -> Callable[[str | bytes], Any]:
     """
     import msgspec
 
-    decode: Callable[[str | bytes], Any] = msgspec.json.Decoder().decode
+    decode: Callable[[str | bytes], Any] = msgspec.json.Decoder(float_hook=exact_number).decode
     return decode
 
 
@@ -71,6 +65,18 @@ def object_or_none(text: str) -> dict[str, Any] | None:
         except (ValueError, RecursionError):
             return None
     return value if isinstance(value, dict) else None
+
+
+def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any]]:
+    """Return two of the values of each key that a JSON object gives several. `parsed` is the object."""
+    if text.count('":') + text.count('" :') <= len(parsed):
+        return {}
+    first: dict[str, Any] = {}
+    try:
+        members = _MEMBERS_DECODER.decode(text.strip("\0"))
+    except (ValueError, RecursionError):  # only msgspec can parse it
+        return {}
+    return {key: (first[key], value) for key, value in members if first.setdefault(key, value) != value}
 
 
 def starts_array_of_objects(head: str) -> bool:

@@ -11,7 +11,7 @@ from typing import Any
 
 from dscheck.spelling import closest
 from dscheck.traces.formats.fields import FIELDS, KINDS, is_valid, typed
-from dscheck.traces.formats.log_lines import TEXT, TIME, TextRecord
+from dscheck.traces.formats.log_lines import TEXT, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.log_pattern import put
 from dscheck.traces.formats.whole_operations import FIELDS_OF_OPERATIONS
 
@@ -24,8 +24,8 @@ ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking
 TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 
 _ROLE = re.compile(rf"\s*(?:<?\w+\.|state_?|role_?)?(?:pre-?)?(?:{ROLE_WORDS})\s*", re.IGNORECASE)
-_LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
-_NESTED_FIELDS = ("fields", "extra", "attributes")
+LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
+NESTED_FIELDS = ("fields", "extra", "attributes")
 _TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
 _ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
@@ -34,10 +34,16 @@ _ALIASES = {
     "msg": ("msgid", "messageid"),
     "value": ("result",),
 }
+_DOTTED_FIELDS = ("vars.", "vars_before.", "args.", "vc.", "vv.")
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
+# Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
+_ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
+_INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time"})
+_DATE_OR_UNIX_TIME = re.compile(r"\d:\d\d|\d{10}|\de\+?\d")
 
 
+@lru_cache(maxsize=4096)
 def normalized(key: str) -> str:
     """Return a key without case and separators, so that `nodeId`, `node_id` and `node.id` are equal."""
     return key.lower().replace("_", "").replace("-", "").replace(".", "")
@@ -64,16 +70,47 @@ def uninterpreted_text(record: Mapping[str, Any]) -> str:
     return " ".join([message_text(record), *(str(value) for value in record.values() if isinstance(value, dict))])
 
 
-def lift_nested_fields(record: dict[str, Any]) -> None:
-    """Copy the fields that some loggers put in a nested object to the top level of the record."""
-    for key in _NESTED_FIELDS:
+def is_interpreted(key: str) -> bool:
+    """Return whether a key may give an event one of its fields."""
+    return key in _INTERPRETED or normalized(key) in _INTERPRETED or key.startswith(_DOTTED_FIELDS)
+
+
+def lift_nested_fields(record: LogRecord) -> bool:
+    """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
+    if isinstance(record, TextRecord):
+        return False
+    size = len(record)
+    for key in NESTED_FIELDS:
         if isinstance(nested := record.get(key), dict):
             for name, value in nested.items():
-                record.setdefault(name, value)
+                record.add_default(name, value)
+    spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
+    for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
+        if isinstance(span, dict) and "name" in span:
+            for name, value in span.items():
+                if name != "name":
+                    record.add_context(name, value)
+    return len(record) > size
+
+
+def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
+    """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
+    for key, known in _other_spellings(tuple(record), mapped_keys):
+        record.add_default(known, record[key])
+        if key in record.following:
+            record.following = {known: record.following[key], **record.following}
+
+
+@lru_cache(maxsize=1024)
+def _other_spellings(keys: tuple[str, ...], mapped_keys: frozenset[str]) -> list[tuple[str, str]]:
+    known = {key.lower(): key for key in (*_ANY_CASE, *sorted(mapped_keys))}
+    return [(key, known[key.lower()]) for key in keys if key not in mapped_keys and known.get(key.lower(), key) != key]
 
 
 def is_from_logger(record: Mapping[str, Any]) -> bool:
     """Return whether a JSON record follows the conventions of a logging library rather than the native format."""
+    if _other_spellings(tuple(record), frozenset()):
+        return True
     if "node" not in record:
         return EVENT_FIELDS.isdisjoint(record)
     if not aliases_in(record).keys().isdisjoint(("role", "term")):
@@ -104,6 +141,8 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "term":
             has_role = "role" in record or "role" in aliases
             return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
+        case "timestamp":  # next to the timestamp of the line, `time=12` is a duration
+            return key == TIME or TIME not in record or _DATE_OR_UNIX_TIME.search(str(record[key])) is not None
         case "msg":
             return record.get("kind") in ("send", "recv")
         case "value":
@@ -125,41 +164,28 @@ def _alias_candidates(keys: tuple[str, ...]) -> list[tuple[str, str]]:
     ]
 
 
-class LogFields:
-    """Translates the records of one log to native records, and remembers which aliases it used."""
-
-    def __init__(self) -> None:
-        self._used_aliases: dict[str, str] = {}
-
-    def native_record(self, record: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the native fields of a record. All other keys are kept under `other`."""
-        untyped = isinstance(record, TextRecord)
-        aliases = aliases_in(record)
-        renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
-        self._used_aliases.update({key: field for field, key in aliases.items() if field != "timestamp"})
-        native: dict[str, Any] = {}
-        other: dict[str, Any] = {}
-        for key, written in renamed.items():
-            if written is None or key.startswith("@"):
-                continue
-            if not _is_native(key, renamed):
-                other[key] = typed("value", written) if untyped and written.isdecimal() else written
-                continue
-            value = typed(key, written, written_as_text=untyped) if isinstance(written, str) else written
-            if key in _COMMON_WORDS and not is_valid(key, value):
-                other[key] = written
-            else:
-                put(native, key, value)
-        if isinstance(other.get("other"), dict):
-            other.update(other.pop("other"))
-        native["other"] = other
-        return native
-
-    def notes(self) -> tuple[str, ...]:
-        """Return a note that lists the aliases that were used."""
-        if not self._used_aliases:
-            return ()
-        return (f"Read {', '.join(f'`{key}` as `{field}`' for key, field in self._used_aliases.items())}.",)
+def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the native fields of a record. All other keys are kept under `other`."""
+    untyped = isinstance(record, TextRecord)
+    aliases = aliases_in(record)
+    renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
+    native: dict[str, Any] = {}
+    other: dict[str, Any] = {}
+    for key, written in renamed.items():
+        if written is None or key.startswith("@"):
+            continue
+        if not _is_native(key, renamed):
+            other[key] = typed("value", written) if untyped and written.isdecimal() else written
+            continue
+        value = typed(key, written, written_as_text=untyped) if isinstance(written, str) else written
+        if key in _COMMON_WORDS and not is_valid(key, value):
+            other[key] = written
+        else:
+            put(native, key, value)
+    if isinstance(other.get("other"), dict):
+        other.update(other.pop("other"))
+    native["other"] = other
+    return native
 
 
 def _is_native(key: str, record: Mapping[str, Any]) -> bool:
@@ -169,12 +195,12 @@ def _is_native(key: str, record: Mapping[str, Any]) -> bool:
     if key == "kind":
         return "f" in record or _resembles_kind(str(record[key]).lower())
     if "." in key:
-        return key.startswith(("vars.", "vars_before.", "args.", "vc.", "vv."))
+        return key.startswith(_DOTTED_FIELDS)
     return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in record)
 
 
 def _has_level(record: Mapping[str, Any]) -> bool:
-    return any(key in record for key in _LEVEL_KEYS)
+    return any(key in record for key in LEVEL_KEYS)
 
 
 @lru_cache(maxsize=256)

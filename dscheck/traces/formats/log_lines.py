@@ -8,10 +8,14 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 import ast
 import re
 import warnings
+from collections.abc import Mapping
 from typing import Any
 
-from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.event import NOTHING
+from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.key_values import DamagedLine, pairs_in
 from dscheck.traces.formats.tagged_values import encode
+from dscheck.traces.formats.timestamps import DATE_PATTERN
 
 FILE = "@file"
 CONTAINER = "@container"
@@ -23,24 +27,13 @@ _COMPOSE_PREFIX = re.compile(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
 _KUBECTL_PREFIX = re.compile(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
 # Written by `--timestamps`, and with the stream by CRI runtimes.
 _RUNTIME_TIME = re.compile(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7,9}(?:Z|[+-]\d\d:\d\d)) (?:std(?:out|err) [FP] )?")
-_CLOCK = r"\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d| UTC)?"
-_DAY = r"\d{4}[-/]\d\d[-/]\d\d[T ]|[IWEF]\d{4}(?:\d{4})? |[A-Z][a-z]{2} +\d\d? |\d\d [A-Z][a-z]{2} \d{4} "
-_TIMESTAMP = re.compile(rf"\[?((?:{_DAY})?{_CLOCK}|\d{{10}}(?:\d{{3}}){{0,3}}(?:\.\d+)?)\]?[,:]?\s+")
+_TIMESTAMP = re.compile(rf"\[?({DATE_PATTERN}|\d{{10}}(?:\d{{3}}){{0,3}}(?:\.\d+)?)(?:\][,:]?\s*|[,:]?\s+)", re.ASCII)
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|panic"
 _LEVEL = re.compile(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = re.compile(r"[-|>:]++\s+")
 _NAME = re.compile(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
-_PAIR = re.compile(
-    r"""(?<![^\s,;(\[{])([A-Za-z_@][\w.@/-]*+)=
-    ("(?:[^"\\]++|\\.)*+" | '(?:[^'\\]++|\\.)*+' | \[(?:[^\[\]]++|\[[^\[\]]*+\])*+\] | \{[^{}]*+\}
-     | (?:[^\s,;]++|[,;](?![A-Za-z_]\w*+=))*+)""",
-    re.VERBOSE,
-)
-# In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
-_PADDED_VALUE = re.compile(r"\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
 _OBJECT_START = re.compile(r"""(?<![^\s:])\{\s*+["']""")
 _OBJECT_MEMBER = re.compile(r'[{,] ?"\w+" ?:')
-_LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "True": "true", "False": "false"}
 _TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = re.compile(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _STACK_LINE = re.compile(
@@ -50,12 +43,43 @@ _STACK_LINE = re.compile(
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
 
-class TextRecord(dict[str, Any]):
+class LogRecord(dict[str, Any]):
+    """A record that remembers where its line could be read in another way.
+
+    Attributes:
+        conflicts: two of the values of each key that has several.
+        following: for each key of a `key=value` pair, the words that may be the rest of its value.
+    """
+
+    conflicts: Mapping[str, tuple[Any, Any]] = NOTHING
+    following: Mapping[str, str] = NOTHING
+
+    def add(self, key: str, value: Any) -> None:
+        """Set a key that the line may have set before. The later value wins, unless it is null."""
+        earlier = self.get(key)
+        if earlier is not None and value is not None and str(earlier).lower() != str(value).lower():
+            self.conflicts = {**self.conflicts, key: (earlier, value)}
+        self[key] = earlier if value is None else value
+
+    def add_default(self, key: str, value: Any) -> None:
+        """Like `add`, but the earlier value wins."""
+        own = self.get(key)
+        self[key] = value
+        self.add(key, own)
+
+    def add_context(self, key: str, value: Any) -> None:
+        """Set a key from a span around the event, after the event's own fields and those of inner spans.
+
+        The innermost value is the current one. An inner `node` may be a peer, though, so it stays a conflict.
+        """
+        if self.get(key) is None:
+            self[key] = value
+        elif key.lower().startswith("node"):
+            self.add_default(key, value)
+
+
+class TextRecord(LogRecord):
     """A record from a format without types: `term=2` has the string value "2"."""
-
-
-class DamagedLine(ValueError):
-    """A line starts a JSON object or a quoted value, and does not finish it."""
 
 
 class StackTraces:
@@ -98,7 +122,7 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     return fields, line
 
 
-def parse_line(line: str) -> dict[str, Any]:
+def parse_line(line: str) -> LogRecord:
     """Parse a line without its container prefix.
 
     >>> parse_line('10:00:01 INFO raft: elected term=2 by="a b"')
@@ -117,11 +141,35 @@ def parse_line(line: str) -> dict[str, Any]:
     preamble, text = _split_preamble(line)
     start = _OBJECT_START.search(text)
     if start and (record := _object(text[start.start() :])) is not None:
-        text = text[: start.start()].rstrip()
-        return {**preamble, TEXT: text, **_pairs(text), **record}
+        before = _text_record(preamble, text[: start.start()].rstrip())
+        record.conflicts = {**before.conflicts, **record.conflicts}
+        record.following = before.following
+        for key, value in before.items():
+            record.add_default(key, value)
+        return record
     if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
         raise DamagedLine
-    return TextRecord({**preamble, TEXT: text, **_pairs(text)})
+    return _text_record(preamble, text)
+
+
+def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
+    record = TextRecord(preamble)
+    record[TEXT] = text
+    if "=" not in text:
+        return record
+    record.following = following = {}
+    spans = []
+    for key, value, in_span, words in pairs_in(text):
+        if in_span:
+            spans.append((key, value))
+        elif key in record:
+            record.add(key, value)
+        else:
+            record[key] = value
+            following[key] = words
+    for key, value in reversed(spans):
+        record.add_context(key, value)
+    return record
 
 
 def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
@@ -146,35 +194,17 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
         message_start = position
 
 
-def _object(text: str) -> dict[str, Any] | None:
+def _object(text: str) -> LogRecord | None:
     """Parse a JSON object or the `repr` of a Python dict."""
     if not text.startswith("{'") or len(text) > _MAX_PYTHON_LITERAL:
-        return object_or_none(text)
+        if (members := object_or_none(text)) is None:
+            return None
+        record = LogRecord(members)
+        record.conflicts = repeated_keys(text, members)
+        return record
     try:
         with warnings.catch_warnings(action="ignore"):
             value = ast.literal_eval(text)
     except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
         return None
-    return {str(key): encode(item) for key, item in value.items()} if isinstance(value, dict) else None
-
-
-def _pairs(text: str) -> dict[str, str | None]:
-    if "=" not in text:
-        return {}
-    if "= " in text:
-        text = _PADDED_VALUE.sub(r"\1=", text)
-    return {key: _unquoted(value) for key, value in _PAIR.findall(text)}
-
-
-def _unquoted(value: str) -> str | None:
-    quote = value[:1]
-    if quote not in ('"', "'"):
-        value = value.rstrip(",;")
-        if not any(bracket in value for bracket in "([{"):
-            value = value.rstrip(")]}:")  # the pairs are enclosed: (role=leader, term=2)
-        return _LITERALS.get(value, value)
-    if len(value) == 1 or not value.endswith(quote):
-        raise DamagedLine
-    if "\\" in value and (escaped := object_or_none(f'{{"value":{value}}}')) is not None:
-        return str(escaped["value"])
-    return value[1:-1].replace("\\" + quote, quote)
+    return LogRecord({str(key): encode(item) for key, item in value.items()}) if isinstance(value, dict) else None

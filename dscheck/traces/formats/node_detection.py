@@ -16,6 +16,7 @@ _NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "server
 _CLIENT_KEYS = ("client", "clientid", "process")
 # Nodes may share these, as when they run on one host.
 HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", "host")
+IDENTIFYING_KEYS = frozenset({*_NODE_KEYS, *_CLIENT_KEYS})
 _LOGGER_KEYS = ("logger", "name", LOGGER)
 _NEVER_THE_NODE = re.compile(
     r"peer|leader|vote|remote|target|\A(?:to|from|key|value|lock|msg|op|ts|caller|@text|@file)\Z|term|time|epoch"

@@ -7,6 +7,7 @@ from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Event, OrderKind, Place, Trace, TraceHeader
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 from dscheck.traces.packed_events import nodes_in
 
 
@@ -21,6 +22,7 @@ class ReadOptions:
         mapping_file: its path, for messages and relative paths.
         unmatched: whether to skip lines that cannot be read; None for the default of the format.
         order: the ordering guarantee of a file that declares none.
+        times: the zone, year and unit of timestamps that omit them.
         merge: whether several files are one run; None to detect it.
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
@@ -37,6 +39,7 @@ class ReadOptions:
     among_others: bool = False
     files: tuple[str, ...] = ()
     unread: frozenset[str] = frozenset()
+    times: TimeDefaults = NO_DEFAULTS
 
 
 NO_OPTIONS = ReadOptions()

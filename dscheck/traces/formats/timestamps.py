@@ -1,89 +1,177 @@
 """Parsing of timestamps: integers, fractional seconds, ISO 8601, and the date formats of loggers and spreadsheets.
 
-A date without a year is placed in a leap year, and a time without a date on the first day. `unwrap_time` corrects
-for passing midnight or New Year.
+A timestamp keeps its resolution and its scale, which says what it can be compared with. What a date omits is supplied
+by the user or else by a placeholder: UTC, a leap year, the first day. The scale then names the omission.
 """
 
 import re
 from contextlib import suppress
-from dataclasses import replace
-from datetime import date
+from datetime import MAXYEAR, datetime, timedelta
 from decimal import Decimal, InvalidOperation
-from typing import Any, Literal
+from functools import lru_cache
+from typing import Any, Literal, NamedTuple
 
+from dscheck.record import record
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place, Trace
+from dscheck.traces.event import Place
+from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, zone_named
+
+TimeUnit = Literal["ns", "us", "ms", "s"]
+TIME_UNITS: tuple[TimeUnit, ...] = ("ns", "us", "ms", "s")
+
+UTC = "UTC"
+LOCAL = "local time"
+NO_YEAR = " without a year"
+NO_DATE = " without a date"
+SECONDS = "seconds since an unknown moment"
+
+SECOND = 10**9
+DAY = 24 * 60 * 60 * SECOND
+YEAR = 366 * DAY
+UNIX_SECONDS = range(1_400_000_000, 2_200_000_000)  # 2014 to 2039
 
 _MONTH_NAMES = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
-_AFTER_HOUR = r":(?P<minute>\d\d)(?::(?P<second>\d\d)(?:[.,](?P<fraction>\d{1,9})\d*)?)?"
-_ISO_TIME = rf"(?P<hour>\d\d){_AFTER_HOUR}"
-_TIME = r"(?P<hour>\d{1,2}):(?P<minute>\d\d):(?P<second>\d\d)(?:[.,](?P<fraction>\d{1,9})\d*)?"
-_ZONE = r"(?:\s*(?P<zone>Z|z|UTC|GMT|[+-]\d\d(?::?\d\d)?))?"
+_FRACTION = r"(?:[.,](?P<fraction>\d{1,9})\d*)?"
+_ZONE = rf"(?: ?(?P<half>[AP]M|[ap]m))?(?:\s*(?P<zone>{ZONE_PATTERN}){ZONE_COMMENT_PATTERN})?"
+_MINUTES = rf"(?P<hour>\d\d?):(?P<minute>\d\d)(?::(?P<second>\d\d){_FRACTION})?{_ZONE}"
+_TIME = rf"(?P<hour>\d\d?):(?P<minute>\d\d):(?P<second>\d\d){_FRACTION}{_ZONE}"
+_WEEKDAY = r"(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?"
 _MONTH = rf"(?P<month>{'|'.join(_MONTH_NAMES)})"
-_DAY = r"(?P<day>\d{1,2})"
+_DAY = r"(?P<day>\d\d?)"
 _YEAR = r"(?P<year>\d{4})"
-_FORMS = tuple(
-    re.compile(form, re.ASCII)
-    for form in (
-        rf"{_YEAR}([-/])(?P<month>\d\d)\2(?P<day>\d\d)[Tt ]{_ISO_TIME}{_ZONE}",
-        rf"[A-Z]?{_YEAR}?(?P<month>\d\d)(?P<day>\d\d) {_TIME}",  # klog and glog: I0102 15:04:05.123456
-        rf"(?:[A-Z][a-z][a-z],? )?{_MONTH} +{_DAY} {_TIME}{_ZONE}(?: {_YEAR})?",  # syslog, ctime
-        rf"(?:[A-Z][a-z][a-z], )?{_DAY}([ /-]){_MONTH}\2{_YEAR}[ :]{_TIME}{_ZONE}",  # Apache, log4j, Redis, HTTP
-        rf"{_MONTH} {_DAY}, {_YEAR},? {_TIME} (?P<half>AM|PM)",  # java.util.logging
-        rf"{_DAY}\.(?P<month>\d\d?)\.{_YEAR},? (?P<hour>\d{{1,2}}){_AFTER_HOUR}(?: (?P<half>AM|PM))?",  # spreadsheets
-        rf"{_YEAR}(?P<month>\d\d)(?P<day>\d\d)T{_TIME.replace(':(', '(')}{_ZONE}",  # ISO 8601 basic format
-        _TIME,
-    )
+_KLOG = rf"{_YEAR}?(?P<month>\d\d)(?P<day>\d\d) {_TIME}"  # after a letter: I0102 15:04:05.123456
+_DATE_PATTERNS = (
+    rf"{_YEAR}[-/.](?P<month>\d\d)[-/.](?P<day>\d\d)[Tt _-]{_MINUTES}",
+    rf"{_WEEKDAY}{_MONTH} +{_DAY} {_TIME}(?: (?P<year>(?:19|20)\d\d))?",  # syslog, ctime
+    rf"{_WEEKDAY}{_DAY}[ /-]{_MONTH}[ /-]{_YEAR}[ :]{_TIME}",  # Apache, log4j, Redis, HTTP
+    rf"{_WEEKDAY}{_MONTH} {_DAY},? {_YEAR},? {_TIME}",  # java.util.logging, JavaScript
+    rf"{_DAY}\.(?P<month>\d\d?)\.{_YEAR},? {_MINUTES}",  # spreadsheets
+    rf"{_YEAR}(?P<month>\d\d)(?P<day>\d\d)T{_TIME.replace('):(', ')(')}",  # ISO 8601 basic format
+    _TIME,
+)
+_FORMS = tuple(re.compile(form, re.ASCII) for form in (*_DATE_PATTERNS, f"[A-Z]?{_KLOG}"))
+# Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
+DATE_PATTERN = re.sub(
+    r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
 )
 _LEAP_YEAR = 1972
+_EPOCH = datetime(1970, 1, 1)
 _NOON = 12
-_DAY_LONG = 24 * 60 * 60 * 10**9
-_YEAR_LONG = 366 * _DAY_LONG
+_LAST_YEAR = 2261  # 64 bits of nanoseconds end in the next
 
 
-def parse_date(text: str) -> tuple[int, int] | None:
-    """Parse a date, in UTC unless it names a zone.
+@record
+class TimeDefaults:
+    """What the user says about timestamps that omit it.
 
-    Returns:
-        Nanoseconds since 1970, and the period after which the format wraps around (0 if it never does). None if
-            the
-        format is unknown.
+    Attributes:
+        zone: the zone of dates without one, such as `Europe/Berlin`, `CET` or `+02:00`.
+        year: the year of the first date of each file that has none.
+        unit: the unit of numeric timestamps.
+    """
+
+    zone: str | None = None
+    year: int | None = None
+    unit: TimeUnit | None = None
+
+    def problem(self) -> str:
+        """Describe an invalid value, with a remedy; return an empty string if there is none."""
+        if self.zone is not None and zone_named(self.zone) is None:
+            return (
+                f"the time zone {shortened(self.zone)} is unknown or ambiguous; give an offset such as +02:00, or a "
+                "name such as Europe/Berlin"
+            )
+        if self.year is not None and self.year not in range(_EPOCH.year, _LAST_YEAR + 1):
+            return f"the year {self.year!r} is not a number from {_EPOCH.year} to {_LAST_YEAR}"
+        if self.unit not in (None, *TIME_UNITS):
+            return f"the time unit {self.unit!r} is not one of {', '.join(TIME_UNITS)}"
+        return ""
+
+    def over(self, other: "TimeDefaults") -> "TimeDefaults":
+        """Return these values, and those of `other` where one is missing."""
+        return TimeDefaults(self.zone or other.zone, self.year or other.year, self.unit or other.unit)
+
+
+NO_DEFAULTS = TimeDefaults()
+
+
+class Timestamp(NamedTuple):
+    """A parsed timestamp.
+
+    Attributes:
+        time: nanoseconds since 1970, or since an unknown moment.
+        resolution: the value of its last digit, in nanoseconds.
+        scale: see `TimeBase.scale`.
+        period: the nanoseconds after which the format repeats itself; 0 if it never does.
+    """
+
+    time: int
+    resolution: int
+    scale: str
+    period: int = 0
+
+
+def parse_date(text: str, zone: str | None = None, year: int | None = None) -> Timestamp | None:
+    """Parse a date, given the zone and year to use if it has none. Return None if the format is unknown.
 
     Raises:
         ValueError: the day does not exist.
     """
-    found = next((found for form in _FORMS if (found := form.fullmatch(text.strip(" \t[]")))), None)
-    if found is None:
+    text = text.strip()
+    if text.startswith("["):
+        text = text[1:].removesuffix("]")
+    for form in _FORMS:
+        if found := form.fullmatch(text):
+            break
+    else:
         return None
-    groups = {name: value for name, value in found.groupdict().items() if value is not None}
-    days = 0
-    again = _DAY_LONG
-    if (month := groups.get("month")) is not None:
-        number = int(month) if month.isdecimal() else _MONTH_NAMES.index(month) + 1
-        days = (date(int(groups.get("year", _LEAP_YEAR)), number, int(groups["day"])) - date(1970, 1, 1)).days
-        again = 0 if "year" in groups else _YEAR_LONG
-    hour = int(groups["hour"])
-    if "half" in groups:
-        hour = hour % _NOON + (_NOON if groups["half"] == "PM" else 0)
-    zone = groups.get("zone", "Z")
-    shift = 0
-    if zone[0] in "+-":
-        shift = (int(zone[1:3]) * 60 + int(zone[3:].removeprefix(":") or "0")) * (60 if zone[0] == "+" else -60)
-    seconds = ((days * 24 + hour) * 60 + int(groups["minute"])) * 60 + int(groups.get("second", "0")) - shift
-    return seconds * 10**9 + int(groups.get("fraction", "0").ljust(9, "0")), again
+    parts = found.groupdict()
+    hour = int(parts["hour"])
+    if half := parts["half"]:
+        hour = hour % _NOON + (_NOON if half.upper() == "PM" else 0)
+    month = parts.get("month")
+    period = 0 if parts.get("year") else YEAR if month else DAY
+    day = (int(parts["year"] or year or _LEAP_YEAR), month, parts["day"]) if month else None
+    seconds, scale = _start_of_minute(day, hour * 60 + int(parts["minute"]), parts["zone"], zone)
+    if period == DAY or (period and year is None):
+        scale += NO_DATE if period == DAY else NO_YEAR
+    if parts["second"] is None:
+        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period)
+    fraction = parts["fraction"] or ""
+    resolution = 10 ** (9 - len(fraction))
+    return Timestamp(
+        (seconds + int(parts["second"])) * SECOND + int(fraction or 0) * resolution, resolution, scale, period
+    )
 
 
-def unwrap_time(moment: int, again: int, before: int | None) -> int:
-    """Add whole periods to a timestamp until it is at most half a period before the previous one.
+@lru_cache(maxsize=256)
+def _start_of_minute(
+    day: tuple[int, str, str] | None, minutes: int, written_zone: str | None, default_zone: str | None
+) -> tuple[int, str]:
+    """Return the seconds since 1970 of a local time, and its scale: UTC if its offset is known."""
+    local = _EPOCH
+    if day is not None:
+        year, month, number = day
+        local = datetime(year, int(month) if month.isdecimal() else _MONTH_NAMES.index(month) + 1, int(number))
+    if local.year == MAXYEAR:
+        raise ValueError("the year is out of range")
+    local += timedelta(minutes=minutes)
+    seconds = int((local - _EPOCH).total_seconds())
+    name = written_zone if written_zone and zone_named(written_zone) else default_zone or written_zone
+    zone = zone_named(name) if name else None
+    # The offset of a region depends on the day, and has two values in the hour in which summer time ends.
+    is_dated = day is not None and local.year != _LEAP_YEAR
+    offset = zone and zone.utcoffset(local if is_dated else None)
+    if zone is None or offset is None:
+        return seconds, f"{LOCAL} ({name})" if name else LOCAL
+    is_repeated = offset != zone.utcoffset(local.replace(fold=1))
+    return seconds - int(offset.total_seconds()), f"{LOCAL} at a change of summer time" if is_repeated else UTC
 
-    Args:
-        moment: the timestamp from `parse_date`.
-        again: the period from `parse_date`.
-        before: the result for the previous line, or None.
-    """
-    if before is None or not again:
-        return moment
-    return moment + max(0, -((moment + again // 2 - before) // again)) * again
+
+def unix_unit(number: int) -> TimeUnit | None:
+    """Return the unit in which a number is a Unix time between 2014 and 2039, if there is one."""
+    return next((unit for unit in TIME_UNITS if number * NANOSECONDS[unit] // SECOND in UNIX_SECONDS), None)
 
 
 _NUMBER = re.compile(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
@@ -91,10 +179,8 @@ _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadshe
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
-_SECOND = 1_000_000_000
-_EPOCH_UNITS: dict[Literal["s", "ms", "us"], int] = {"s": 1, "ms": 10**3, "us": 10**6}
-_PLAUSIBLE_UNIX_TIMES = range(1_400_000_000, 2_200_000_000)  # 2014 to 2039
-_MAX_SECONDS = _SECOND * 10
+_MAX_DIGITS = 40
+_MAX_SECONDS = SECOND * 10
 
 
 def date_in_nanoseconds(value: Any) -> int:
@@ -106,7 +192,7 @@ def date_in_nanoseconds(value: Any) -> int:
     found = parse_date(value) if isinstance(value, str) else None
     if found is None:
         raise ValueError(f"{shortened(str(value))} is not a date such as 2023-12-01 16:10:34.000911")
-    return found[0]
+    return found.time
 
 
 def seconds_in_nanoseconds(value: Any) -> int:
@@ -121,24 +207,43 @@ def seconds_in_nanoseconds(value: Any) -> int:
             raise InvalidOperation
     except InvalidOperation:
         raise ValueError(f"{shortened(str(value))} is not a number of seconds") from None
-    return int((seconds * _SECOND).to_integral_value())
+    return int((seconds * SECOND).to_integral_value())
 
 
 class TimestampError(ValueError):
     """A timestamp is invalid or ambiguous. The arguments are the problem and the remedy."""
 
 
+class Seconds(str):
+    """A timestamp that a mapping file declares to be a number of seconds."""
+
+    __slots__ = ()
+
+
 class TimestampParser:
-    """Parses the timestamps of one log, which must all be integers, all fractional seconds, or all dates.
+    """Parses the timestamps of one log, and remembers how each node writes them.
+
+    Integers, fractional seconds and dates may be mixed only if all are Unix times, whose magnitude shows their unit.
 
     Args:
         point: the decimal separator, if it is known.
+        defaults: the zone, year and unit of timestamps that omit them.
+
+    Attributes:
+        spellings: for each node and each scale and period that it uses, the finest resolution. It is the finest because
+            many loggers omit trailing zeros. Integers are not included.
+        first_wrap: the first date that was moved to a later day or year.
     """
 
-    def __init__(self, point: str | None = None) -> None:
+    def __init__(self, point: str | None = None, defaults: TimeDefaults = NO_DEFAULTS) -> None:
+        self.defaults = defaults
+        self.spellings: dict[tuple[str | None, str, int], int] = {}
+        self.first_wrap = ""
         self._point = point
         self._style: str | None = None
-        self._last_date: int | None = None
+        self._is_unix_time = True
+        self._last_dates: dict[int, int] = {}  # by period
+        self._year = defaults.year
         self._day_first: bool | None = None
 
     @property
@@ -146,75 +251,110 @@ class TimestampParser:
         """Whether the timestamps seen so far are integers."""
         return self._style == "integers"
 
-    def whole(self, value: Any) -> int:
-        """Return an integer unchanged, and a date or fractional seconds in nanoseconds.
+    def whole(self, value: Any, node: object = None) -> int:
+        """Return an integer unchanged if the log began with one, and any other timestamp in nanoseconds.
 
         Raises:
             TimestampError: the value is invalid, ambiguous, or in another style than earlier ones.
         """
         if value.__class__ is int and self._style == "integers":
             return int(value)
-        text = str(value).strip()
-        number = _NUMBER.fullmatch(text)
-        if number is None:
-            return self._date(text)
-        if number[4] is not None:
-            return self.whole(_without_exponent(text))
-        if number[2] is None and self._style != "seconds":
-            if self._style is not None or int(text):  # 0 is the same in every unit
-                self._must_be("integers")
-            return int(text)
-        self._learn_point(number)
-        if not (number[3] or "").strip("0") and self._may_be_whole(int(number[1])):
-            self._must_be("integers")
-            return int(number[1])
-        self._must_be("seconds")
-        try:
-            return seconds_in_nanoseconds(text.replace(",", "."))
-        except ValueError:
-            raise TimestampError(
-                "too large for seconds, the unit of earlier timestamps", "use one format for all timestamps"
-            ) from None
+        parsed = self._parsed(value)
+        if isinstance(parsed, int):
+            return parsed
+        spelling = (node if node is None else str(node), parsed.scale, parsed.period)
+        self.spellings[spelling] = min(parsed.resolution, self.spellings.get(spelling, parsed.resolution))
+        return parsed.time
 
-    def read(self, name: str, value: Any, place: Place) -> int:
+    def read(self, name: str, value: Any, place: Place, node: object = None) -> int:
         """Parse the timestamp in a field of a record.
 
         Raises:
             TraceError: it is invalid or ambiguous.
         """
         try:
-            return self.whole(value)
+            return self.whole(value, node)
         except TimestampError as error:
             what, remedy = error.args
             raise TraceError(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
 
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
-        return ("Timestamps with a decimal point are read as seconds.",) if self._style == "seconds" else ()
+        notes = []
+        if self._style == "seconds" and self.defaults.unit is None:
+            notes.append("Timestamps with a decimal point are read as seconds.")
+        if self.first_wrap:
+            notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
+        return tuple(notes)
 
-    def _must_be(self, written: str) -> None:
-        if self._style not in (None, written):
+    def _parsed(self, value: Any) -> Timestamp | int:
+        text = str(value).strip()
+        number = _NUMBER.fullmatch(text)
+        if number is None:
+            return self._date(text)
+        unit: TimeUnit | None = "s" if isinstance(value, Seconds) else self.defaults.unit
+        if number[4] is not None:
+            text = _without_exponent(text)
+            return self._parsed(Seconds(text) if isinstance(value, Seconds) else text)
+        if len(number[1]) > _MAX_DIGITS:
+            raise TimestampError("which is too large", "use a coarser unit or a later origin")
+        whole = int(number[1])
+        if number[2] is not None:
+            self._learn_point(number)
+        if not isinstance(value, Seconds) and self._is_integer(number):
+            if self._style is not None or whole:  # 0 is the same in every unit
+                self._must_be("integers", is_unix_time=unix_unit(whole) is not None)
+            return whole
+        size = NANOSECONDS[unit or unix_unit(whole) or "s"]
+        time = int((Decimal(text.replace(",", ".")) * size).to_integral_value())
+        if abs(time) > _MAX_SECONDS * SECOND:
+            raise TimestampError(f"too large for the unit {unit or 's'}", "use one format for all timestamps")
+        is_unix_time = time // SECOND in UNIX_SECONDS
+        self._must_be("seconds", is_unix_time=is_unix_time)
+        return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), UTC if is_unix_time else SECONDS)
+
+    def _is_integer(self, number: re.Match[str]) -> bool:
+        """Return whether a number is left as it is. pandas writes the integer 1500 as `1500.0`."""
+        if number[2] is None:
+            return self._style in (None, "integers") or (self._style == "dates" and not unix_unit(int(number[1])))
+        is_large = self._style is None and abs(int(number[1])) > _MAX_SECONDS
+        return not number[3].strip("0") and (self._style == "integers" or is_large)
+
+    def _must_be(self, written: str, *, is_unix_time: bool) -> None:
+        self._is_unix_time &= is_unix_time
+        if self._style not in (None, written) and not self._is_unix_time:
             raise TimestampError(
                 f"while earlier timestamps are {self._style}",
                 "use one format for all timestamps, and write whole seconds as 1.0",
             )
-        self._style = written
+        self._style = self._style or written
 
-    def _may_be_whole(self, number: int) -> bool:
-        """Return whether a number such as `1500.0` is an integer that pandas wrote as a float, and not seconds."""
-        return self._style == "integers" or (self._style is None and abs(number) > _MAX_SECONDS)
-
-    def _date(self, text: str) -> int:
+    def _date(self, text: str) -> Timestamp:
         if (local := _LOCAL_DATE.fullmatch(text)) is not None:
             text = self._with_day_first(local)
         found = None
         with suppress(ValueError):
-            found = parse_date(text)
+            found = parse_date(text, self.defaults.zone, self._year)
+            if found is not None and found.period:
+                found = self._unwrapped(found, text)
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
-        self._must_be("dates")
-        self._last_date = unwrap_time(*found, self._last_date)
-        return self._last_date
+        self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
+        return found
+
+    def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
+        """Move a date without a day or a year to the period in which it is closest to the previous such date."""
+        last = self._last_dates.get(found.period, found.time)
+        periods = (last - found.time + found.period // 2) // found.period
+        if self._year is not None and found.period == YEAR:
+            self._year += periods
+            found = parse_date(text, self.defaults.zone, self._year) or found
+        elif periods > 0:
+            found = found._replace(time=found.time + periods * found.period)
+        if periods > 0:
+            self.first_wrap = self.first_wrap or text
+        self._last_dates[found.period] = found.time
+        return found
 
     def _with_day_first(self, local: re.Match[str]) -> str:
         """Normalize a localized date to the form `25.3.2024 10:00:01`.
@@ -244,18 +384,6 @@ class TimestampParser:
                 f"write {before}{after}, or {before}.{after}0 for seconds",
             )
         self._point = sign
-
-
-def with_epoch_unit(trace: Trace, times: TimestampParser) -> Trace:
-    """Set the unit of a trace that declares none, if its integer timestamps have the magnitude of a Unix time."""
-    if not times.are_whole:
-        return trace
-    first = next((event.time for event in trace.events if event.time), 0)
-    for unit, per_second in _EPOCH_UNITS.items():
-        if first // per_second in _PLAUSIBLE_UNIX_TIMES:
-            note = f"Timestamps are read as Unix time in {unit}."
-            return replace(trace, header=replace(trace.header, unit=unit), notes=(*trace.notes, note))
-    return trace
 
 
 def _without_exponent(text: str) -> str:

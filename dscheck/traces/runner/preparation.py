@@ -23,7 +23,7 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     durations = options.durations()
     with_units = [duration for duration in durations.values() if has_unit(duration)]
     if with_units and _unit_may_be_wrong(trace):
-        note = "Timestamps are read as nanoseconds. For another unit, set `clock.unit` (`header.unit` in a mapping)."
+        note = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
         trace = replace(trace, notes=(*trace.notes, note))
     exact_units = [
         unit
@@ -48,7 +48,10 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     if options.drift_ppm is not None:
         changes["drift_ppm"] = options.drift_ppm
     trace = replace(trace, header=replace(header, **changes))
-    return trace if factor == 1 else _map_events(trace, lambda event: _rescale(event, factor))
+    if factor == 1:
+        return trace
+    bases = {node: replace(base, resolution=base.resolution * factor) for node, base in trace.time_bases.items()}
+    return _map_events(replace(trace, time_bases=bases), lambda event: _rescale(event, factor))
 
 
 def _unit_may_be_wrong(trace: Trace) -> bool:

@@ -25,6 +25,7 @@ from dscheck.traces.formats.readers import (
 )
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
 from dscheck.traces.formats.sources import Source, open_source, source_of
+from dscheck.traces.formats.time_bases import with_declared_time_bases
 from dscheck.traces.long_runs import collector_paused
 from dscheck.traces.packed_events import nodes_in, packed
 
@@ -122,7 +123,8 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     reader, why = choose(source, name, options)
     try:
         with collector_paused(), gc_paused():  # collecting among millions of live events would take a third of the time
-            return tuple(replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why))
+            traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
+        return tuple(with_declared_time_bases(trace, source.name) for trace in traces)
     except TraceError as error:
         raise TraceError(error.place, error.message, error.help, why) from None
 

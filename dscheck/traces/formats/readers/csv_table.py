@@ -22,7 +22,6 @@ from dscheck.traces.formats.log_pattern import text_fields
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.formats.whole_operations import FIELDS_OF_OPERATIONS
 
 _SEPARATORS = (",", "\t", ";", "|")
@@ -180,9 +179,8 @@ def has_mapped_column(head: str, mapping: FieldMapping) -> bool:
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
     table = table_in(source.head.split("\n"))
-    reader = MappedReader(source.name, options, table.native_record)
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
-    reader.times = TimestampParser("." if table.separator == "," else None)
+    reader = MappedReader(source.name, options, table.native_record, point="." if table.separator == "," else None)
     notes: list[str] = []
     trace = reader.trace(_rows(source, table, notes, named=not reader.mapping.rules), NAME, why)
     return (replace(trace, notes=(*trace.notes, *notes)),)

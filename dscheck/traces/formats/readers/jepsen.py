@@ -193,7 +193,7 @@ class _History:
         self._parse_line = parse_line
         self._pairing = Pairing()
         self._last_seq: dict[str, int] = {}
-        self._times = TimestampParser()
+        self._times = TimestampParser(defaults=options.times)
         self._is_line_based = True
 
     def add_values(

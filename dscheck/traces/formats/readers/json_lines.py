@@ -13,7 +13,7 @@ from typing import Any
 from dscheck.spelling import closest
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.event import Event, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.draft_mapping import RecordSample, mapping_advice
@@ -24,6 +24,7 @@ from dscheck.traces.formats.json_text import (
     object_or_none,
     objects_in_array,
     parse_object,
+    repeated_keys,
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
@@ -33,7 +34,7 @@ from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decode
-from dscheck.traces.formats.timestamps import with_epoch_unit
+from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.native.scanner import Column, Dialect
 from dscheck.traces.packed_events import CHECKED_OTHER_FIELDS, EventColumns, EventList, nodes_in
 
@@ -120,6 +121,8 @@ class _NativeReader:
                 self._skip_damaged(*damaged)
                 damaged = None
             if record is not None:
+                for key in repeated_keys(line, record).keys() & FIELDS:
+                    self._skipped.doubt(number, f"gives `{key}` two values")
                 self.add(decoded(record, Place(self._file, number)) if '"#' in line else record, number)
             elif line.lstrip().startswith(("{", "[{", "[[", "[]")):
                 damaged = (number, line)
@@ -146,6 +149,9 @@ class _NativeReader:
         """Add an event or a header."""
         place = Place(self._file, number)
         if "format" in record and (header := header_in(record, place)) is not None:
+            clock = record.get("clock") or {}
+            if self._options.times.unit is not None and clock.get("unit") is None:
+                header = _header({**record, "clock": {**clock, "unit": self._options.times.unit}}, place)
             self._finish_execution()
             self._start_execution(header, _unread(record, place))
             return
@@ -167,7 +173,7 @@ class _NativeReader:
     def template(self, text: str) -> Event | None:
         """Parse the fields that many events share."""
         record = object_or_none(text)
-        if record is None or not _IRREGULAR_FIELDS.isdisjoint(record):
+        if record is None or not _IRREGULAR_FIELDS.isdisjoint(record) or repeated_keys(text, record):
             return None
         return EventBuilder().event(record, Place(self._file, 0))
 
@@ -188,7 +194,8 @@ class _NativeReader:
     def _start_execution(self, header: TraceHeader | None, notes: tuple[str, ...]) -> None:
         self._header = header
         self._header_notes = notes
-        self._builder = EventBuilder() if header is None else EventBuilder(header.nodes, header.unit)
+        times = self._options.times
+        self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)
         has_spec = header is not None and header.spec is not None
         self.events = EventList(frozenset() if has_spec else self._options.unread)
 
@@ -196,23 +203,27 @@ class _NativeReader:
         if self._header is None and not len(self.events):
             return
         among_others = self._options.among_others
-        header = self._header or TraceHeader(self._options.order or "per-node")
-        events, builder, order_notes = in_order_of_time(self.events.events(), self._builder, header)
+        timing = timing_of(self.events.events(), self._builder.times, self._header.unit if self._header else None)
+        header = self._header or TraceHeader(self._options.order or "per-node", unit=timing.unit)
+        events, builder, order_notes = in_order_of_time(timing.events, self._builder, header)
         events, clock_notes = with_names(events, header.nodes, self._file, among_others=among_others)
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
         name = f"{self._file} ({len(self._traces) + 1})" if self._traces else self._file
         notes = (
             *builder.pairing.notes(),
-            *self._builder.times.notes(),
+            *timing.notes,
             *order_notes,
             *clock_notes,
             *self._header_notes,
             *self._builder.unread(),
         )
-        trace = Trace(name, NAME, self._why, header, events, notes)
+        for field, place in self._builder.other_spellings():
+            self._skipped.doubt(place.line, f"has `{field}`, which is not read as `{field.lower()}`")
+        # Plain integers are exact in this format.
+        bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
+        trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
         if self._header is None:
-            trace = with_epoch_unit(trace, self._builder.times)
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
         self._traces.append(self._skipped.attach_to(trace))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)

@@ -12,20 +12,23 @@ from typing import Any, NamedTuple
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.formats.ambiguities import Ambiguities
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.field_mapping import mapping_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
+from dscheck.traces.formats.guessed_reading import PARTS_OF_LINE, GuessedReading
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.leader_claims import LeaderClaims, leader_claim
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
 from dscheck.traces.formats.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
-from dscheck.traces.formats.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.log_lines import FILE, LOGGER, TEXT, TextRecord
 from dscheck.traces.formats.node_detection import HOST_KEYS, node_key
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
-from dscheck.traces.formats.timestamps import TimestampError, TimestampParser, with_epoch_unit
+from dscheck.traces.formats.time_bases import Timing, timing_of
+from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
 from dscheck.traces.formats.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.packed_events import EventList
 
@@ -33,7 +36,6 @@ Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
 _NODE_SAMPLE = 1000  # events from which the key of the node is chosen
-_NODE_SOURCES = {FILE: "the file name", CONTAINER: "the container prefix", LOGGER: "the logger name"}
 _DECISIVE_FIELDS = frozenset({"role", "hold", "kind", "action"})
 
 
@@ -53,19 +55,27 @@ class MappedReader:
         options: the mapping file and the other reading options.
         default_fields: interprets a record where there is no mapping file, or only a partial one.
         has_chatter: the file is a service log, most of whose records are not events.
+        point: the decimal separator of timestamps, if it is known.
 
     Attributes:
         mapping: the parsed mapping file.
         skipped: the lines that are not events. The caller adds those that do not even yield a record.
-        times: the timestamp parser, which a caller replaces if it knows the decimal separator.
     """
 
     def __init__(
-        self, file: str, options: ReadOptions, default_fields: DefaultFields, *, has_chatter: bool = False
+        self,
+        file: str,
+        options: ReadOptions,
+        default_fields: DefaultFields,
+        *,
+        has_chatter: bool = False,
+        point: str | None = None,
     ) -> None:
         self.mapping = mapping_of(options)
         self.skipped = SkippedLines(file, permitted=(options.unmatched or self.mapping.unmatched) == "skip")
-        self.times = TimestampParser()
+        self._times = TimestampParser(point, options.times.over(self.mapping.times))
+        self._ambiguities = Ambiguities(self.mapping)
+        self._reading = GuessedReading(self.mapping)
         self._file = file
         self._options = options
         self._default_fields = default_fields
@@ -97,17 +107,20 @@ class MappedReader:
         if self.mapping.messages:
             self._notes.append("Identical messages are paired in order: the first delivery matches the first send.")
         order = "total" if self._is_sorted else options.order or "per-node"
-        declared = self.mapping.header(TraceHeader(order), self._header_record)
-        events, builder, order_notes = in_order_of_time(events, self._builder, declared)
+        timing = self._timing(events)
+        declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record)
+        events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared)
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
-        header = self.mapping.header(header_of(events, declared.order, options), self._header_record)
+        inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
+        header = self.mapping.header(inferred, self._header_record)
         if self.mapping.sort:
             header = header_with_field(header, "sort", "time")
         if options.order is not None:
             header = replace(header, order=options.order)
         notes = (
+            *self._reading.notes(self._node_key),
             *builder.pairing.notes(),
-            *self.times.notes(),
+            *timing.notes,
             *self._notes,
             *order_notes,
             *clock_notes,
@@ -115,10 +128,17 @@ class MappedReader:
             *self.mapping.unfitted(self._keys()),
         )
         advice = "" if self.mapping.rules else self._advice()
-        trace = Trace(self._file, format_name, why, header, events, notes, advice=advice)
-        if not any(rule.name == "unit" for rule in self.mapping.header_rules):
-            trace = with_epoch_unit(trace, self.times)
+        trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
+        trace = replace(trace, is_guessed=self._has_chatter and self.mapping.is_partial)
         return self.skipped.attach_to(trace)
+
+    def _timing(self, events: Sequence[Event]) -> Timing:
+        units = [rule.value({}, "") for rule in self.mapping.header_rules if rule.name == "unit"]
+        timing = timing_of(events, self._times, units[-1] if units else None)
+        if timing.is_mixed and self._is_sorted:
+            message = "the events cannot be sorted, because their timestamps are in different units"
+            raise TraceError(Place(self._file, 0), message, "use one format for all timestamps")
+        return timing
 
     def _keys(self) -> list[str]:
         return list(dict.fromkeys(key for record in self._sample.records for key in record))
@@ -158,7 +178,13 @@ class MappedReader:
             place = Place(self._file, line)
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
             entry = _Entry(place, logged, native)
-            if not self._has_chatter or self._screen(entry):
+            if not self._has_chatter:
+                yield entry
+            elif self._screen(entry):
+                if problem := self._ambiguities.problem(logged, native):
+                    self.skipped.doubt(line, problem)
+                if uses_defaults:
+                    self._reading.add(logged, native)
                 yield entry
 
     def _screen(self, entry: _Entry) -> bool:
@@ -213,8 +239,8 @@ class MappedReader:
         if key is None or is_meaningless or isinstance(sample[0].get(key), dict):
             raise TraceError(decisive[0].place, "the event has no `node`", self._advice())
         self._node_key = key
-        if key != "node":
-            self._notes.append(f"The node is taken from {_NODE_SOURCES.get(key, f'`{key}`')}.")
+        if key != "node" and not self._has_chatter:
+            self._notes.append(f"The node is taken from {PARTS_OF_LINE.get(key, f'`{key}`')}.")
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS)} if key == FILE else {}
         for entry in chain(first, entries):
             for name, value in identity.items():
@@ -264,14 +290,14 @@ class MappedReader:
         whole_operation = is_operation(native)
         if "timestamp" in native and "ts" not in native and not whole_operation:
             with suppress(TimestampError):  # unlike `ts`, this key is not required to hold a time
-                native["ts"] = self.times.whole(native["timestamp"])
+                native["ts"] = self._times.whole(native["timestamp"], native["node"])
                 del native["timestamp"]
             return
         for name in ("call", "return") if whole_operation else ("ts",):
             if (value := native.get(name)) == "":
                 del native[name]
             elif value is not None:
-                native[name] = self.times.read(name, value, place)
+                native[name] = self._times.read(name, value, place, native["node"])
 
     def _event(self, native: dict[str, Any], place: Place) -> Event:
         if self.mapping.messages and "msg" in native and native.get("kind") in ("send", "recv"):

@@ -2,20 +2,19 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.log_fields import LogFields, is_from_logger, lift_nested_fields
-from dscheck.traces.formats.log_lines import CONTAINER, DamagedLine, StackTraces, parse_line, split_prefix
+from dscheck.traces.formats.key_values import DamagedLine
+from dscheck.traces.formats.log_fields import add_known_spellings, is_from_logger, lift_nested_fields, native_record
+from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, parse_line, split_prefix
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import is_truncated, resembles_event
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.timestamps import TimestampParser
 
 NAME = "log"
 JSON = "ndjson"
@@ -43,15 +42,12 @@ def has_logger_records(head: str) -> bool:
 
 def read(source: Source, options: ReadOptions, why: str, format_name: str = NAME) -> tuple[Trace, ...]:
     """Read the single execution in a service log."""
-    fields = LogFields()
-    reader = MappedReader(source.name, options, fields.native_record, has_chatter=True)
-    reader.times = TimestampParser(".")
+    reader = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
     if starts_array_of_objects(source.head):
         records = objects_in_array(source.text(), source.name)
     else:
         records = _records(source, reader)
-    trace = reader.trace(records, format_name, why)
-    return (replace(trace, notes=(*fields.notes(), *trace.notes)),)
+    return (reader.trace(records, format_name, why),)
 
 
 def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
@@ -62,6 +58,7 @@ def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ..
 def _records(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
+    mapped_keys = reader.mapping.source_keys
     damaged: tuple[int, str] | None = None
     for number, line in source.lines(errors="backslashreplace"):
         prefix, text = split_prefix(line)
@@ -82,11 +79,13 @@ def _records(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[s
             damaged = (number, text)
             continue
         place = Place(source.name, number)
+        add_known_spellings(record, mapped_keys)
         if reader.mapping.is_partial:
             if str(record.get("format")).startswith(FORMAT_FAMILY):
                 remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
                 raise TraceError(place, "the header of a native trace appears inside another log", remedy)
-            lift_nested_fields(record)
+            if lift_nested_fields(record):
+                add_known_spellings(record, mapped_keys)
             if '"#' in text or "{'" in text:
                 decoded(record, place)
         record.update(prefix)

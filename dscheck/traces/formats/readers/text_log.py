@@ -26,6 +26,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             r"pass --pattern '(?<ts>\d+) (?<node>\w+) (?<action>.*)', or set `pattern` in a mapping file",
         )
     expression = compiled(pattern, Place(source.name if options.pattern else reader.mapping.file, 0), ())
+    reader.mapping = reader.mapping.with_groups(expression.groupindex)
     return (reader.trace(_records(source, expression, reader), NAME, why),)
 
 

@@ -1,0 +1,236 @@
+"""Determines the unit of a trace and the time base of each node, and puts the files of one run on one time axis."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from dscheck.record import record
+from dscheck.traces.arrays import Numbers, np
+from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.errors import TraceError
+from dscheck.traces.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.timestamps import (
+    LOCAL,
+    SECOND,
+    TIME_UNITS,
+    UNIX_SECONDS,
+    UTC,
+    TimestampParser,
+    TimeUnit,
+)
+from dscheck.traces.packed_events import marks_of, nodes_in, packed, times_of
+from dscheck.traces.time_formatting import EPOCH_SECONDS
+
+TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
+MINUTE = 60 * SECOND
+
+# The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
+_ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
+
+
+@record
+class Timing:
+    """The events of one file with all timestamps in one unit.
+
+    Attributes:
+        is_mixed: the file wrote Unix times in several units, so their order has changed.
+    """
+
+    events: Sequence[Event]
+    unit: TimeUnit
+    bases: Mapping[str, TimeBase]
+    notes: tuple[str, ...] = ()
+    is_mixed: bool = False
+
+
+def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUnit | None = None) -> Timing:
+    """Interpret the timestamps that `parser` produced for the events.
+
+    Args:
+        declared: the unit of the header. Without one, the user's unit or else the magnitude of integers decides.
+    """
+    timed = marks_of(events, "time")
+    if not timed.any():
+        return Timing(events, declared or "ns", {})
+    events = packed(events)
+    names, codes = events.nodes()
+    times = times_of(events)[timed]
+    spellings: dict[str | None, list[TimeBase]] = {}
+    for (node, scale, period), resolution in parser.spellings.items():
+        spellings.setdefault(node, []).append(TimeBase(resolution, scale, period))
+    every = list(dict.fromkeys(base for bases in spellings.values() for base in bases))
+    notes = parser.notes()
+    unit: TimeUnit = declared or "ns"
+    if every and not parser.are_whole:
+        sizes = np.ones(len(times), np.int64)
+        # A thread of a client, or a node of a format that names none to the parser, may use any of the spellings.
+        spellings = {name: spellings.get(name, every) for name in names}
+    else:
+        given = None if every else declared or parser.defaults.unit
+        unit, sizes = _integer_units(times, given)
+        unit = declared or unit
+        if given is None and (sizes > 1).any():
+            units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
+            notes = (*notes, f"Timestamps are read as Unix time in {' and '.join(units)}.")
+        for code, size, is_unix in _integer_spellings(codes[timed], times, sizes):
+            spellings.setdefault(names[code], []).append(TimeBase(size, UTC if is_unix else ""))
+    size = NANOSECONDS[unit]
+    if (sizes != size).any():
+        events.numbers("time")[timed] = times * sizes // size
+    bases = {name: _combined(name, spellings[name], size) for name in names if name in spellings}
+    return Timing(events, unit, bases, notes, is_mixed=bool((sizes != sizes[0]).any()))
+
+
+def _integer_units(times: Numbers, given: TimeUnit | None) -> tuple[TimeUnit, Numbers]:
+    """Return the unit of the trace, and the nanoseconds in the unit of each integer timestamp."""
+    if given is not None:
+        return given, np.full(len(times), NANOSECONDS[given], np.int64)
+    is_unix = {unit: _within(times, NANOSECONDS[unit], UNIX_SECONDS) for unit in TIME_UNITS}
+    units = [unit for unit in TIME_UNITS if is_unix[unit].any()]
+    if len(units) > 1 and (sum(is_unix.values()) | (times == 0)).all():
+        choices = [NANOSECONDS[unit] for unit in units]
+        return units[0], np.select([is_unix[unit] for unit in units], choices, choices[0])
+    first = int((times != 0).argmax())
+    return _integer_units(times, next((unit for unit in units if is_unix[unit][first]), "ns"))
+
+
+def _within(times: Numbers, size: Any, seconds: range) -> Any:
+    """Mark the timestamps, in units of `size` nanoseconds, that fall in a range of seconds."""
+    whole = times // (SECOND // size)
+    return (whole >= seconds.start) & (whole < seconds.stop)
+
+
+def _integer_spellings(codes: Numbers, times: Numbers, sizes: Numbers) -> list[tuple[int, int, bool]]:
+    """Return the distinct triples of a node, the size of a unit, and whether a timestamp is a Unix time."""
+    is_unix = _within(times, sizes, EPOCH_SECONDS)
+    return [
+        (code, size, kind)
+        for size in NANOSECONDS.values()
+        for kind in (True, False)
+        for code in np.flatnonzero(np.bincount(codes[(sizes == size) & (is_unix == kind)])).tolist()
+    ]
+
+
+def _combined(node: str, bases: Sequence[TimeBase], size: int = 1) -> TimeBase:
+    """Return the base of a node that writes in several ways. Its resolution is in units of `size` times theirs."""
+    scales = sorted({base.scale for base in bases})
+    # The name makes the scale unique, because two such mixtures are not comparable either.
+    scale = scales[0] if len(scales) == 1 else f"{' and '.join(map(scale_name, scales))}, mixed at {node}"
+    resolution = max(base.resolution for base in bases)
+    return TimeBase(max(1, resolution // size), scale, max(base.period for base in bases))
+
+
+def scale_name(scale: str) -> str:
+    """Return the description of a scale for messages."""
+    return scale or "plain numbers"
+
+
+def time_bases_of(trace: Trace) -> Mapping[str, TimeBase]:
+    """Return the time base of every node that has timestamps, also where the reader recorded none."""
+    implied = timing_of(trace.events, TimestampParser(), trace.header.unit).bases
+    return {**implied, **trace.time_bases}
+
+
+def time_range(trace: Trace) -> tuple[int, int] | None:
+    """Return the earliest and the latest timestamp in nanoseconds, or None if there is none."""
+    times = times_of(trace.events)[marks_of(trace.events, "time")]
+    size = NANOSECONDS[trace.header.unit]
+    return (int(times.min()) * size, int(times.max()) * size) if len(times) else None
+
+
+def in_common_unit(traces: Sequence[Trace]) -> list[Trace]:
+    """Convert the timestamps of several files to the finest of their units. The events are changed in place.
+
+    A file that records anything else in its unit stays as it is, and so conflicts with the others.
+    """
+    timed = [marks_of(trace.events, "time").any() for trace in traces]
+    units = {trace.header.unit for trace, has_times in zip(traces, timed, strict=True) if has_times}
+    if len(units) < 2:
+        return list(traces)
+    unit = min(units, key=NANOSECONDS.__getitem__)
+    return [_in_unit(trace, unit) if _is_convertible(trace) else trace for trace in traces]
+
+
+def _is_convertible(trace: Trace) -> bool:
+    header = trace.header
+    return (
+        {base.scale for base in time_bases_of(trace).values()} == {UTC}
+        and not any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
+        and not (marks_of(trace.events, "time_error") | marks_of(trace.events, "hybrid")).any()
+    )
+
+
+def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
+    factor = NANOSECONDS[trace.header.unit] // NANOSECONDS[unit]
+    bases = {node: replace(base, resolution=base.resolution * factor) for node, base in time_bases_of(trace).items()}
+    events = packed(trace.events)
+    events.numbers("time")[marks_of(events, "time")] *= factor
+    notes = (*trace.notes, f"The files use different units of time, so all are converted to {unit}.")
+    return replace(trace, events=events, header=replace(trace.header, unit=unit), time_bases=bases, notes=notes)
+
+
+def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tuple[str, ...]]:
+    """Return the time bases of a run from those of its files, which have one unit, and notes on what is assumed."""
+    of_node: dict[str, list[TimeBase]] = {}
+    for trace, origin in zip(traces, _origins(traces), strict=True):
+        for node, base in time_bases_of(trace).items():
+            of_node.setdefault(node, []).append(replace(base, scale=base.scale + origin))
+    bases = {node: _combined(node, several) for node, several in of_node.items()}
+    scales = {base.scale for base in bases.values()}
+    recorded = {node for trace in traces for node in trace.time_bases}
+    bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
+    if len(bases) > 1 and len(scales) == 1 and scales.pop().startswith(LOCAL):
+        return bases, ("The timestamps name no time zone, so all files are assumed to use the same one.",)
+    return bases, ()
+
+
+def _origins(traces: Sequence[Trace]) -> list[str]:
+    """Return a suffix for the scales of each file, which sets it apart if its times seem to have another origin.
+
+    That is so if a gap separates it from all earlier files, and another zone, day or year would close the gap.
+    """
+    origins = [""] * len(traces)
+    ranges = sorted((found, index) for index, trace in enumerate(traces) if (found := time_range(trace)))
+    origin = ""
+    nodes: set[str] = set()
+    first, last = ranges[0][0] if ranges else (0, 0)
+    for (start, end), index in ranges:
+        trace = traces[index]
+        if start > last:
+            is_local = any(base.scale.startswith(LOCAL) for base in trace.time_bases.values())
+            is_shifted = any(start - last - MINUTE <= shift <= end - first + MINUTE for shift in _ZONE_DIFFERENCES)
+            is_wrapped = any(0 < base.period < 2 * (start - last) for base in trace.time_bases.values())
+            if is_wrapped or (is_local and is_shifted and nodes.isdisjoint(nodes_in(trace.events))):
+                origin = f" of {trace.name}, which may count from another {'day or year' if is_wrapped else 'zone'}"
+            first = start
+        last = max(last, end)
+        nodes.update(nodes_in(trace.events))
+        origins[index] = origin
+    return origins
+
+
+def header_with_time_bases(trace: Trace) -> TraceHeader:
+    """Return the header to write: with the time bases, unless the integer timestamps imply them."""
+    if set(trace.time_bases.values()) in (set(), {TimeBase()}, {TimeBase(1, UTC)}):
+        return trace.header
+    written = {node: [base.resolution, base.scale] for node, base in trace.time_bases.items()}
+    return replace(trace.header, other={**trace.header.other, TIME_BASES: written})
+
+
+def with_declared_time_bases(trace: Trace, file: str) -> Trace:
+    """Move the time bases that `header_with_time_bases` wrote from the header to the trace.
+
+    Raises:
+        TraceError: they are malformed.
+    """
+    other = dict(trace.header.other)
+    written = other.pop(TIME_BASES, None)
+    if written is None:
+        return trace
+    entries = list(written.values()) if isinstance(written, dict) else [None]
+    if not all(isinstance(entry, list) and [*map(type, entry)] == [int, str] and entry[0] > 0 for entry in entries):
+        example = '{"n1": [1000, "UTC"]}'
+        raise TraceError(Place(file, 1), f"`{TIME_BASES}` of the header is not an object such as {example}")
+    bases = {node: TimeBase(*entry) for node, entry in written.items()}
+    return replace(trace, header=replace(trace.header, other=other), time_bases={**trace.time_bases, **bases})

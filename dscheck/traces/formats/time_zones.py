@@ -1,0 +1,43 @@
+"""Time zones as logs and users write them: abbreviations, offsets from UTC, and names of the IANA database."""
+
+import re
+from datetime import timedelta, timezone, tzinfo
+from functools import lru_cache
+
+_HOURS_EAST = {
+    name: hours
+    for hours, names in {
+        -10: "HST", -9: "AKST", -8: "PST AKDT", -7: "MST PDT", -6: "MDT", -5: "EST CDT", -4: "EDT", -3.5: "NST",
+        -3: "ADT BRT", -2.5: "NDT", 0: "Z z UT UTC GMT WET", 1: "CET MET WEST BST WAT", 2: "CEST MEST EET SAST CAT",
+        3: "EEST MSK EAT IDT", 5: "PKT", 7: "WIB ICT", 8: "HKT SGT AWST", 9: "JST KST", 9.5: "ACST", 10: "AEST",
+        10.5: "ACDT", 11: "AEDT", 12: "NZST", 13: "NZDT",
+    }.items()
+    for name in names.split()
+}  # fmt: skip
+# Each of these is common in several zones: CST in Chicago and in Shanghai, IST in India, Ireland and Israel.
+_AMBIGUOUS = ("CST", "IST", "AST")
+_NAME = "|".join(sorted([*_HOURS_EAST, *_AMBIGUOUS], key=len, reverse=True))
+_REGION = r"(?:Africa|America|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific|US)/[\w/+-]+"
+_OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?", re.ASCII)
+
+ZONE_PATTERN = rf"(?:UTC|GMT)[+-]\d\d?(?::?\d\d)?|[+-]\d\d(?::?\d\d)?|{_NAME}|{_REGION}"
+# What may repeat an offset: Go writes `+0200 CEST m=+0.5`, Java `+02:00[Europe/Berlin]`, and JavaScript `(CEST)`.
+ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_REGION}|UTC)\])?(?: m=[+-][\d.]+)?"
+
+
+@lru_cache(maxsize=256)
+def zone_named(name: str) -> tzinfo | None:
+    """Return the zone for a text such as `CEST`, `+02:00` or `Europe/Berlin`; None if it is unknown or ambiguous."""
+    if name in _HOURS_EAST:
+        return timezone(timedelta(hours=_HOURS_EAST[name]))
+    try:
+        if offset := _OFFSET.fullmatch(name):
+            east = timedelta(hours=int(offset[2]), minutes=int(offset[3] or 0))
+            return timezone(east if offset[1] == "+" else -east)
+        if "/" in name:
+            from zoneinfo import ZoneInfo
+
+            return ZoneInfo(name)
+    except (ValueError, KeyError, OSError):
+        return None
+    return None
