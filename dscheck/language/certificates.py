@@ -14,6 +14,7 @@ from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import (
     BuiltinMeaning,
+    CheckedSpec,
     Expansion,
     OwnVariableMeaning,
     SharedVariableMeaning,
@@ -43,6 +44,17 @@ def builtins_called(node: object, tables: Tables) -> Iterator[BuiltinMeaning]:
         meaning = part_tables.call.get(id(part))
         if isinstance(meaning, BuiltinMeaning):
             yield meaning
+
+
+def verified_kinds(spec: CheckedSpec) -> frozenset[str]:
+    """Return the kinds of message whose signatures are tested by the `when` or a `require` of a handler."""
+    handlers = tuple(handler for info in spec.processes.values() for handler in info.handlers)
+    kinds = set[str]()
+    for node, tables in walk_with_callees(handlers if spec.signed else (), spec.tables):
+        if isinstance(node, syntax.Handler | syntax.Require):
+            guard = node.when if isinstance(node, syntax.Handler) else node.condition
+            kinds |= {builtin.message for builtin in builtins_called(guard, tables) if builtin.name == "signed"}
+    return frozenset(kinds)
 
 
 def check_certificates(ctx: Context) -> None:

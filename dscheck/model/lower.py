@@ -81,7 +81,7 @@ def lower(checked: CheckedSpec, configuration: Configuration, probe: int | None 
     for name, info in checked.processes.items():
         rules.extend(crash_rules(lowering, info, steps[name]))
     rules.extend(network_rules(lowering))
-    rules = with_obligations(lowering, with_retries(lowering, rules))
+    rules = list(with_retries(lowering, rules))
     refuse_inexact_guards(lowering)
     assumed = assumptions_of(lowering)
     definitions = [silence(lowering, rules), quiet(lowering, rules), *([stuck(rules)] if assumed else [])]
@@ -102,7 +102,7 @@ def lower(checked: CheckedSpec, configuration: Configuration, probe: int | None 
         singletons=frozenset(name for name, info in checked.processes.items() if info.singleton),
         variables=variables,
         definitions={definition.name: definition for definition in definitions},
-        rules=tuple(rules),
+        rules=tuple(with_obligations(lowering, rules)),
         initial=initial,
         properties=properties,
         counters=tuple(sorted(lowering.counters)),
@@ -260,4 +260,4 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
     timed = any(timer.after for info in lowering.checked.processes.values() for timer in info.timers.values())
     if timed and not configuration.early and any(rule.kind == "timeout" for rule in rules):
         result.append("timeouts are never early")
-    return tuple(result)
+    return (*result, *lowering.approximations)

@@ -56,7 +56,7 @@ def _lines(system: System) -> Iterator[str]:
 
 
 def _rule(rule: Rule) -> Iterator[str]:
-    words = [rule.fairness, rule.kind, rule.name, "torn" if rule.torn else ""]
+    words = [rule.fairness, rule.kind, rule.name, "torn" if rule.torn else "", "forges" if rule.forges else ""]
     yield " ".join(word for word in words if word) + (f" of {rule.process}" if rule.process else "")
     for parameter in rule.parameters:
         yield f"{INDENT}for {parameter.name} in {expression_as_text(parameter.over)}"

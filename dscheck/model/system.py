@@ -132,6 +132,7 @@ class Rule:
         about: The kind of message that is delivered, or the timer that expires.
         fault_variant: Marks a variant that counts as a fault: a redelivery (`repeat`), a step that needs a Byzantine
             message (`lie`), or a retransmission without effect (`retry`).
+        forges: Whether this is the variant of a handler that needs a Byzantine signature. It counts as a fault.
         threshold: For a quorum, how many of the messages noted as `heard` must have been delivered. None means
             all.
     """
@@ -149,6 +150,7 @@ class Rule:
     about: str = ""
     fault_variant: FaultVariant = ""
     threshold: Expression | None = None
+    forges: bool = False
 
     @property
     def subject(self) -> str:
@@ -161,6 +163,7 @@ class Rule:
         return (
             self.kind in {"crash", "recover", "loss", "duplicate", "cut", "heal", "fade"}
             or self.torn
+            or self.forges
             or bool(self.fault_variant)
         )
 

@@ -64,8 +64,8 @@ class _LivenessChecker:
             self.results.violations.pop(name, None)
             return
         if query.kind == "always reachable":
-            trap = self._first_trap(right)
-            if trap is not None and left[trap]:  # `left` is false if the binding is outside its set.
+            trap = self._first_trap(right, left)
+            if trap is not None:
                 self.results.violated(name, query.kind, self.store.schedule(trap), instance=query.instance)
             return
         if query.lasting:
@@ -89,8 +89,8 @@ class _LivenessChecker:
             loop = Loop(query.instance, self._depths[lasso.start], len(schedule.steps) - len(lasso.cycle))
             self.results.violated(name, query.kind, schedule, loop=loop)
 
-    def _first_trap(self, is_goal: list[bool]) -> int | None:
-        """Return the first state that can reach neither a goal nor an unexpanded state, by backward reachability."""
+    def _first_trap(self, is_goal: list[bool], applies: bytes) -> int | None:
+        """Return the first state to which the property applies and that reaches no goal and no unexpanded state."""
         graph = self.record.graph
         unexpanded = len(graph)  # One extra node stands for all of them.
         predecessors: list[list[int]] = [[] for _ in range(unexpanded + 1)]
@@ -108,7 +108,7 @@ class _LivenessChecker:
                 if not escapes[predecessor]:
                     escapes[predecessor] = True
                     worklist.append(predecessor)
-        return None if all(escapes) else escapes.index(False)
+        return next((state for state in range(unexpanded) if applies[state] and not escapes[state]), None)
 
     def _answers(self, name: str, number: int) -> Iterator[bool]:
         for position in range(len(self.record.graph)):

@@ -72,7 +72,11 @@ def disabled_steps(system: System, state: State) -> Iterator[DisabledStep]:
 def is_explained(rule: Rule) -> bool:
     """Return whether a rule is a step of its own, and neither a faulty variant nor disabled by the constants."""
     return not (
-        rule.torn or rule.fault_variant or rule.kind in {"discard", "fade"} or constant_truth(rule.guard) is False
+        rule.torn
+        or rule.forges
+        or rule.fault_variant
+        or rule.kind in {"discard", "fade"}
+        or constant_truth(rule.guard) is False
     )
 
 

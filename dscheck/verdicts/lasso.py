@@ -66,7 +66,7 @@ def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: L
         if not standing.is_met(max(1, len(steps))):
             what = label(standing.state, standing.example)
             raise NotConfirmed(f"the cycle reported for {prop.name} is not fair to: {what}")
-    fairness = [_reason(system, condition, loop, len(steps), label) for condition in conditions]
+    fairness = [_reason(system, condition, loop, steps, label) for condition in conditions]
     obstacles = obstacles_to(system, instance.right, run, loop.begins)
     fairness += _never_enabled(system, conditions, cycle_sample(run, loop.begins), obstacles)
     if not steps:
@@ -124,13 +124,19 @@ def _after(steps: int) -> str:
 # --- Fairness ---
 
 
-def _reason(system: System, standing: ObligationStatus, loop: Loop, states: int, label: Label) -> Reason:
+def _reason(
+    system: System, standing: ObligationStatus, loop: Loop, steps: Sequence[Transition], label: Label
+) -> Reason:
     text = _describe_condition(system, standing, label)
     if standing.taken:
-        return Reason(text, f"taken in step {loop.begins + standing.taken[0] + 1}")
+        rule = system.rules[steps[standing.taken[0]].rule]
+        is_stopped = (
+            system.rules[standing.example.rule].kind == "timeout" and standing.obligation not in rule.obligations
+        )
+        return Reason(text, f"{'stopped' if is_stopped else 'taken'} in step {loop.begins + standing.taken[0] + 1}")
     if standing.fades:
         return Reason(text, "gone in a later round")
-    first = next(place for place in range(states) if place not in standing.enabled)
+    first = next(place for place in range(len(steps)) if place not in standing.enabled)
     return Reason(text, f"disabled {_after(loop.begins + first)}")
 
 
@@ -182,7 +188,8 @@ def _never_enabled(
 
 
 def _has_own_fairness(rule: Rule) -> bool:
-    return rule.kind in {"action", "timeout", "quorum"} and bool(rule.obligations) and not rule.fault_variant
+    is_fair = any(obligation.enables for obligation in rule.obligations)
+    return rule.kind in {"action", "timeout", "quorum"} and is_fair and not rule.fault_variant
 
 
 def _unfair_steps(system: System, state: State, label: Label) -> Iterator[Reason]:

@@ -112,7 +112,7 @@ def _unused_rules(system: System, exploration: Exploration, near_misses: Callabl
         key = (system.source.line_of(rule.span), rule.name)
         fired[key] = fired.get(key, 0) + count
         first.setdefault(key, rule)
-        if count and rule.fault_variant != "lie":
+        if count and rule.fault_variant != "lie" and not rule.forges:
             honestly.add(key)
     return [
         Caution("remark", f"{_never(first[key])} without a Byzantine message", key[0])

@@ -8,6 +8,8 @@ from dscheck.engines.parameterized.logic import and_, not_, or_
 from dscheck.engines.parameterized.network import in_flight
 from dscheck.engines.parameterized.values import Value
 from dscheck.language import checked, syntax
+from dscheck.language.syntax.traversal import walk
+from dscheck.model.lowering.changes import may_retransmit
 
 Guard = Callable[[ExpressionTranslator, syntax.Action | syntax.Handler, Environment], str]
 
@@ -29,7 +31,7 @@ def may_be_silent(translator: ExpressionTranslator) -> str:
 def may_be_quiet(translator: ExpressionTranslator) -> str:
     """Return a consequence of `quiet`."""
     may_block = translator.vocabulary.lowering.configuration.capacity is not None
-    actions = () if may_block else _fair_actions(translator, _certainly_enabled)
+    actions = () if may_block else _fair_actions(translator, _certainly_disturbs)
     return and_(may_be_silent(translator), not_(or_(*_timers(translator), *actions)))
 
 
@@ -93,6 +95,45 @@ def _certainly_enabled(translator: ExpressionTranslator, step: syntax.Action | s
         return "false"
     holds, fails = _evaluated(translator, lambda: and_(*(translator.truth(guard, env) for guard in guards)))
     return and_(holds, not_(fails))
+
+
+def _certainly_disturbs(
+    translator: ExpressionTranslator, step: syntax.Action | syntax.Handler, env: Environment
+) -> str:
+    """State that an action is enabled and is no futile retry, as `lowering.changes` defines it."""
+    assert isinstance(step, syntax.Action)
+    is_enabled = _certainly_enabled(translator, step, env)
+    if not may_retransmit(translator.vocabulary.lowering, step):
+        return is_enabled
+
+    def some_value_changes() -> str:
+        values = ((translator.value(item.target, env), translator.value(item.value, env)) for item in lasting)
+        return or_(*(not_(translator.equal(before, after)) for before, after in values))
+
+    lasting = list(_lasting_assignments(translator, step, env))
+    changes, fails = _evaluated(translator, some_value_changes)
+    return and_(is_enabled, changes, not_(fails))
+
+
+def _lasting_assignments(
+    translator: ExpressionTranslator, action: syntax.Action, env: Environment
+) -> Iterator[syntax.Assign]:
+    """Yield the assignments of a fixed value to a protocol variable that every path runs and none overwrites."""
+    variables = translator.vocabulary.lowering.checked.processes[env.process].variables
+    nodes = [node for node, _ in checked.walk_with_callees(action.body, env.tables)]
+    targets = [part for node in nodes if isinstance(node, syntax.Assign) for part in walk(node.target)]
+    bound = {binder.name.name for binder in action.parameters}
+    for statement in action.body:
+        if any(isinstance(node, syntax.Return) for node in walk(statement)):
+            return
+        for item in statement.items if isinstance(statement, syntax.Assignments) else ():
+            match item:
+                case syntax.Assign(syntax.Name(name), "=", syntax.Name() | syntax.Number() as value) if (
+                    name in variables and variables[name].kind != "ghost" and targets.count(item.target) == 1
+                ):
+                    is_word = isinstance(env.tables.name.get(id(value)), checked.LiteralMeaning)
+                    if is_word or isinstance(value, syntax.Number) or value.name in {"true", "false", *bound}:
+                        yield item
 
 
 def _possibly_enabled(translator: ExpressionTranslator, step: syntax.Action | syntax.Handler, env: Environment) -> str:

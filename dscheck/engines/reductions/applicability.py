@@ -19,7 +19,7 @@ def require_local_analysis(system: System) -> None:
         raise Refused("a constraint makes the steps of all processes depend on each other")
     if system.starts_midway:
         raise Refused("the check starts from a scenario")
-    if any(rule.fault_variant or rule.handles_persistent for rule in system.rules):
+    if any(rule.fault_variant or rule.forges or rule.handles_persistent for rule in system.rules):
         raise Refused("the spec has persistent or Byzantine messages")
     for variable in system.variables:
         if holds_stamps(variable.domain):

@@ -3,7 +3,7 @@
 The Byzantine processes are chosen in the initial state and take no protocol steps. Their messages are not stored:
 a handler can run at any time as if one of them had sent any message. They cannot impersonate an honest process.
 For `signed` and `said`, honest messages are recorded when they are sent, and Byzantine ones when they are
-accepted.
+accepted. Guards that use `signed` are split in `signatures`.
 """
 
 from collections.abc import Iterator
@@ -12,13 +12,25 @@ from math import comb, prod
 
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.model import domains
-from dscheck.model.domains import Id, Int, Optional, Set, element_of, holds_stamps, members
+from dscheck.model.domains import Id, Int, Optional, Set, Tuple, element_of, holds_stamps, members
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, Require, Write
-from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Failure, Literal, Narrow, Read
+from dscheck.model.expressions import (
+    Apply,
+    Bound,
+    Collected,
+    Conditional,
+    Connective,
+    Expression,
+    Failure,
+    Literal,
+    Narrow,
+    Read,
+)
 from dscheck.model.intervals import cardinality
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, disjunction, negation
 from dscheck.model.range_checks import fit
 from dscheck.model.system import BYZANTINE_CHOICE, Variable
+from dscheck.record import record
 from dscheck.source import Span
 
 MAX_BYZANTINE_CHOICES = 20_000
@@ -128,6 +140,12 @@ def signature_variables(lowering: Lowering) -> Iterator[Variable]:
             yield Variable(f"signed {kind} {process}", ids, of, "receipts")
 
 
+def ghost_signatures(lowering: Lowering) -> set[str]:
+    """Return the variables of `signature_variables` that no guard reads."""
+    names = (variable.name for variable in signature_variables(lowering))
+    return {name for name in names if name.split()[1] not in lowering.verified}
+
+
 def _signatures(lowering: Lowering, kind: str, who: Expression, *, old: bool = False) -> Read | None:
     assert isinstance(who.domain, Id)
     name = f"signed {kind} {who.domain.process}"
@@ -145,7 +163,7 @@ def sign(lowering: Lowering, kind: str, message: Expression, sender: Expression)
 
 
 def record_byzantine_message(lowering: Lowering, kind: str, message: Expression, sender: Expression) -> Effects:
-    """Record that a Byzantine message was accepted, if `said` needs it."""
+    """Record that a Byzantine message was accepted, if the check needs that."""
     return sign(lowering, kind, message, sender) if kind in lowering.accountable else ()
 
 
@@ -161,8 +179,36 @@ def signed(
     is_willing = (negation(lowering.is_honest(who)),) if meaning.name == "signed" else ()
     known = _signatures(lowering, kind, who, old=old)
     message = message_of(lowering, kind, arguments[:-1], span)
-    has_sent = () if known is None else (Apply("in", (message, known), BOOL),)
-    return Apply("iff", (disjunction(*is_willing, *has_sent), TRUE), BOOL, span=span)
+    has_sent = Apply("in", (message, known or Literal(frozenset(), Set(message.domain))), BOOL)
+    return Apply("iff", (disjunction(*is_willing, has_sent), TRUE), BOOL, span=span)
+
+
+@record
+class Signature:
+    """The parts of a lowered `signed(message, signer)` whose signer may be Byzantine."""
+
+    kind: str
+    signer: Expression
+    message: Expression
+    is_honest: Expression
+    was_sent: Expression
+
+    @property
+    def domain(self) -> Tuple:
+        """The domain of the pair of signer and message."""
+        return Tuple((self.signer.domain, self.message.domain))
+
+
+def signature_tested_by(formula: Expression) -> Signature | None:
+    """Recognise the disjunction that `signed` builds. Nothing else in a guard reads whether a process is honest."""
+    match formula:
+        case Connective(
+            "or",
+            Apply("not", (Read(variable, (signer,)) as is_honest,)),
+            Apply("in", (Apply("message", (Literal(str(kind)), *_)) as message, _)) as was_sent,
+        ) if variable.startswith("honest "):
+            return Signature(kind, signer, message, is_honest, was_sent)
+    return None
 
 
 def message_of(lowering: Lowering, kind: str, values: tuple[Expression, ...], span: Span | None) -> Expression:

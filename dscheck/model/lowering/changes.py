@@ -1,13 +1,22 @@
-"""Detects steps without effect, so that an endless futile retransmission is reported as a deadlock."""
+"""Defines when a step has an effect, so that an endless futile retransmission is reported as a deadlock.
+
+A step has an effect if it ends in another state of the protocol, or if it sends a persistent message again whose
+delivery would have an effect. Ghost variables are erased first. An action is a futile *retry* if each of its paths
+sends a persistent message and none has an effect. A retry neither masks a deadlock nor disturbs `quiet`.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
+from dscheck.language import syntax
+from dscheck.language.checked import walk_with_callees
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Let, Literal, Quantified, Read
+from dscheck.model.lowering.byzantine import ghost_signatures
 from dscheck.model.lowering.context import (
     BOOL,
     FALSE,
+    TRUE,
     Lowering,
     conjunction,
     disjunction,
@@ -15,13 +24,16 @@ from dscheck.model.lowering.context import (
     negation,
 )
 from dscheck.model.lowering.failure_conditions import true_or_failing
+from dscheck.model.lowering.paths import always_runs, avoiding, substituted
 from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.sending import channel_name, queued_by
-from dscheck.model.rewriting import children_of, effects_in, has_requirement, rewritten
+from dscheck.model.rewriting import children_of, has_requirement, reads_in, rewritten, rewritten_in, writes_in
 from dscheck.model.system import Rule
 
-_MAX_REPLY_DEPTH = 3  # How many retransmissions to follow when each is the reply to the previous one.
+_MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
+_ASSIGNABLE = frozenset({"variable", "shared", "timer"})  # The roles of the variables that a step can set back.
+_COPY = "copy of "
 
 
 def changes(lowering: Lowering, effects: Effects, of_write: Callable[[Write], Expression] | None = None) -> Expression:
@@ -70,50 +82,163 @@ def _is_new(lowering: Lowering, write: Write) -> Expression:
     return Apply("!=", (write.value, Read(write.variable, write.indices, variable.domain)), BOOL)
 
 
+def may_retransmit(lowering: Lowering, action: syntax.Action) -> bool:
+    """Return whether an action can send a persistent message. Only such an action can be a futile retry."""
+    nodes = walk_with_callees(action.body, lowering.checked.tables)
+    return any(isinstance(node, syntax.Send) and lowering.is_persistent(node.message.name) for node, _ in nodes)
+
+
 def with_retries(lowering: Lowering, rules: Sequence[Rule]) -> Iterator[Rule]:
     """Split each action that sends persistent messages into a useful variant and a futile `retry` variant."""
-    mails = list(all_mailboxes(lowering)) if lowering.tracks_due_messages else []
-    receipts = [status for mail in mails for status in mail.receipts]
-    due = {status.due.variable.name for status in receipts}
-    marks = {box.variable.name for status in receipts for box in (status.repeated, status.spent)}
-    kept = {mail.kept.variable.name for mail in mails}
-    queues = {(channel_name(*mail.pair), mail.kind): mail.single.due.variable.name for mail in mails}
-
-    def made_due(write: Write) -> tuple[str, Expression] | None:
-        """If the write sends a persistent message, return its key in `lowering.listeners` and the message."""
-        match write.value, queued_by(write):
-            case Apply("union", (_, Apply("set", (message,)))), _ if write.variable in due:
-                return write.variable, message
-            case _, (str(kind), Bound() as message) if (write.variable, kind) in queues:
-                return queues[write.variable, kind], message
-        return None
-
-    def matters(write: Write, depth: int = 0) -> Expression:
-        sent = made_due(write)
-        if sent is None:
-            return FALSE if write.variable in marks or write.variable in due else _is_new(lowering, write)
-        if depth == _MAX_REPLY_DEPTH:
-            return _is_new(lowering, write)
-        given = {"self": write.indices[1], "sender": write.indices[0], "message": sent[1]}
-        reactions = [
-            _handler_reacts(
-                message, changes(lowering, message.body, lambda inner: matters(inner, depth + 1)), given, depth
-            )
-            for message in lowering.listeners.get(sent[0], ())
-        ]
-        return conjunction(_is_new(lowering, write), disjunction(*reactions))
-
+    analysis = _EffectAnalysis(lowering) if lowering.tracks_due_messages else None
     for rule in rules:
-        sends = any(
-            isinstance(effect, Write) and (effect.variable in kept or made_due(effect))
-            for effect in effects_in(rule.body)
-        )
-        if rule.kind == "action" and sends and not rule.torn:
-            useful = true_or_failing(changes(lowering, rule.body, matters), lowering.unordered)
+        is_action = rule.kind == "action" and not rule.torn
+        action = lowering.checked.processes[rule.process].actions[rule.name] if is_action and rule.process else None
+        if analysis and action and may_retransmit(lowering, action):
+            useful = true_or_failing(analysis.is_useful(rule), lowering.unordered)
             yield replace(rule, guard=conjunction(rule.guard, useful))
             yield replace(rule, guard=conjunction(rule.guard, negation(useful)), fault_variant="retry")
         else:
             yield rule
+
+
+class _EffectAnalysis:
+    """Builds the formulas that a step has an effect."""
+
+    def __init__(self, lowering: Lowering) -> None:
+        self._lowering = lowering
+        mails = list(all_mailboxes(lowering))
+        receipts = [status for mail in mails for status in mail.receipts]
+        self._due = {status.due.variable.name for status in receipts}
+        self._marks = {box.variable.name for status in receipts for box in (status.repeated, status.spent)}
+        self._queues = {(channel_name(*mail.pair), mail.kind): mail.single.due.variable.name for mail in mails}
+        self._ghosts = {name for name, variable in lowering.variables.items() if variable.ghost}
+        self._unread = self._ghosts | ghost_signatures(lowering)
+
+    def is_useful(self, action: Rule) -> Expression:
+        """Return the formula that some path of an action has an effect, or sends no persistent message."""
+        body = self._without_ghosts(action.body)
+        sends_nothing: Expression = FALSE
+        if not always_runs(body, self._is_persistent_send):
+            try:
+                sends_nothing = precondition(self._lowering, avoiding(body, self._is_persistent_send))
+            except GuardTooLarge:
+                self._assume(action, "always sends a persistent message")
+        return disjunction(self._has_effect(action, ()), sends_nothing)
+
+    def _is_persistent_send(self, effect: Effect) -> bool:
+        match effect:
+            case LetIn(_, Apply("message", (Literal(str(kind)), *_))):
+                return self._lowering.is_persistent(kind)
+        return False
+
+    def _without_ghosts(self, effects: Effects) -> Effects:
+        """Erase ghost code. The type checker ensures that whatever reads a ghost controls nothing else."""
+
+        def erase(effect: Effect) -> Effects | None:
+            reads_ghost = any(read.variable in self._ghosts for read in reads_in(*children_of(effect)))
+            return () if reads_ghost or (isinstance(effect, Write) and effect.variable in self._unread) else None
+
+        return substituted(effects, erase)
+
+    def _assume(self, rule: Rule, claim: str) -> None:
+        line = self._lowering.checked.source.line_of(rule.span)
+        text = f"`{rule.name}` in line {line} {claim} (its body is too complex to analyse)"
+        if text not in self._lowering.approximations:
+            self._lowering.approximations.append(text)
+
+    def _has_effect(self, rule: Rule, chain: tuple[str, ...]) -> Expression:
+        """Return the formula that some path of a rule has an effect. `chain` has the messages that led to it."""
+        lowering = self._lowering
+        body = self._without_ghosts(rule.body)
+        assignable = {name for name, variable in lowering.variables.items() if variable.role in _ASSIGNABLE}
+        if _written_twice(body) & assignable:
+            try:
+                return _net_change(lowering, body, assignable, lambda write: self._matters(write, chain))
+            except GuardTooLarge:
+                self._assume(rule, "never undoes its own assignments")
+        return changes(lowering, body, lambda write: self._matters(write, chain))
+
+    def _made_due(self, write: Write) -> tuple[str, Expression] | None:
+        """If the write sends a persistent message, return its key in `lowering.listeners` and the message."""
+        match write.value, queued_by(write):
+            case Apply("union", (_, Apply("set", (message,)))), _ if write.variable in self._due:
+                return write.variable, message
+            case _, (str(kind), Bound() as message) if (write.variable, kind) in self._queues:
+                return self._queues[write.variable, kind], message
+        return None
+
+    def _matters(self, write: Write, chain: tuple[str, ...]) -> Expression:
+        sent = self._made_due(write)
+        is_new = _is_new(self._lowering, write)
+        if sent is None:
+            return FALSE if write.variable in self._marks | self._due else is_new
+        key, message = sent
+        if len(chain) >= _MAX_RELAYS and key in chain:
+            return is_new
+        given = {"self": write.indices[1], "sender": write.indices[0], "message": message}
+        reactions = [
+            _handler_reacts(handler, self._has_effect(handler, (*chain, key)), given, len(chain))
+            for handler in self._lowering.listeners.get(key, ())
+        ]
+        return conjunction(is_new, disjunction(*reactions))
+
+
+def _written_twice(effects: Effects) -> set[str]:
+    """Return the variables that one path may write more than once."""
+    written = set[str]()
+    twice = set[str]()
+    for effect in effects:
+        names = {write.variable for write in writes_in((effect,))}
+        match effect:
+            case If(_, then, otherwise):
+                twice |= _written_twice(then) | _written_twice(otherwise)
+            case Choose(_, _, body) | LetIn(_, _, body):
+                twice |= _written_twice(body)
+            case ForEach():
+                twice |= names
+        twice |= written & names
+        written |= names
+    return twice
+
+
+def _net_change(
+    lowering: Lowering, effects: Effects, assignable: set[str], of_write: Callable[[Write], Expression]
+) -> Expression:
+    """Like `changes`, but compare the final values of the `assignable` variables, since a write can undo another.
+
+    The body runs on copies of those variables, so that `of_write` still refers to the state before the step.
+
+    Raises:
+        GuardTooLarge: The formula would be too large.
+    """
+    flag = Read("effect·", (), BOOL)
+    entries = {
+        write.variable: Read(write.variable, write.indices, lowering.variables[write.variable].domain)
+        for write in writes_in(effects)
+        if write.variable in assignable
+    }
+
+    def read_copy(part: Expression) -> Expression | None:
+        if isinstance(part, Read) and part.variable in entries:
+            return replace(part, variable=_COPY + part.variable)
+        return None
+
+    def write_copy(effect: Effect) -> Effects | None:
+        if not isinstance(effect, Write):
+            return None
+        if effect.variable in entries:
+            return (replace(effect, variable=_COPY + effect.variable),)
+        return (If(of_write(effect), (Write(flag.variable, (), TRUE),), ()),)
+
+    def initial_value(part: Expression) -> Expression | None:
+        if isinstance(part, Read) and part.variable.startswith(_COPY):
+            return replace(part, variable=part.variable.removeprefix(_COPY))
+        return FALSE if part == flag else None
+
+    differs = (Apply("!=", (rewritten(entry, read_copy), entry), BOOL) for entry in entries.values())
+    on_copies = substituted(rewritten_in(effects, read_copy), write_copy)
+    return rewritten(precondition(lowering, on_copies, disjunction(flag, *differs)), initial_value)
 
 
 def _handler_reacts(handler: Rule, effect: Expression, given: dict[str, Expression], depth: int) -> Expression:

@@ -6,7 +6,7 @@ from functools import cached_property
 
 from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax, types
-from dscheck.language.certificates import builtins_called
+from dscheck.language.certificates import builtins_called, verified_kinds
 from dscheck.language.checked import CheckedSpec, ProcessInfo
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
@@ -43,6 +43,7 @@ class Lowering:
         broadcasting_hooks: The process sets whose `on start` or `on recover` can send several messages.
         asymmetric: The first construct that breaks the symmetry of each process set.
         referenced: The systems of the specs that the selected properties name, by property.
+        approximations: What the lowering assumed where an exact formula was too large. Results list these.
         inexact_guards: The steps whose guard over-approximates their body's requirements.
     """
 
@@ -62,6 +63,7 @@ class Lowering:
     listeners: dict[str, list[Rule]] = field(default_factory=dict)
     broadcasting_hooks: set[str] = field(default_factory=set)
     asymmetric: dict[str, Span] = field(default_factory=dict)
+    approximations: list[str] = field(default_factory=list)
     inexact_guards: list[Span] = field(default_factory=list)
     referenced: dict[str, System] = field(default_factory=dict)
 
@@ -257,7 +259,8 @@ class Lowering:
     def checks_liveness(self) -> bool:
         """Whether a selected property depends on fairness."""
         return any(
-            isinstance(item, syntax.Progress | syntax.Eventually | syntax.Chance | syntax.Mean)
+            isinstance(item, syntax.Progress | syntax.Chance | syntax.Mean)
+            or (isinstance(item, syntax.Eventually) and item.form != "always reachable")
             for item in self.selected_properties.values()
         )
 
@@ -289,11 +292,20 @@ class Lowering:
 
     @cached_property
     def accountable(self) -> frozenset[str]:
-        """The kinds of message that `said` refers to. Byzantine messages of these kinds are recorded."""
+        """The kinds of message whose Byzantine instances are recorded when an honest process acts on them.
+
+        `said` needs that. So does a guard with `signed`, if it matters whether its step needs new Byzantine help.
+        """
         checked = self.checked
         formulas = (*self.selected_properties.values(), *self.configuration.formulas, checked.final, checked.assumes)
         called = builtins_called(formulas, checked.tables)
-        return frozenset(builtin.message for builtin in called if builtin.name == "said")
+        said = frozenset(builtin.message for builtin in called if builtin.name == "said")
+        return said | self.verified if self.tracks_due_messages else said
+
+    @cached_property
+    def verified(self) -> frozenset[str]:
+        """The kinds of message whose signatures a guard tests."""
+        return verified_kinds(self.checked)
 
     def is_honest(self, who: Expression) -> Expression:
         """Return the formula that a process is not Byzantine."""

@@ -20,12 +20,11 @@ from dscheck.model.lowering.persistent_messages import count, handlers_of, mailb
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
-    derived_guards,
     fired,
+    handler_steps,
     own_scope,
     self_parameter,
     tick,
-    without_leading_requirements,
 )
 from dscheck.model.lowering.scope import Scope
 from dscheck.model.lowering.sending import CLOCK_FIELD, channel
@@ -49,8 +48,9 @@ def delivery_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handle
             sender, own = ends_of(lowering, (role, info.name))
             lies = conjunction(lowering.is_honest(own), negation(lowering.is_honest(sender)))
             recorded = record_byzantine_message(lowering, kind, Bound("message", lowering.kind_domain(kind)), sender)
-            forged = _delivery(lowering, info, handler, role, every_message(lowering, kind), recorded)
-            yield forged.varied(lies, (), "lie")
+            forged = _delivery(lowering, info, handler, role, every_message(lowering, kind), ())
+            # The message is recorded last, so that all guards of the step see the same signatures.
+            yield from (step.varied(lies, (), "lie").followed_by(recorded) for step in forged)
         elif handler.sender_process is None:
             name = handler.sender.name
             text = f"a Byzantine `{role}` could also send `{kind}`, but `{name}` has type `{named}`"
@@ -87,7 +87,7 @@ def _honest_deliveries(
     if mail.kept.stored:
         available = mail.kept.at(ends)
         message = Bound("message", lowering.kind_domain(kind))
-        yield _delivery(
+        yield from _delivery(
             lowering, info, handler, role, due.at(ends) if due.stored else available, due.take(ends, message)
         )
     else:
@@ -95,18 +95,22 @@ def _honest_deliveries(
         available = deliverable(where)
         message = Bound("message", element_of(where.domain))
         counted = count(mail, ends, bare(lowering, kind, message)) if mail.quorums else ()
-        yield _delivery(lowering, info, handler, role, available, (take_from_channel(where, message), *counted))
+        yield from _delivery(lowering, info, handler, role, available, (take_from_channel(where, message), *counted))
     if due.stored or (lowering.is_persistent(kind) and not mail.kept.stored):
-        again = _delivery(lowering, info, handler, role, available, counted)
         plain = bare(lowering, kind, message)
-        lowering.listeners.setdefault(due.variable.name, []).append(again.rule)
         mark = mail.single.repeated.put(ends, plain)
         allowed = (is_kind(message, kind), negation(due.has(ends, plain)), may_repeat(mail.single, ends, plain))
-        yield again.varied(conjunction(*allowed), if_effective(lowering, again, mark), "repeat")
+        for again in _delivery(lowering, info, handler, role, available, counted):
+            if not again.rule.forges:
+                lowering.listeners.setdefault(due.variable.name, []).append(again.rule)
+            yield again.varied(conjunction(*allowed), if_effective(lowering, again, mark), "repeat")
 
 
 def if_effective(lowering: Lowering, step: ProcessStep, mark: Effects) -> Effects:
-    """Run `mark` only if the step has an effect. A step without effect may repeat forever."""
+    """Run `mark` only if the step changes the state. Other steps may repeat forever, because no property sees that.
+
+    Ghost variables count here, because a property can see them. This restricts no other behaviour.
+    """
     return (If(true_or_failing(changes(lowering, step.rule.body), lowering.unordered), mark, ()),) if mark else ()
 
 
@@ -119,7 +123,7 @@ def handler_scope(lowering: Lowering, info: ProcessInfo) -> Scope:
 
 def _delivery(
     lowering: Lowering, info: ProcessInfo, handler: syntax.Handler, role: str, over: Expression, take: Effects
-) -> ProcessStep:
+) -> Iterator[ProcessStep]:
     """Lower a handler for the messages in `over`. The effects `take` record the delivery."""
     kind = handler.message.name
     pair = (role, info.name)
@@ -135,7 +139,7 @@ def _delivery(
         scope = scope.with_local(handler.sender.name, sender)
     when = lower_condition(lowering, handler.when, scope)
     scope.notes.needs_tick = False
-    plain, torn = bodies(lowering, handler.body, scope)
+    body = bodies(lowering, handler.body, scope)
     clock = lowering.carries_clock(*pair)
     stamp = None if clock is None else payload(message, [name for name, _ in fields].index(CLOCK_FIELD), clock)
     prelude = (
@@ -145,21 +149,19 @@ def _delivery(
         *tick(lowering, info.name, own, stamp),
         *receive_knowledge(lowering, *pair, own, message, len(fields)),
     )
-    accepts = (lowering.is_up(info.name, own), is_linked(lowering, sender, own), is_kind(message, kind), when)
-    derived, torn_derived = derived_guards(lowering, prelude, plain, handler.span)
-    rule = Rule(
+    accepts = (lowering.is_up(info.name, own), is_linked(lowering, sender, own), is_kind(message, kind))
+    head = Rule(
         f"on {kind}",
         "arrival",
         info.name,
         delivery_parameters(lowering, pair, over),
-        conjunction(*accepts, derived),
-        (*prelude, *without_leading_requirements(plain)),
+        conjunction(*accepts),
+        prelude,
         handler.fairness,
         span=handler.span,
         about=kind,
     )
-    torn_guard = conjunction(*accepts, torn_derived)
-    return ProcessStep(rule, torn_guard, (*prelude, *without_leading_requirements(torn)), scope.notes.sends)
+    return handler_steps(lowering, head, when, body, scope.notes.sends)
 
 
 def ends_of(lowering: Lowering, pair: tuple[str, str]) -> tuple[Bound, Bound]:

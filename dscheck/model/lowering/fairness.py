@@ -3,7 +3,7 @@
 Fairness applies to `fair` and `strong fair` actions, timeouts and deliveries, but not to plain actions or faults.
 
 An action has one obligation for each process and parameter binding, and a timeout one for each process. Choices
-inside a body are not fair.
+inside a body are not fair. A step that stops a timer discharges its timeout; see `timers`.
 
 A FIFO channel has one obligation, for its head. An unordered channel has one for each distinct message. Any
 handler that accepts the message takes the obligation, as does a crashed receiver that discards it. A loss or a
@@ -13,7 +13,8 @@ A `fair` or `strong fair` handler has an additional obligation for each channel 
 discharge that one, so a message that is sent infinitely often is eventually handled.
 
 A quorum handler has one obligation for each process and set of field values, regardless of the senders.
-Redeliveries and Byzantine messages have none.
+Redeliveries and Byzantine messages have none. A step that needs a Byzantine signature enables no obligation, but
+discharges those of the honest messages that it accepts.
 
 Happens-before information is not part of a message's identity here, so fairness does not depend on which
 properties are checked.
@@ -28,17 +29,20 @@ from dscheck.model.expressions import Apply, Bound, Expression, Literal
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering
 from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.happens_before import FIELD
+from dscheck.model.lowering.timers import with_stops_discharging
 from dscheck.model.system import Obligation, Rule
 
 
 def with_obligations(lowering: Lowering, rules: Iterable[Rule]) -> list[Rule]:
     """Return the rules with their fairness obligations."""
     fifo = lowering.configuration.order == "fifo"
-    return [replace(rule, obligations=_obligations(rule, fifo=fifo)) for rule in rules]
+    result = [replace(rule, obligations=_obligations(rule, fifo=fifo)) for rule in rules]
+    return with_stops_discharging(result) if lowering.checks_liveness else result
 
 
 def _obligations(rule: Rule, *, fifo: bool) -> tuple[Obligation, ...]:
     bound = {parameter.name: Bound(parameter.name, parameter.domain) for parameter in rule.parameters}
+    enables = not rule.torn and not rule.forges
     match rule.kind:
         case "action" if rule.fairness and not rule.torn:
             group = f"{rule.fairness} action {rule.name} of {rule.process}"
@@ -49,14 +53,14 @@ def _obligations(rule: Rule, *, fifo: bool) -> tuple[Obligation, ...]:
             return ()
         case "quorum" if not rule.torn:
             key = (bound["self"], *(bound[parameter.name] for parameter in rule.parameters if parameter.shown))
-            return (Obligation(f"{rule.name} of {rule.process} at {rule.span}", _strength(rule), key),)
+            return (Obligation(f"{rule.name} of {rule.process} at {rule.span}", _strength(rule), key, TRUE, enables),)
         case "fade":
             return (Obligation(rule.about, "weak", tuple(bound.values())),)
         case "arrival" | "discard":
             sender = bound["sender"]
             receiver = bound["self"]
             message = bound["message"]
-            arrival = _delivery_obligations(sender, receiver, message, fifo=fifo, condition=TRUE, enables=not rule.torn)
+            arrival = _delivery_obligations(sender, receiver, message, fifo=fifo, condition=TRUE, enables=enables)
             # Each kind of persistent message has its own encoding.
             if rule.handles_persistent and isinstance(message.domain, domains.Message):
                 arrival = tuple(

@@ -15,6 +15,7 @@ from dscheck.model.domains import Value, element_of
 from dscheck.model.expressions import Apply, Expression, Invoke, Literal, Read
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication
 from dscheck.model.lowering.expressions import lower_expression
+from dscheck.model.lowering.persistent_messages import nothing_expired
 from dscheck.model.lowering.scope import Scope
 from dscheck.model.rewriting import parts_of
 from dscheck.model.system import Instance, Property, PropertyKind
@@ -56,6 +57,9 @@ def _instances(lowering: Lowering, item: syntax.Progress | syntax.Eventually) ->
         left = belongs
         if isinstance(item, syntax.Progress):
             left = conjunction(belongs, lower_expression(lowering, item.left, scope))
+        if _kind(item) == "always reachable":
+            # Expiry only serves fairness. The states in which nothing has expired have all the paths of the protocol.
+            left = conjunction(belongs, nothing_expired(lowering))
         right = lower_expression(lowering, item.condition, scope)
         # The property does not apply to Byzantine processes.
         if any(isinstance(part, Read) for part in parts_of(belongs)):

@@ -20,7 +20,7 @@ from dscheck.model.domains import Id, Set, holds_stamps
 from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Quantified, Read
 from dscheck.model.lowering.calls import cut_variable, is_linked
-from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, negation
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.system import Parameter, Rule, Variable
 from dscheck.record import record
 
@@ -78,6 +78,8 @@ class Mailbox:
         pair: The process sets of the sender and the receiver.
         kept: The deliverable messages. In a FIFO network, the channel holds them instead.
         tally: What a quorum counts: `kept`, or in a FIFO network the messages delivered since the last crash.
+        counted: The messages that a quorum step has used since the last crash. They have certainly been delivered.
+            It is stored only if a crash or link failure can prevent that for the other messages in `kept`.
         held: The messages sent over a link that has been cut ever since.
         single: The delivery status for single-message handlers.
         quorums: The delivery status for each quorum handler, by node identity.
@@ -87,6 +89,7 @@ class Mailbox:
     pair: tuple[str, str]
     kept: MessageSet
     tally: MessageSet
+    counted: MessageSet
     held: MessageSet
     single: DeliveryStatus
     quorums: dict[int, DeliveryStatus]
@@ -100,7 +103,7 @@ class Mailbox:
     def boxes(self) -> tuple[MessageSet, ...]:
         """The message sets that are part of the state."""
         status_sets = (box for status in self.receipts for box in (status.due, status.repeated, status.spent))
-        return tuple(box for box in (self.tally, self.held, *status_sets) if box.stored)
+        return tuple(box for box in (self.tally, self.counted, self.held, *status_sets) if box.stored)
 
 
 def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
@@ -125,11 +128,14 @@ def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
     handlers = [handler for handler in handlers_of(lowering, pair) if handler.message.name == kind]
     kept = box("kept", stored=in_sets)
     is_counted = any(handler.threshold is not None for handler in handlers)
+    may_forget = configuration.may_crash(pair[1]) and configuration.may_recover(pair[1])
+    may_miss = may_forget or cut_variable(lowering, *pair) is not None
     return Mailbox(
         kind,
         pair,
         kept,
         kept if in_sets else box("counted", stored=is_counted),
+        box("counted", stored=in_sets and is_counted and may_miss and lowering.tracks_due_messages),
         box("held", stored=in_sets and cut_variable(lowering, *pair) is not None and configuration.heal != 0),
         receipts(
             "",
@@ -226,7 +232,7 @@ def clear_mailboxes(lowering: Lowering, receiver: Expression, *, for_ever: bool)
     assert isinstance(receiver.domain, Id)
     for mail in all_mailboxes(lowering):
         sender = Bound("from!", lowering.id_domain(mail.pair[0]))
-        tallies = [status.due for status in mail.quorums.values()] + ([] if mail.kept.stored else [mail.tally])
+        tallies = [status.due for status in mail.quorums.values()] + [mail.counted if mail.kept.stored else mail.tally]
         boxes = mail.boxes if for_ever else tallies
         body = tuple(effect for box in boxes for effect in box.clear((sender, receiver)))
         if body and mail.pair[1] == receiver.domain.process:
@@ -260,6 +266,19 @@ def expiry_conditions(lowering: Lowering) -> Iterator[Expression]:
                 grew = Apply("!=", (added, Literal(frozenset(), domain)), BOOL)
                 from_sender = Quantified("exists", receiver.name, lowering.all_ids(mail.pair[1]), grew, BOOL)
                 yield Quantified("exists", sender.name, lowering.all_ids(mail.pair[0]), from_sender, BOOL)
+
+
+def nothing_expired(lowering: Lowering) -> Expression:
+    """Return the formula that the network can still redeliver every message."""
+    parts = []
+    for mail in all_mailboxes(lowering):
+        sender = Bound("sender·", lowering.id_domain(mail.pair[0]))
+        receiver = Bound("receiver·", lowering.id_domain(mail.pair[1]))
+        for spent in (status.spent for status in mail.receipts if status.spent.stored):
+            is_empty = Apply("==", (spent.at((sender, receiver)), Literal(frozenset(), spent.variable.domain)), BOOL)
+            from_sender = Quantified("forall", receiver.name, lowering.all_ids(mail.pair[1]), is_empty, BOOL)
+            parts.append(Quantified("forall", sender.name, lowering.all_ids(mail.pair[0]), from_sender, BOOL))
+    return conjunction(*parts)
 
 
 def may_repeat(receipts: DeliveryStatus, ends: Ends, message: Expression) -> Expression:

@@ -1,9 +1,13 @@
 """Lowers quorum handlers, which run when enough distinct senders have sent matching messages.
 
-A persistent message can be delivered at any time, so one quorum step stands for all its deliveries and no
-explicit tally is needed. The step is subject to fairness if enough messages are due. It is a redelivery if enough
-were ever sent, and a Byzantine step if it needs a Byzantine sender. Only in a FIFO network is each delivery a
-separate step, because other messages wait behind it.
+A quorum handler is defined by a translation (docs/quorums.md): each delivery adds a vote to a tally that only a crash
+erases, and the handler's step is fair when the tally has a quorum with at least one new vote. Without a new vote the
+step is a redelivery, and with a Byzantine vote it is a Byzantine step.
+
+In a FIFO network the lowering follows the translation, because other messages wait behind each delivery. In an
+unordered one a persistent message can be delivered at any time, so one quorum step stands for all its deliveries. A
+vote is then new while it is *due*. It is *certain* if every fair execution has it in the tally: it has been counted,
+or it is due over an intact link.
 """
 
 from collections.abc import Iterator
@@ -15,7 +19,7 @@ from dscheck.language.checked import ProcessInfo
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.domains import Int, Map, Set, Tuple, members
 from dscheck.model.effects import Effects, ForEach, If, Note
-from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Literal, Quantified
+from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Let, Literal, Quantified
 from dscheck.model.intervals import as_interval, cardinality
 from dscheck.model.lowering.byzantine import every_message, message_of, payload, record_byzantine_message
 from dscheck.model.lowering.calls import is_linked
@@ -26,12 +30,12 @@ from dscheck.model.lowering.persistent_messages import Ends, all_mailboxes, mail
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
-    derived_guards,
     fired,
+    handler_steps,
     self_parameter,
-    without_leading_requirements,
 )
 from dscheck.model.range_checks import fit
+from dscheck.model.rewriting import reads_in
 from dscheck.model.system import Parameter, Rule
 
 MAX_SENDERS = 12
@@ -90,6 +94,7 @@ class _Quorum:
         self.role = lowering.checked.sender_of.get(id(handler), info.name)
         self.may_lie = self.role in lowering.configuration.byzantine
         self.mail = mailbox_of(lowering, self.kind, (self.role, info.name))
+        self.receipts = self.mail.quorums[id(handler)]
         self.scope = handler_scope(lowering, info)
         self.own, self.voter = self.scope.local["self"], Bound("voter·", lowering.id_domain(self.role))
         self.ends: Ends = self.voter, self.own
@@ -135,11 +140,15 @@ class _Quorum:
         handler = self.handler
         size = len(self.everybody)
         name = "senders" if handler.sender is None else handler.sender.name
-        if not handler.varying and (handler.sender is None or syntax.Name(name) not in walk(handler)):
+        is_read = handler.varying or (handler.sender is not None and syntax.Name(name) in walk(handler))
+        # Which votes were delivered is irrelevant if they form a quorum for every later step that counts them.
+        is_reused = len(self.mail.quorums) > 1 or self.may_lie or bool(reads_in(self.threshold))
+        if not is_read and not (self.mail.counted.stored and is_reused):
             return None
         if size > MAX_SENDERS:
             text = f"this quorum would enumerate every subset of {size} senders"
-            advice = f"use at most {MAX_SENDERS} senders, or remove `from` and `each`"
+            remedy = "remove `from` and `each`" if is_read else "check it without recoveries and link failures"
+            advice = f"use at most {MAX_SENDERS} senders, or {remedy}"
             raise self.lowering.refuse("DS0507", text, handler.message.span, advice)
         over = self._sets(range(max(0, least), size + 1))
         return self._parameter("senders·" if handler.sender is None else name, over, shown=False)
@@ -188,70 +197,126 @@ class _Quorum:
         over = self.named or self.lowering.all_ids(self.role)
         return (ForEach(self.voter.name, over, (If(counts, body, ()),)),) if body else ()
 
+    def _some(self, counts: Expression) -> Expression:
+        """Return the formula that a voter of the quorum satisfies `counts`."""
+        return Quantified("exists", self.voter.name, self.named or self.lowering.all_ids(self.role), counts, BOOL)
+
+    # These formulas and effects are about the message `said` of the current voter.
+
+    def _has_sent(self) -> Expression:
+        return self.mail.tally.has(self.ends, self.said)
+
+    def _can_arrive(self) -> Expression:
+        return is_linked(self.lowering, *self.ends) if self.mail.kept.stored else TRUE
+
+    def _is_new(self) -> Expression:
+        return conjunction(self.receipts.due.has(self.ends, self.said), self._can_arrive())
+
+    def _is_certain(self) -> Expression:
+        if not self.mail.counted.stored:
+            return self._has_sent()
+        return disjunction(self.mail.counted.has(self.ends, self.said), self._is_new())
+
+    def _comes_again(self) -> Expression:
+        return conjunction(self._has_sent(), may_repeat(self.receipts, self.ends, self.said))
+
+    def _hearing(self, counts: Expression) -> Effects:
+        """Use the votes that satisfy `counts`."""
+        ends, said = self.ends, self.said
+        counted = self.mail.counted.put(ends, said)
+        if counted and self.may_lie:
+            counted = (If(self._has_sent(), counted, ()),)
+        return self._for_voters(counts, (Note("heard", said, *ends), *self.receipts.due.take(ends, said), *counted))
+
+    def _can_repeat(self) -> Expression:
+        """Return the formula that honest votes form a quorum, and that the network can redeliver one of them."""
+        if not self.receipts.spent.stored:
+            return self._enough(self._has_sent())
+        available = self._has_sent()
+        if self.mail.counted.stored:
+            available = disjunction(self.mail.counted.has(self.ends, self.said), self._comes_again())
+        return conjunction(self._enough(available), self._some(self._comes_again()))
+
     def steps(self) -> Iterator[ProcessStep]:
-        lowering = self.lowering
-        ends = self.ends
-        said = self.said
-        receipts = self.mail.quorums[id(self.handler)]
-        has_sent = self.mail.tally.has(ends, said)
-        comes_again = conjunction(has_sent, may_repeat(receipts, ends, said))
-        lies = negation(lowering.is_honest(self.voter))
-        step = self._step()
+        """Yield the fair step, the redelivery and the Byzantine step, for each reading of the signatures."""
+        steps = list(self._handler_steps())
+        if self.receipts.due.stored:
+            self.lowering.listeners[self.receipts.due.variable.name] = list(self._listeners(steps[0].rule))
+        for step in steps:
+            yield from self._honest_steps(step)
+        if self.may_lie:
+            yield from self._byzantine_steps(steps)
 
-        def hearing(willing: Expression) -> Effects:
-            return self._for_voters(willing, (Note("heard", said, *ends), *receipts.due.take(ends, said)))
-
-        honestly = step.varied(self._enough(has_sent), hearing(has_sent), "")
-        if receipts.due.stored:
-            lowering.listeners[receipts.due.variable.name] = [honestly.rule]
-            gets_there = is_linked(lowering, *ends) if self.mail.kept.stored else TRUE
-            is_fair = self._enough(conjunction(receipts.due.has(ends, said), gets_there))
-            yield step.varied(is_fair, hearing(has_sent), "")
-            mark = if_effective(lowering, step, self._for_voters(comes_again, receipts.repeated.put(ends, said)))
-            again = conjunction(self._enough(comes_again), negation(is_fair))
-            yield step.varied(again, (*hearing(has_sent), *mark), "repeat")
-        else:
-            yield honestly
-        if not self.may_lie:
+    def _honest_steps(self, step: ProcessStep) -> Iterator[ProcessStep]:
+        hearing = self._hearing(self._has_sent())
+        if not self.receipts.due.stored:
+            yield step.varied(self._enough(self._has_sent()), hearing, "")
             return
-        recorded = record_byzantine_message(lowering, self.kind, said, self.voter)
+        is_fair = conjunction(self._some(self._is_new()), self._enough(self._is_certain()))
+        yield step.varied(is_fair, hearing, "")
+        repeated = self._for_voters(self._comes_again(), self.receipts.repeated.put(self.ends, self.said))
+        mark = if_effective(self.lowering, step, repeated)
+        yield step.varied(conjunction(self._can_repeat(), negation(is_fair)), (*hearing, *mark), "repeat")
+
+    def _listeners(self, rule: Rule) -> Iterator[Rule]:
+        """Yield what can happen when `message` from `sender` becomes due: the handler runs, or the tally grows."""
+        sender, message = Bound("sender", self.voter.domain), Bound("message", self.of)
+
+        def of_sender(formula: Expression) -> Expression:
+            return Let(self.voter.name, sender, formula, BOOL)
+
+        is_used = conjunction(
+            TRUE if self.named is None else Apply("in", (sender, self.named), BOOL),
+            of_sender(conjunction(Apply("==", (self.said, message), BOOL), self._can_arrive())),
+            self._enough(self._is_certain()),
+        )
+        yield replace(rule, guard=conjunction(is_used, rule.guard))
+        if self.mail.counted.stored:
+            arrives = conjunction(self.lowering.is_up(self.info.name, self.own), of_sender(self._can_arrive()))
+            yield replace(rule, parameters=(), guard=arrives, body=self.mail.counted.put((sender, self.own), message))
+
+    def _byzantine_steps(self, steps: list[ProcessStep]) -> Iterator[ProcessStep]:
+        lowering = self.lowering
+        lies = negation(lowering.is_honest(self.voter))
+        recorded = record_byzantine_message(lowering, self.kind, self.said, self.voter)
         # A Byzantine process that is not needed may stay silent, and `said` is then false for it.
         if recorded and self.named is None:
             sizes = range(1, lowering.configuration.byzantine[self.role] + 1)
             speaking = self._parameter("liars·", self._sets(sizes), shown=False)
-            step = replace(step, rule=replace(step.rule, parameters=tuple(self.parameters)))
-            step = step.varied(Quantified("forall", self.voter.name, speaking, lies, BOOL), (), "")
+            all_lie = Quantified("forall", self.voter.name, speaking, lies, BOOL)
+            steps = [
+                replace(step, rule=replace(step.rule, parameters=tuple(self.parameters))).varied(all_lie, (), "")
+                for step in steps
+            ]
             lies = Apply("in", (self.voter, speaking), BOOL)
-        is_willing = disjunction(has_sent, lies)
+        is_willing = disjunction(self._has_sent(), lies)
         # The step is redundant while honest messages suffice and can still arrive, unless `said` records the liars.
-        matters = TRUE if recorded else negation(self._enough(comes_again))
-        if recorded or receipts.spent.stored:
-            voters = self.named or lowering.all_ids(self.role)
-            matters = conjunction(matters, Quantified("exists", self.voter.name, voters, lies, BOOL))
+        matters = TRUE if recorded else negation(self._can_repeat())
+        if recorded or self.receipts.spent.stored:
+            matters = conjunction(matters, self._some(lies))
         uses_a_lie = conjunction(self._enough(is_willing), matters)
-        yield step.varied(uses_a_lie, (*hearing(is_willing), *self._for_voters(lies, recorded)), "lie")
+        for step in steps:
+            yield step.varied(uses_a_lie, self._hearing(is_willing), "lie").followed_by(
+                self._for_voters(lies, recorded)
+            )
 
-    def _step(self) -> ProcessStep:
+    def _handler_steps(self) -> Iterator[ProcessStep]:
         """Lower the handler without the quorum condition."""
         lowering = self.lowering
         handler = self.handler
         process = self.info.name
         when = lower_condition(lowering, handler.when, self.scope)
-        plain, torn = bodies(lowering, handler.body, self.scope)
-        prelude = fired(lowering, f"delivered {self.kind}")
-        takes_part = conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own))
-        derived, torn_derived = derived_guards(lowering, (), plain, handler.span)
-        rule = Rule(
+        body = bodies(lowering, handler.body, self.scope)
+        head = Rule(
             f"on {self.kind}",
             "quorum",
             process,
             tuple(self.parameters),
-            conjunction(takes_part, when, derived),
-            (*prelude, *without_leading_requirements(plain)),
+            conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own)),
+            fired(lowering, f"delivered {self.kind}"),
             handler.fairness,
             span=handler.span,
             about=self.kind,
             threshold=self.threshold if self.named is None else None,
         )
-        torn_guard = conjunction(takes_part, when, torn_derived)
-        return ProcessStep(rule, torn_guard, (*prelude, *without_leading_requirements(torn)), self.scope.notes.sends)
+        return handler_steps(lowering, head, when, body, self.scope.notes.sends)

@@ -4,6 +4,7 @@ The conditions of `require` and `defer` become part of the guard, so testing whe
 its body.
 """
 
+from collections.abc import Iterator
 from dataclasses import replace
 from itertools import takewhile
 
@@ -27,6 +28,7 @@ from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.scope import RuleNotes, Scope
 from dscheck.model.lowering.sending import ONE
+from dscheck.model.lowering.signatures import forging_paths, honest_paths, honestly_signed, needs_signatures
 from dscheck.model.lowering.statements import lower_block
 from dscheck.model.rewriting import conjuncts, has_requirement, parts_of
 from dscheck.model.system import FaultVariant, Parameter, Rule
@@ -54,6 +56,10 @@ class ProcessStep:
         guard = _with_condition(self.rule.guard, condition)
         rule = replace(self.rule, guard=guard, body=(*first, *self.rule.body), fault_variant=fault_variant)
         return ProcessStep(rule, _with_condition(self.torn_guard, condition), (*first, *self.torn_body), self.sends)
+
+    def followed_by(self, last: Effects) -> "ProcessStep":
+        """Return the step with effects that run after its body."""
+        return replace(self, rule=replace(self.rule, body=(*self.rule.body, *last)), torn_body=(*self.torn_body, *last))
 
 
 def _with_condition(guard: Expression, condition: Expression) -> Expression:
@@ -129,6 +135,33 @@ def derived_guards(lowering: Lowering, prelude: Effects, body: Effects, span: Sp
         # A message that remains unsent needs no room, so a process can crash inside a step that would block.
         return guard, precondition(lowering, prelude, conjunction(*leading))
     return guard, guard
+
+
+def handler_steps(
+    lowering: Lowering, head: Rule, when: Expression, body: tuple[Effects, Effects], sends: int
+) -> Iterator[ProcessStep]:
+    """Yield the step of a handler, followed by the variant that needs a Byzantine signature if there is one.
+
+    Args:
+        lowering: The lowering.
+        head: The rule without the handler's `when` and body. Its effects record the delivery.
+        when: The handler's guard.
+        body: Its body, and the torn variant of that.
+        sends: The number of messages that the body can send.
+    """
+    assert head.span is not None
+    may_forge = needs_signatures(when, body[0])
+    plain, torn = map(honest_paths, body) if may_forge else body
+    accepts = conjunction(head.guard, honestly_signed(when))
+    derived, torn_derived = derived_guards(lowering, head.body, plain, head.span)
+    rule = replace(head, guard=conjunction(accepts, derived), body=(*head.body, *without_leading_requirements(plain)))
+    torn_body = (*head.body, *without_leading_requirements(torn))
+    yield ProcessStep(rule, conjunction(accepts, torn_derived), torn_body, sends)
+    if may_forge:
+        # `silence` ignores faults, so this guard need not reflect the requirements.
+        plain, torn = ((*head.body, *forging_paths(lowering, when, effects)) for effects in body)
+        rule = replace(head, guard=conjunction(head.guard, when), body=plain, forges=True)
+        yield ProcessStep(rule, rule.guard, torn, sends)
 
 
 def action_step(lowering: Lowering, info: ProcessInfo, action: syntax.Action) -> ProcessStep:

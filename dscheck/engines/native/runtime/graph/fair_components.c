@@ -303,7 +303,7 @@ static void keep_if_trap(struct liveness *liveness, struct component component)
 static void choose_nearest_trap(const struct liveness *liveness, struct lasso *lasso)
 {
     for (uint32_t at = 0; at < liveness->ordered && !lasso->found; at++)
-        if (liveness->part[liveness->order[at]] != 0)
+        if (liveness->part[liveness->order[at]] != 0 && liveness->query->triggers[liveness->marks[liveness->order[at]] - 1])
             *lasso = (struct lasso){.found = 1, .start = liveness->order[at]};
 }
 

@@ -1,0 +1,163 @@
+"""Splits a handler that verifies signatures into a protocol step and a step that needs Byzantine help.
+
+A Byzantine process may sign anything, or nothing. The protocol step therefore accepts only the signatures that exist:
+those of honest senders, and Byzantine ones on which an honest process has already acted. The other step takes the
+paths on which a `when` or `require` needs more. It is a fault, like a quorum that needs a Byzantine vote, and it
+records a minimal set of the signatures that it needs.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from itertools import combinations, product
+from math import comb, prod
+
+from dscheck.model.domains import Id, Message, Set, Tuple
+from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Require
+from dscheck.model.expressions import (
+    Apply,
+    Bound,
+    Collected,
+    Expression,
+    Failure,
+    Let,
+    Literal,
+    Quantified,
+    fields_of,
+)
+from dscheck.model.intervals import max_elements
+from dscheck.model.lowering.byzantine import (
+    MAX_BYZANTINE_CHOICES,
+    Signature,
+    every_message,
+    record_byzantine_message,
+    signature_tested_by,
+)
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, disjunction, negation
+from dscheck.model.lowering.failure_conditions import both
+from dscheck.model.lowering.paths import reaching, substituted
+from dscheck.model.rewriting import children_of, effects_in, mentions, rewritten
+
+_Iterations = Mapping[
+    str, frozenset[tuple[str, int]]
+]  # For each name, the iterations that it depends on, with their sizes.
+
+
+def needs_signatures(when: Expression, body: Effects) -> bool:
+    """Return whether a guard of a handler tests the signature of a process that may be Byzantine."""
+    tests = (when, *(effect.test for effect in effects_in(body) if isinstance(effect, Require)))
+    return any(any(_signatures(test, {})) for test in tests)
+
+
+def honestly_signed(test: Expression) -> Expression:
+    """Return a guard as it is without new Byzantine signatures."""
+    return _with_forgeries(test, lambda _: FALSE)
+
+
+def honest_paths(body: Effects) -> Effects:
+    """Restrict a body to the paths that need no Byzantine signature."""
+    return substituted(body, lambda part: (Require(honestly_signed(part.test)),) if isinstance(part, Require) else None)
+
+
+def forging_paths(lowering: Lowering, when: Expression, body: Effects) -> Effects:
+    """Restrict a body to the paths that need a Byzantine signature, in `when` or in a requirement."""
+    forgeries: list[Effect] = []
+
+    def with_fallback(effect: Effect) -> Effects | None:
+        if not isinstance(effect, Require) or not needs_signatures(effect.test, ()):
+            return None
+        forgeries.append(_forgery(lowering, effect.test, len(forgeries)))
+        return (If(honestly_signed(effect.test), (), (forgeries[-1],)),)
+
+    guarded = (Require(when), *body) if needs_signatures(when, ()) else body
+    return reaching(substituted(guarded, with_fallback), lambda effect: effect in forgeries)
+
+
+def _with_forgeries(test: Expression, is_forged: Callable[[Signature], Expression]) -> Expression:
+    def change(part: Expression) -> Expression | None:
+        signature = signature_tested_by(part)
+        if signature is None:
+            return None
+        return disjunction(signature.was_sent, both(negation(signature.is_honest), is_forged(signature)))
+
+    return rewritten(test, change)
+
+
+def _signatures(test: Expression, varying: _Iterations) -> Iterator[tuple[Signature, int]]:
+    """Yield the signatures that a guard tests, each with a bound on the number of messages that it stands for."""
+
+    def iterations_of(value: Expression) -> frozenset[tuple[str, int]]:
+        return frozenset(loop for name, loops in varying.items() if mentions(value, name) for loop in loops)
+
+    if signature := signature_tested_by(test):
+        yield signature, prod(size for _, size in iterations_of(signature.message))
+        return
+    inner = varying
+    match test:
+        case Quantified(_, name, over) | Collected(_, name, over):
+            inner = {**varying, name: iterations_of(over) | {(name, max_elements(over.domain))}}
+        case Let(name, value):
+            inner = {**varying, name: iterations_of(value) | varying.get(name, frozenset())}
+    for child in children_of(test):
+        yield from _signatures(child, inner)
+
+
+def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effect:
+    """Return the effect that requires `test` with Byzantine signatures, and records them if the check needs that."""
+    recorded = Counter[Tuple]()
+    for signature, messages in _signatures(test, {}):
+        if signature.kind in lowering.accountable:
+            recorded[signature.domain] += messages
+    chosen = {of: Bound(f"forged {serial} {number}!", Set(of)) for number, of in enumerate(recorded)}
+
+    def holds(forged: dict[Tuple, Expression]) -> Expression:
+        def is_forged(signature: Signature) -> Expression:
+            if signature.domain not in forged:
+                return TRUE
+            pair = Apply("tuple", (signature.signer, signature.message), signature.domain)
+            return Apply("in", (pair, forged[signature.domain]), BOOL)
+
+        return _with_forgeries(test, is_forged)
+
+    body: Effects = (Require(holds({**chosen})),)
+    for of, forged in chosen.items():
+        one = Bound(f"one of {forged.name}", of)
+        others = Apply("difference", (forged, Apply("set", (one,), forged.domain)), forged.domain)
+        body += (Require(Quantified("forall", one.name, forged, negation(holds({**chosen, of: others})), BOOL)),)
+    for of, forged in chosen.items():
+        one = Bound(f"each of {forged.name}", of)
+        signer, message = fields_of(one)
+        assert isinstance(message.domain, Message)
+        record = record_byzantine_message(lowering, message.domain.kinds[0].name, message, signer)
+        body += (ForEach(one.name, forged, record),)
+    for of, forged in chosen.items():
+        candidates = _candidates(lowering, of, recorded[of])
+        body = (Choose(forged.name, candidates, body, Failure("choice", "nothing to choose from")),)
+    return body[0]
+
+
+def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal:
+    """Return the sets of (signer, message) pairs within the Byzantine budget, with a limit on each signer's messages.
+
+    Raises:
+        SpecError: There are too many.
+    """
+    ids, messages = of.items
+    assert isinstance(ids, Id)
+    assert isinstance(messages, Message)
+    kind = messages.kinds[0].name
+    claims = every_message(lowering, kind).value
+    sizes = range(1, min(len(claims), per_signer) + 1)
+    crowds = range(min(ids.size, lowering.configuration.byzantine[ids.process]) + 1)
+    options = sum(comb(len(claims), size) for size in sizes[: MAX_BYZANTINE_CHOICES.bit_length()])
+    if sum(comb(ids.size, crowd) * options**crowd for crowd in crowds) > MAX_BYZANTINE_CHOICES:
+        text = f"a guard may need more than {MAX_BYZANTINE_CHOICES:,} different sets of Byzantine `{kind}` signatures"
+        advice = "give its fields smaller ranges, or use a smaller `byzantine` budget"
+        raise lowering.refuse("DS0508", text, lowering.checked.messages[kind].span, advice)
+    signable = [subset for size in sizes for subset in combinations(claims, size)]
+    every = (
+        frozenset((signer, claim) for signer, subset in zip(signers, subsets, strict=True) for claim in subset)
+        for crowd in crowds
+        for signers in combinations(range(ids.size), crowd)
+        for subsets in product(signable, repeat=crowd)
+    )
+    return Literal(frozenset(every), Set(Set(of)))
