@@ -61,8 +61,10 @@ def test_a_deep_bug_is_found_shortened_and_marked(search, name, length):
     result = run(f"only = {{low, slow}} expect violates {name}", search=search, max_states=50_000)
     assert result.met
     assert counterexample(result, name).length == length
-    assert counterexample(result, name).lower_bound == result.statistics.depth + (name in {"low", "slow"})
-    assert f"the counterexample to {name} may not be the shortest; none has fewer than 2 steps" in result.notes
+    # `final` may fail in a state of the last level, which has not been expanded.
+    bound = 2 if name == "range" else 3
+    assert (result.statistics.depth, counterexample(result, name).lower_bound) == (2, bound)
+    assert f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps" in result.notes
 
 
 def test_breadth_first_search_misses_it():
