@@ -4,7 +4,7 @@ C. Fidge: Timestamps in message-passing systems that preserve the partial orderi
 F. Mattern: Virtual time and global states of distributed systems. 1989.
 """
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
@@ -35,6 +35,10 @@ class VectorClock(Generic[Process]):
 
     def __getitem__(self, process: Process) -> int:
         return self.counts[process]
+
+    def __iter__(self) -> Iterator[Process]:
+        """Iterate over the names with a nonzero count. Without this, Python would index with 0, 1, 2, … forever."""
+        return iter(self.counts)
 
     def tick(self, process: Process) -> "VectorClock[Process]":
         """Return the clock of `process` after a local or send event."""

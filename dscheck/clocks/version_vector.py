@@ -4,7 +4,7 @@ D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. I
 N. Preguiça, C. Baquero, P. S. Almeida, V. Fonte, R. Gonçalves: Dotted version vectors. arXiv 1011.5808, 2010.
 """
 
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
@@ -35,6 +35,10 @@ class VersionVector(Generic[Replica]):
 
     def __getitem__(self, replica: Replica) -> int:
         return self.counts[replica]
+
+    def __iter__(self) -> Iterator[Replica]:
+        """Iterate over the names with a nonzero count. Without this, Python would index with 0, 1, 2, … forever."""
+        return iter(self.counts)
 
     def update(self, replica: Replica) -> "VersionVector[Replica]":
         """Return the vector after an update at `replica`."""

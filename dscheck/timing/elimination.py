@@ -75,7 +75,7 @@ def roots_of(polynomial: Polynomial, name: str) -> list[Fraction]:
     Raises:
         Undecided: A root is irrational.
     """
-    from z3 import RealSort, RealVal, Var, z3num
+    from z3 import AstVector, RealSort, RealVal, Var, Z3_algebraic_roots, is_rational_value
 
     context = thread_context()
     variable = Var(0, RealSort(context))
@@ -83,8 +83,11 @@ def roots_of(polynomial: Polynomial, name: str) -> list[Fraction]:
         prod([variable] * len(monomial), start=RealVal(str(factor), context))
         for monomial, factor in polynomial.terms.items()
     ]
-    roots = z3num.isolate_roots(sum(terms[1:], terms[0]))
-    if not all(root.is_rational() for root in roots):
+    whole = sum(terms[1:], terms[0])
+    # `z3num.isolate_roots` is not safe: unlike all other z3 objects, its numerals release themselves without checking
+    # that their context still exists, and the garbage collector finalizes the objects of a cycle in any order.
+    roots = list(AstVector(Z3_algebraic_roots(context.ref(), whole.as_ast(), 0, None), context))
+    if not all(map(is_rational_value, roots)):
         raise Undecided(f"the set of values of `{name}` has an irrational endpoint")
     return sorted(root.as_fraction() for root in roots)
 

@@ -8,6 +8,7 @@ at most s exactly if no schedule exceeds s.
 from fractions import Fraction
 
 from dscheck.language import syntax
+from dscheck.language.syntax.traversal import walk
 from dscheck.timing.formulas import All, Atom, Either, Formula, atoms_of, compare, negate
 from dscheck.timing.intervals import (
     EVERYTHING,
@@ -58,6 +59,7 @@ def family_of(
     possible = values_with(problem, [], description)
     queries = [line for line in block.lines if isinstance(line, syntax.Query)]
     _refuse_hidden(problem, queries, description)
+    _refuse_infinities(problem, query, description)
     if any(_marker(line) in unknowns_of(atom.left for atom in atoms_of(condition)) for line in queries):
         intervals = _values_of(problem, condition, queries, description)
     elif query.kind == "possible":
@@ -100,6 +102,18 @@ def _refuse_hidden(problem: Problem, queries: list[syntax.Query], description: s
             )
 
 
+def _refuse_infinities(problem: Problem, query: syntax.Query, description: str) -> None:
+    """Refuse `inf` next to an earlier query. Its unknown is finite, although the query may be unbounded."""
+    lines = {line.name.name: line for line in problem.block.lines if isinstance(line, syntax.Param | syntax.Let)}
+    names = [node.name for node in walk(query.subject) if isinstance(node, syntax.Name)]
+    for name in names:  # The list grows during iteration.
+        if line := lines.pop(name, None):
+            names += [node.name for node in walk(line.value) if isinstance(node, syntax.Name)]
+    earlier = [name for name in names if name in problem.scope.results]
+    if earlier and "inf" in names:
+        raise Undecided(f"`{earlier[0]}` depends on the parameter, so it cannot be compared with `inf`: {description}")
+
+
 def _values_of(problem: Problem, condition: Formula, queries: list[syntax.Query], description: str) -> Intervals:
     """Return the parameter values that satisfy a condition on the parameter and on earlier queries."""
     match condition:
@@ -133,6 +147,11 @@ def _values_of_atom(problem: Problem, atom: Atom, queries: list[syntax.Query], d
     goal = quantity_of(inside[0].subject, problem.scope)
     if not isinstance(goal, Polynomial):
         raise Undecided(f"`{inside[0].name.name}` is infinite")
+    _refuse_hidden(problem, queries, description)
+    if nested := [query.name.name for query in queries if _marker(query) in unknowns_of([goal])]:
+        raise Undecided(
+            f"`{inside[0].name.name}` uses the query `{nested[0]}`, which depends on the parameter too: {description}"
+        )
     least = inside[0].kind == "min"
     if least:
         goal = scale(goal, -1)

@@ -14,6 +14,7 @@ from dscheck.timing.quantities import Undecided, Value
 from dscheck.timing.queries import claim_for, evaluate_expect, evaluate_query
 from dscheck.timing.scope import events_of
 from dscheck.timing.unsat_cores import excluded_by
+from dscheck.timing.vacuity import vacuity_warnings
 
 _CONSISTENT = "do the lines of the block contradict each other?"
 
@@ -41,7 +42,8 @@ def check_timing(source: SourceFile, block: syntax.Timing, constants: Mapping[st
             results[line.name.name], claim = evaluate_query(problem, line)
             claims.append(claim)
     claims += [evaluate_expect(problem, line) for line in block.lines if isinstance(line, syntax.Expect)]
-    return _result(block, sorted(claims, key=lambda claim: claim.line))
+    result = _result(block, sorted(claims, key=lambda claim: claim.line))
+    return replace(result, warnings=tuple(vacuity_warnings(problem))) if result.met else result
 
 
 def _all_skipped(source: SourceFile, block: syntax.Timing, contradiction: ClaimResult) -> BlockResult:
