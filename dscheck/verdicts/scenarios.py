@@ -18,8 +18,9 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.plans import Plan
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Property, System
+from dscheck.model.values import show
 from dscheck.results.counterexample import Reason, Step
-from dscheck.results.verdict import CheckResult, Outcome, Statistics
+from dscheck.results.verdict import Caution, CheckResult, Outcome, Statistics
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import Run
@@ -27,7 +28,8 @@ from dscheck.semantics.step import Transition, initial_states, transitions
 from dscheck.source import Span
 from dscheck.verdicts.descriptions import Describer, describe_run, failure_text
 from dscheck.verdicts.disabled_actions import disabled_steps
-from dscheck.verdicts.step_patterns import is_abbreviation, is_exactly, may_denote, pattern_problem, tokens_of
+from dscheck.verdicts.printed_values import Unreadable, read_value
+from dscheck.verdicts.step_patterns import Fit, StepMatcher, StepPattern, tokens_of
 
 _MAX_SUGGESTIONS = 8
 
@@ -99,6 +101,8 @@ class _Replay:
     def __init__(self, system: System, span: Span) -> None:
         self._system = system
         self._describer = Describer(system, layout_of(system))
+        self._matcher = StepMatcher(system)
+        self.warnings: list[Caution] = []
         self._expectations = iter(system.expectations)
         states, failures = initial_states(system)
         self.candidates = [self._candidate(Run(state, ()), state, span, None) for state in states]
@@ -128,13 +132,10 @@ class _Replay:
         match line:
             case syntax.ScenarioStep():
                 self._take(line)
-            case syntax.ScenarioRefused(text):
-                for candidate, _, step in self._enabled():
-                    if is_abbreviation(tokens_of(text), step) or may_denote(tokens_of(text), step):
-                        raise _Unmet(line.span, f"`{step.full_label}` is enabled, not refused", candidate.run)
-            case syntax.ScenarioGiven(text):
-                matching = [one for one in self.candidates if tokens_of(text) in self._assignments(one.state)]
-                self._select(matching, line.span, f"no matching run has `{text}`")
+            case syntax.ScenarioRefused():
+                self._refuse(line)
+            case syntax.ScenarioGiven():
+                self._given(line)
             case syntax.ScenarioViolates(name):
                 matching = [one for one in self.candidates if name.name in one.violated]
                 self._select(matching, line.span, f"{name.name} is not violated here")
@@ -155,9 +156,36 @@ class _Replay:
             raise _Unmet(span, message, self.candidates[0].run)
         self.candidates = matching
 
-    def _assignments(self, state: State | None) -> list[tuple[str, ...]]:
-        values = () if state is None else self._describer.values(state)
-        return [tokens_of(f"{name} = {value}") for name, value in values]
+    def _given(self, line: syntax.ScenarioGiven) -> None:
+        system = self._system
+        variable, _, text = line.text.partition("=")
+        message = f"no matching run has `{line.text}`"
+        matching = []
+        for slot, name, domain in self._describer.shown_slots():
+            if tokens_of(name) != tokens_of(variable):
+                continue
+            try:
+                wanted = read_value(system, text, domain)
+            except Unreadable as error:
+                raise _Unmet(line.span, f"{message}: {error}", self.candidates[0].run) from None
+            matching = [
+                one
+                for one in self.candidates
+                if one.state and read_value(system, show(one.state[slot], domain, system.singletons), domain) == wanted
+            ]
+        self._select(matching, line.span, message)
+
+    def _refuse(self, line: syntax.ScenarioRefused) -> None:
+        pattern = self._matcher.parse(line.text)  # `prepare` has reported any error.
+        for candidate, transition, step in self._enabled():
+            if self._fit(pattern, transition, step):
+                raise _Unmet(line.span, f"`{step.full_label}` is enabled, not refused", candidate.run)
+        if pattern.out_of_range:
+            text = f"`{line.text}` is refused in every state: {pattern.out_of_range}"
+            self.warnings.append(Caution("vacuity", text, self._system.source.line_of(line.span)))
+
+    def _fit(self, pattern: StepPattern, transition: Transition, step: Step) -> Fit:
+        return self._matcher.fit(pattern, self._system.rules[transition.rule], step)
 
     def _enabled(self) -> Iterator[tuple[_Candidate, Transition, Step]]:
         for candidate in self.candidates:
@@ -166,12 +194,17 @@ class _Replay:
                     yield candidate, transition, self._describer.step(candidate.state, transition)
 
     def _take(self, line: syntax.ScenarioStep) -> None:
-        pattern = tokens_of(line.text)
         enabled = list(self._enabled())
-        matching = [(source, transition) for source, transition, step in enabled if is_exactly(pattern, step)]
-        matching = matching or [(source, taken) for source, taken, step in enabled if is_abbreviation(pattern, step)]
-        if not matching:
-            raise self._disabled(line, list(dict.fromkeys(step.full_label for _, _, step in enabled)))
+        labels = list(dict.fromkeys(step.full_label for _, _, step in enabled))
+        try:
+            pattern = self._matcher.parse(line.text)
+        except Unreadable as error:
+            raise self._disabled(line, labels, f": {error}") from None
+        fits = [self._fit(pattern, transition, step) for _, transition, step in enabled]
+        best = max(fits, default=Fit.NONE)
+        if best is Fit.NONE:
+            raise self._disabled(line, labels)
+        matching = [(source, taken) for (source, taken, _), fit in zip(enabled, fits, strict=True) if fit is best]
         distinct: dict[object, _Candidate] = {}
         for source, transition in matching:
             run = Run(source.run.initial, (*source.run.steps, transition))
@@ -180,7 +213,7 @@ class _Replay:
             distinct.setdefault((reached.state, reached.violated, reached.first_violation is None, totals), reached)
         self.candidates = list(distinct.values())
 
-    def _disabled(self, line: syntax.ScenarioStep, labels: list[str]) -> _Unmet:
+    def _disabled(self, line: syntax.ScenarioStep, labels: list[str], detail: str = "") -> _Unmet:
         run, state, *_ = self.candidates[0]
         why = []
         for disabled in () if state is None else disabled_steps(self._system, state):
@@ -190,7 +223,7 @@ class _Replay:
         closest = sorted(labels, key=lambda label: -SequenceMatcher(None, line.text, label).ratio())
         shown = tuple(Reason(label, "") for label in closest[:_MAX_SUGGESTIONS])
         why.append(Reason(f"enabled steps ({len(shown)} of {len(labels)})", "", shown))
-        return _Unmet(line.span, f"`{line.text}` cannot be taken", run, why)
+        return _Unmet(line.span, f"`{line.text}` cannot be taken{detail}", run, why)
 
     def _expect(self, line: syntax.Expect) -> None:
         condition = next(self._expectations)
@@ -217,9 +250,13 @@ def prepare(checked: CheckedSpec, plan: Plan, system: System) -> System:
         return SpecError(checked.source, (Diagnostic("DS0520", message, span, help=remedy),))
 
     if plan.scenario is not None:
+        matcher = StepMatcher(system)
         for line in plan.scenario.lines:
-            if isinstance(line, syntax.ScenarioRefused) and (problem := pattern_problem(checked, system, line.text)):
-                raise error(line.span, *problem)
+            if isinstance(line, syntax.ScenarioRefused):
+                try:
+                    _require_link(checked, matcher.parse(line.text))
+                except Unreadable as problem:
+                    raise error(line.span, str(problem), problem.remedy) from None
         return system
     start = plan.prefix[-1].name
     cannot = f"check `{plan.name}` cannot start from `{start.name}`"
@@ -235,6 +272,14 @@ def prepare(checked: CheckedSpec, plan: Plan, system: System) -> System:
     if len(states) < len(replay.candidates):
         raise error(start.span, f"{cannot}: it ends in a failure", "remove the failing step")
     return starting_in(system, states)
+
+
+def _require_link(checked: CheckedSpec, pattern: StepPattern) -> None:
+    """Raise `Unreadable` if the pattern cuts or heals a link that exists under no settings."""
+    ends = {name for name, _ in pattern.processes}
+    if len(pattern.processes) == 2 and ends not in map(set, checked.linked_sets()):
+        message = f"there is no link between processes of {' and '.join(sorted(ends))}"
+        raise Unreadable(message, "processes are linked if they exchange messages, or if `linked` mentions them")
 
 
 def from_initial_state(plan: Plan, system: System, run: Run) -> Run:
@@ -273,6 +318,7 @@ def check_scenario(plan: Plan, system: System, command: str, open_with: Callable
     assert scenario is not None
     start_time = time.monotonic()
     unmet = None
+    warnings: tuple[Caution, ...] = ()
     try:
         replay = _Replay(system, scenario.span)
         replay.play_steps(plan.prefix)
@@ -280,6 +326,7 @@ def check_scenario(plan: Plan, system: System, command: str, open_with: Callable
             replay.play(line)
         replay.require_no_surprise(scenario)
         played = replay.candidates[0].run
+        warnings = tuple(replay.warnings)
     except _Unmet as error:
         unmet = error
         played = error.run
@@ -296,6 +343,7 @@ def check_scenario(plan: Plan, system: System, command: str, open_with: Callable
         statistics=Statistics(run.length + 1, run.length, run.length, seconds, peak_resident_bytes(), complete=False),
         properties=(),
         counterexamples=(),
+        warnings=warnings,
         line=plan.line,
         replay=command,
     )

@@ -1,151 +1,365 @@
-"""Matching the steps written in a scenario against the labels that counterexamples print."""
+"""Parses the steps written in a scenario, checks them against the system, and matches them with transitions.
+
+A step is written as a counterexample prints it, and may omit parts:
+
+    PROCESS (ACTION | timeout TIMER | crashes | recovers | on MESSAGE from PROCESS, … and MESSAGE …) (NAME = VALUE, …)
+    MESSAGE from PROCESS to PROCESS (is lost | is duplicated | comes no more | finds PROCESS down)
+    (cut | heal) link PROCESS-PROCESS
+
+`refused` passes when nothing matches, so a pattern must not silently mean something other than what was intended.
+Every part is therefore resolved and typed, and values are compared as values.
+"""
 
 import re
-from collections.abc import Iterator
-from typing import NamedTuple
+from collections.abc import Hashable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import field
+from enum import IntEnum
+from itertools import permutations
 
-from dscheck.language import syntax
-from dscheck.language.checked import CheckedSpec
-from dscheck.language.syntax.traversal import walk
-from dscheck.model.system import System
-from dscheck.results.counterexample import Step
+from dscheck.model import domains
+from dscheck.model.domains import Domain, element_of
+from dscheck.model.effects import Choose, Note
+from dscheck.model.rewriting import effects_in
+from dscheck.model.system import Rule, System
+from dscheck.record import mutable
+from dscheck.results.counterexample import MessageEvent, Step
 from dscheck.spelling import hint
+from dscheck.verdicts.printed_values import Fields, Tokens, Unreadable, ValueReader, read_value, split
 
-Tokens = tuple[str, ...]
+_Process = tuple[str, int | None]  # An index of None stands for any member of the set.
 
 # The step number and the annotations that a text report adds to a label.
 _DECORATION = re.compile(r"^\d+\s+|, sent at (\d+|start)(, (\d+|start))*|, by chance [\d/ ×]+")
-_LABEL_WORDS = (
-    "on from to and Byzantine again crashing in mid step comes no more finds down is lost duplicated crashes recovers "
-    "cut heal link timeout true false none"
-)
+_MESSAGE_FAULTS = {
+    "loss": ("is", "lost"),
+    "duplicate": ("is", "duplicated"),
+    "fade": ("comes", "no", "more"),
+    "discard": ("finds",),
+}
+_PROCESS_FAULTS = {"crash": ("crashes",), "recover": ("recovers",)}
+_AGAIN = ("again",)
+_TORN = ("crashing", "in", "mid", "-", "step")
 
 
 def tokens_of(text: str) -> Tokens:
-    """Split a label into tokens. Spacing and decorations do not matter, and a hyphen may replace the dash of a link."""
-    return tuple(re.findall(r"\w+|\S", _DECORATION.sub("", text).replace("–", "-")))
+    """Split a label into tokens. Spacing and decorations do not matter."""
+    return split(_DECORATION.sub("", text))
 
 
-def is_exactly(pattern: Tokens, step: Step) -> bool:
-    """Return whether the pattern is the whole label of a step."""
-    return pattern in {tokens_of(step.label), tokens_of(step.full_label)}
+class Fit(IntEnum):
+    """How closely a pattern describes a step."""
+
+    NONE = 0
+    PARTS = 1  # Nothing in the pattern contradicts the step.
+    PREFIX = 2  # Also, its senders are the first ones of the step.
+    WHOLE = 3  # Also, it omits nothing of the label.
 
 
-def is_abbreviation(pattern: Tokens, step: Step) -> bool:
-    """Return whether the pattern is the label, perhaps without its end and without some parenthesised arguments."""
-    matched = 0
-    skipped_depth = 0
-    for lexeme in tokens_of(step.full_label):
-        if matched == len(pattern):
-            break
-        if not skipped_depth and lexeme == pattern[matched]:
-            matched += 1
-        elif skipped_depth or lexeme == "(":
-            skipped_depth += (lexeme == "(") - (lexeme == ")")
-        elif lexeme != "Byzantine":
+@mutable
+class _Message:
+    kind: str
+    fields: Fields
+    senders: list[tuple[_Process, bool]] = field(default_factory=list)  # with whether it is marked as Byzantine
+    receiver: _Process | None = None
+
+
+@mutable
+class StepPattern:
+    """A parsed step.
+
+    Attributes:
+        kinds: the kinds of rule that it can denote.
+        processes: the process that takes the step, or the ends of a link.
+        subject: the action, timer or handled message; empty if it is omitted.
+        choices: the value of each named parameter or choice, in each domain that this name has.
+        variants: the suffixes, such as `again`.
+        out_of_range: why a choice can never have its value, if that is so.
+    """
+
+    kinds: set[str] = field(default_factory=set)
+    processes: list[_Process] = field(default_factory=list)
+    subject: str = ""
+    messages: list[_Message] = field(default_factory=list)
+    choices: dict[str, dict[Domain, Hashable]] = field(default_factory=dict)
+    variants: set[Tokens] = field(default_factory=set)
+    out_of_range: str = ""
+
+
+class StepMatcher:
+    """Parses and matches the step patterns of one system."""
+
+    def __init__(self, system: System) -> None:
+        self.system = system
+        self.routes: dict[tuple[str, str, str], domains.Record] = {}  # by kind, sender and receiver
+        for body in (system.initial, *(rule.body for rule in system.rules)):
+            for note in effects_in(body):
+                if isinstance(note, Note):
+                    match note.message.domain, note.sender.domain, note.receiver.domain:
+                        case domains.Message(kinds), domains.Id(sender), domains.Id(receiver):
+                            self.routes |= {(kind.name, sender, receiver): kind for kind in kinds}
+        self.message_domain = domains.Message(tuple(dict.fromkeys(self.routes.values())))
+
+    def parse(self, text: str) -> StepPattern:
+        """Parse a step.
+
+        Raises:
+            Unreadable: No step of the spec could have this label.
+        """
+        return _Parser(self, tokens_of(text)).parse()
+
+    def fit(self, pattern: StepPattern, rule: Rule, step: Step) -> Fit:
+        """Compare a pattern with a described transition of `rule`."""
+        variants = {words for words, has in ((_AGAIN, rule.fault_variant == "repeat"), (_TORN, rule.torn)) if has}
+        ends = [step.bindings["a"], step.bindings["b"]] if step.kind in {"cut", "heal"} else [step.process]
+        events = list(_events(step))
+        if not (
+            step.kind in pattern.kinds
+            and pattern.subject in {"", rule.subject}
+            and pattern.variants <= variants
+            and any(all(map(self._denotes, pattern.processes, order)) for order in permutations(ends))
+            and all(self._has_message(message, events) for message in pattern.messages)
+            and all(self._has_choice(step, name, values) for name, values in pattern.choices.items())
+        ):
+            return Fit.NONE
+        if self._is_whole(pattern, step):
+            return Fit.WHOLE
+        senders = [sender for message in pattern.messages for sender, _ in message.senders]
+        in_order = sorted(events, key=lambda event: [other.message for other in events].index(event.message))
+        return Fit.PREFIX if all(map(self._denotes, senders, (event.sender for event in in_order))) else Fit.PARTS
+
+    def _is_whole(self, pattern: StepPattern, step: Step) -> bool:
+        def content(parsed: StepPattern) -> object:
+            sent = {
+                (message.kind, message.fields, sender, message.receiver)
+                for message in parsed.messages
+                for sender in message.senders or [None]
+            }
+            return parsed.kinds, set(parsed.processes), parsed.subject, sent, parsed.choices, parsed.variants
+
+        return any(content(pattern) == content(self.parse(label)) for label in (step.label, step.full_label))
+
+    def _denotes(self, process: _Process, printed: str) -> bool:
+        name, index = process
+        return printed.startswith(f"{name}[") if index is None else printed == self.system.process_name(name, index)
+
+    def _has_message(self, message: _Message, events: Sequence[MessageEvent]) -> bool:
+        def agrees(event: MessageEvent) -> bool:
+            kind, fields = ValueReader(self.system, split(event.message)).message(self.message_domain.kinds)
+            reaches = message.receiver is None or self._denotes(message.receiver, event.receiver)
+            return kind == message.kind and message.fields <= fields and reaches
+
+        agreeing = list(filter(agrees, events))
+        # A step that fails before it takes a message, or a quorum of none, shows only the kind.
+        is_bare = not (message.fields or message.senders or message.receiver or events)
+        return (is_bare or bool(agreeing)) and all(
+            any(self._denotes(sender, event.sender) and (event.kind == "lie" or not lies) for event in agreeing)
+            for sender, lies in message.senders
+        )
+
+    def _has_choice(self, step: Step, name: str, values: dict[Domain, Hashable]) -> bool:
+        for domain, value in values.items() if name in step.bindings else ():
+            with suppress(Unreadable):  # The name has another type in this step.
+                actual = read_value(self.system, step.bindings[name], domain)
+                if isinstance(domain, domains.Message) and isinstance(value, tuple) and isinstance(actual, tuple):
+                    actual = (actual[0], actual[1] & value[1])  # The pattern may omit fields.
+                if actual == value:
+                    return True
+        return False
+
+
+def _events(step: Step) -> Iterator[MessageEvent]:
+    """Yield the messages that the label of a step mentions."""
+    if step.kind == "fade":
+        yield MessageEvent(step.bindings["message"], step.bindings["sender"], step.bindings["receiver"], "lost")
+    yield from step.received
+    yield from (event for event in step.sent if event.kind == "duplicated")
+
+
+class _Parser(ValueReader):
+    """Reads one step. The text may end after any part."""
+
+    def __init__(self, matcher: StepMatcher, tokens: Tokens) -> None:
+        super().__init__(matcher.system, tokens)
+        self._matcher = matcher
+        self._pattern = StepPattern()
+
+    def parse(self) -> StepPattern:
+        pattern = self._pattern
+        messages = [kind.name for kind in self._matcher.message_domain.kinds]
+        if self.peek() in self._system.processes:
+            self._process_step()
+        elif self.peek() in messages:
+            self._message_fault()
+        elif self.peek() in {"cut", "heal"}:
+            self._link_fault()
+        else:
+            raise self._not_a_step([*self._system.processes, *messages, "cut", "heal"])
+        while self.peek():
+            if self.peek() == "(":
+                self._choices()
+            elif self.accept(",", *_AGAIN):
+                pattern.variants.add(_AGAIN)
+            elif self.accept(",", *_TORN) or self._ends_inside((",", *_TORN)):
+                pattern.variants.add(_TORN)
+            elif not (pattern.messages and self._route(pattern.messages[-1])):
+                raise Unreadable(f"no step mentions `{self.peek()}` here")
+        for message in pattern.messages:
+            self._require_route(message)
+        return pattern
+
+    def _not_a_step(self, words: Sequence[str]) -> Unreadable:
+        text = " ".join(self._tokens[: self.position + 1]).replace(" [ ", "[").replace(" ]", "]")
+        remedy = hint(self.peek(), words, "write the step as a counterexample prints it")
+        return Unreadable(f"`{text}` is not a step of this spec", remedy)
+
+    def _ends_inside(self, words: Tokens) -> bool:
+        """Consume the rest of the text if it is the beginning of these words."""
+        rest = self._tokens[self.position :]
+        return rest == words[: len(rest)] and self.accept(*rest)
+
+    def _process_step(self) -> None:
+        pattern = self._pattern
+        process = self.process(list(self._system.processes))
+        pattern.processes.append(process)
+        rules = [rule for rule in self._system.rules if rule.process == process[0] and rule.kind != "discard"]
+        actions = [rule.name for rule in rules if rule.kind == "action"]
+        word = self.peek()
+        pattern.kinds = {kind for kind, words in _PROCESS_FAULTS.items() if words == (word,)}
+        if not word:
+            pattern.kinds = {rule.kind for rule in rules}
+        elif word in actions or pattern.kinds:
+            self.position += 1
+            if word in actions:
+                pattern.kinds, pattern.subject = {"action"}, word
+        elif word in {"on", "timeout"}:
+            self.position += 1
+            pattern.kinds = {"arrival", "quorum"} if word == "on" else {"timeout"}
+            subjects = [rule.subject for rule in rules if rule.kind in pattern.kinds]
+            if not subjects or self.peek() not in {"", *subjects}:
+                raise self._not_a_step(subjects)
+            pattern.subject = self.peek()
+            if word == "timeout":
+                self.position += 1
+            elif pattern.subject:
+                self._message()
+                while self.accept("and") and self.peek():
+                    self._message()
+        else:
+            raise self._not_a_step([*actions, "on", "timeout", "crashes", "recovers"])
+
+    def _message_fault(self) -> None:
+        message = self._message()
+        rules = {rule.kind for rule in self._system.rules}
+        for kind, words in _MESSAGE_FAULTS.items():
+            if self.accept(*words):
+                self._pattern.kinds = {kind}
+                if kind == "discard" and self.peek():
+                    message.receiver = self.process(list(self._system.processes))
+                    self.accept("down")
+                return
+        # Without its verb, the text could be mistaken for a delivery.
+        rest = self._tokens[self.position :]
+        self._pattern.kinds = {kind for kind, words in _MESSAGE_FAULTS.items() if rest == words[: len(rest)]} & rules
+        if not self._pattern.kinds:
+            remedy = f"a delivery begins with its receiver, as in `Node[0] on {message.kind}`"
+            raise self.unexpected("`is lost`, `is duplicated` or `finds … down`", remedy)
+        self.position += len(rest)
+
+    def _link_fault(self) -> None:
+        pattern = self._pattern
+        pattern.kinds = {self.one_of(("cut", "heal"), "`cut` or `heal`")}
+        if self.peek():
+            self.expect("link")
+        if self.peek():
+            pattern.processes.append(self.process(list(self._system.processes)))
+        if self.accept("-") and self.peek():
+            pattern.processes.append(self.process(list(self._system.processes)))
+            first, second = pattern.processes
+            if first == second and first[1] is not None:
+                raise Unreadable("a process has no link to itself")
+
+    def _message(self) -> _Message:
+        kinds = self._matcher.message_domain.kinds
+        message = _Message(*self.message(kinds))
+        if self.out_of_range:
+            raise Unreadable(f"no {message.kind} has this value: {self.out_of_range[0]}", "use a value of its type")
+        self._pattern.messages.append(message)
+        while self._route(message):
+            pass
+        return message
+
+    def _route(self, message: _Message) -> bool:
+        """Read a `from` or `to` clause, if one comes next."""
+        sets = list(self._system.processes)
+        if self.accept("to"):
+            message.receiver = self.process(sets) if self.peek() else None
+            return True
+        if not self.accept("from"):
             return False
-    return matched == len(pattern)
+        while self.peek():
+            lies = self.accept("Byzantine")
+            message.senders.append((self.process(sets), lies))
+            if self.peek(1) not in {*sets, "Byzantine"} or not self.accept(","):
+                break
+        return True
 
+    def _require_route(self, message: _Message) -> None:
+        receivers = {name for name, _ in (*self._pattern.processes, *filter(None, [message.receiver]))}
+        for sender in [name for (name, _), _ in message.senders] or [""]:
+            if self._pattern.subject not in {"", message.kind} or not any(
+                kind == message.kind and sender in {"", source} and receivers <= {target}
+                for kind, source, target in self._matcher.routes
+            ):
+                ends = f" from {sender}" * bool(sender) + "".join(f" to {name}" for name in sorted(receivers))
+                raise Unreadable(f"no such step has a message {message.kind}{ends}")
 
-def may_denote(pattern: Tokens, step: Step) -> bool:
-    """Return whether nothing in the pattern contradicts the label, whatever it omits or reorders.
+    def _choices(self) -> None:
+        known = self._choice_domains()
+        for _ in self.items("(", ")"):
+            name = next((name for name in known if self.accept(*split(name), "=")), None)
+            if name is None and self.peek(1) != "=":
+                raise Unreadable("the arguments of a step are written with their names", "write `(name = value)`")
+            if name is None:
+                remedy = hint(self.peek(), known, f"it has {', '.join(known) or 'none'}")
+                raise Unreadable(f"this step has no parameter or choice `{self.peek()}`", remedy)
+            values = self._in_each(known[name])
+            if self._pattern.choices.setdefault(name, values) != values:
+                raise Unreadable(f"`{name}` is given two values")
 
-    `refused` needs this generous test, because it passes when no enabled step matches.
-    """
-    wanted = _phrases(pattern)
-    present = _phrases(tokens_of(step.full_label))
-    if not wanted or not _agrees(wanted[0], present[0]):
-        return False
-    if not all(any(_agrees(phrase, other) for other in present) for phrase in wanted):
-        return False
-    values = _named_values(present)
-    return all(value in values.get(name, [value]) for name, given in _named_values(wanted).items() for value in given)
+    def _choice_domains(self) -> dict[str, list[Domain]]:
+        """Return the domains of the shown parameters and choices of the rules that the pattern can denote."""
+        pattern = self._pattern
+        known: dict[str, list[Domain]] = {}
+        for rule in self._system.rules:
+            is_own = rule.process is None or all(rule.process == name for name, _ in pattern.processes)
+            if rule.kind in pattern.kinds and pattern.subject in {"", rule.subject} and is_own:
+                for parameter in rule.parameters:
+                    if parameter.shown:
+                        known.setdefault(parameter.name, []).append(parameter.domain)
+                for effect in effects_in(rule.body):
+                    if isinstance(effect, Choose) and effect.shown:
+                        known.setdefault(effect.name, []).append(element_of(effect.over.domain))
+        return known
 
-
-class _Phrase(NamedTuple):
-    """A part of a label, such as `from Node[0]` or `Vote(1, true)`, with its parenthesised arguments."""
-
-    words: list[str]
-    arguments: list[list[str]]
-
-
-def _phrases(tokens: Tokens) -> list[_Phrase]:
-    phrases: list[_Phrase] = []
-    brackets: list[str] = []
-    previous = ""
-    for lexeme in (lexeme for lexeme in tokens if lexeme != "Byzantine"):
-        if not phrases or not (brackets or lexeme in {"(", "["} or previous in {"from", "to", "@"}):
-            phrases.append(_Phrase([], []))
-        words, arguments = phrases[-1]
-        if lexeme in {"(", "[", "{"}:
-            brackets.append(lexeme)
-        if brackets[:1] != ["("]:
-            words.append(lexeme)
-        elif len(brackets) > 1 or lexeme not in {"(", ",", ")"}:
-            arguments[-1].append(lexeme)
-        elif lexeme != ")":
-            arguments.append([])
-        if lexeme in {")", "]", "}"}:
-            del brackets[-1:]
-        previous = lexeme
-    return phrases
-
-
-def _agrees(wanted: _Phrase, present: _Phrase) -> bool:
-    if present.words[: len(wanted.words)] != wanted.words and _value(wanted.words) != _value(present.words):
-        return False
-    pairs = zip(wanted.arguments, present.arguments, strict=False)
-    return all(not given or _is_named(given) or _value(given) == _value(actual) for given, actual in pairs)
-
-
-def _is_named(argument: list[str]) -> bool:
-    return argument[1:2] in (["="], [":"])
-
-
-def _named_values(phrases: list[_Phrase]) -> dict[str, list[list[str]]]:
-    values: dict[str, list[list[str]]] = {}
-    for phrase in phrases:
-        for name, _, *value in filter(_is_named, phrase.arguments):
-            values.setdefault(name, []).append(_value(value))
-    return values
-
-
-def _value(tokens: list[str]) -> list[str]:
-    """Return a form in which the order of the members of a set does not matter."""
-    return sorted(tokens) if "{" in tokens and ":" not in tokens else tokens
-
-
-def pattern_problem(checked: CheckedSpec, system: System, text: str) -> tuple[str, str] | None:
-    """Return a message and a remedy if no step of the spec could have this label.
-
-    Without this test, a misspelt step would count as refused.
-    """
-    text = _DECORATION.sub("", text)
-    pattern = tokens_of(text)
-    heads = list(_heads(checked, system))
-    head = next((head for head in map(tokens_of, heads) if pattern[: len(head)] == head), None)
-    if head is None:
-        return f"`{text}` is not a step of this spec", hint(text, heads, "write the step as a counterexample prints it")
-    names = {node.name for node in walk(checked.spec) if isinstance(node, syntax.Identifier)}
-    words = (names - checked.constants.keys()) | set(_LABEL_WORDS.split())
-    for word in pattern:
-        if word.isidentifier() and word not in words:
-            return f"no step mentions `{word}`", hint(word, words, "write values as a counterexample prints them")
-    for process, index in re.findall(r"(\w+)\s*\[\s*(\d{1,9})", text):
-        if process in system.singletons or int(index) >= system.processes.get(process, 0):
-            return f"there is no process `{process}[{index}]`", "the members of a process set are numbered from 0"
-    rest = pattern[len(head) :]
-    if head[-1] not in checked.messages and rest[:1] == ("(",) and rest[2:3] != ("=",):
-        return "the arguments of a step are written with their names", "write `(name = value)`"
-    return None
-
-
-def _heads(checked: CheckedSpec, system: System) -> Iterator[str]:
-    """Yield the ways in which a label can begin."""
-    yield from (*checked.messages, "cut link", "heal link")
-    for name, process in checked.processes.items():
-        steps = [*process.actions, "crashes", "recovers"]
-        steps += [f"on {handler.message.name}" for handler in process.handlers]
-        steps += [f"timeout {timer}" for timer in process.timers]
-        for index in range(system.processes[name]):
-            yield from (f"{system.process_name(name, index)} {step}" for step in steps)
+    def _in_each(self, candidates: Sequence[Domain]) -> dict[Domain, Hashable]:
+        """Read the next value in every domain whose type it has."""
+        start = end = self.position
+        values: dict[Domain, Hashable] = {}
+        errors = []
+        outside = []
+        for domain in dict.fromkeys(candidates):
+            self.position, self.out_of_range = start, []
+            try:
+                values[domain] = self.value(domain)
+            except Unreadable as error:
+                errors.append(error)
+            else:
+                end = self.position
+                outside.append(self.out_of_range)
+        if not values:
+            raise errors[0]
+        if all(outside):
+            self._pattern.out_of_range = outside[0][0]
+        self.position, self.out_of_range = end, []
+        return values
