@@ -37,7 +37,13 @@ from dscheck.search.parallel import run_in_parallel
 from dscheck.search.watchdog import end_of, guarded
 from dscheck.source import SourceFile
 from dscheck.verdicts.block_results import answer_blocks, chosen_blocks, constants_of, proofs_of
-from dscheck.verdicts.check_results import replay_command, result_of, skipped_result, with_resume_command
+from dscheck.verdicts.check_results import (
+    refuted_result,
+    replay_command,
+    result_of,
+    skipped_result,
+    with_resume_command,
+)
 from dscheck.verdicts.expectations import (
     assumption_texts,
     awaited,
@@ -48,7 +54,7 @@ from dscheck.verdicts.expectations import (
     without_longer_runs,
     without_releases,
 )
-from dscheck.verdicts.follow_up_searches import with_hidden_branches, with_initial_tightness
+from dscheck.verdicts.follow_up_searches import with_constant_mappings, with_hidden_branches, with_initial_tightness
 from dscheck.verdicts.pruning import after_pruning
 from dscheck.version import version
 
@@ -345,10 +351,13 @@ def _check(
         from dscheck.verdicts.parameterized import for_every_size
 
         return for_every_size(checked, plan, options, report_progress)
+    if any(block.met is False for block in proofs.values()):
+        return refuted_result(checked, plan, system, options, proofs)
     start_time = time.monotonic() - spent
 
     def follow_up(variant: System, goal: str) -> Exploration:
-        remaining = limits.after(time.monotonic() - start_time)
+        # It follows a complete search, so a limit on the depth has served its purpose.
+        remaining = replace(limits.after(time.monotonic() - start_time), max_depth=None)
         native = replace(options.native, checkpoint=None)
         return answer(
             constrained(variant),
@@ -384,7 +393,12 @@ def _check(
 
             exploration = with_shortened_runs(searched, exploration, limits.after(time.monotonic() - start_time))
         exploration = with_initial_tightness(system, exploration, follow_up)
+        if any(stops(assumption.name) for assumption in system.assumed):
+            from dscheck.verdicts.suppressed_timeouts import with_suppressed_timeouts
+
+            exploration = with_suppressed_timeouts(system, exploration, follow_up)
         if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
+            exploration = with_constant_mappings(system, exploration, follow_up)
             lower_probe = partial(lower, checked, plan.configuration)
             if not plan.prefix:  # The probes would start from the initial states.
                 exploration = with_hidden_branches(system, exploration, lower_probe, follow_up)

@@ -300,6 +300,17 @@ class CheckedSpec:
     referenced: Mapping[str, "CheckedSpec"] = field(default_factory=dict)
     operations: OperationUses = field(default_factory=OperationUses)
 
+    def linked_sets(self) -> set[tuple[str, str]]:
+        """Return the pairs of process sets that have links: they exchange messages, or `linked` mentions them."""
+        pairs = {pair for traffic in self.senders.values() for pair in traffic}
+        for node, tables in walk_with_callees(self.spec, self.tables):
+            if isinstance(node, syntax.Call) and tables.call.get(id(node)) == BuiltinMeaning("linked"):
+                ends = (tables.type_of[id(argument)] for argument in node.arguments)
+                match [end.inner if isinstance(end, types.Optional) else end for end in ends]:
+                    case [types.Id(first), types.Id(second)]:
+                        pairs.add((first, second))
+        return pairs
+
     def unaliased(self, written: syntax.Type) -> syntax.Type:
         """Resolve a type alias at the top of a type. If the alias `T` is optional, `T?` is the same as `T`."""
         while isinstance(written, syntax.NamedType) and written.name in self.aliases:

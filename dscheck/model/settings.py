@@ -24,6 +24,7 @@ NETWORK_BUDGETS = ("loss", "duplicate", "cut", "heal", "capacity")
 FAULT_BUDGETS = ("crash", "recover", "down", "byzantine")  # Each applies to one process set.
 Unlimited = None
 _UNLIMITED = syntax.Name("unlimited")
+_Budgets = dict[str, dict[str, int | None]]  # By kind of fault and process set.
 WhenFull = Literal["violation", "drop", "block"]
 
 
@@ -128,6 +129,20 @@ class Configuration:
 
 def _budget(amount: int | None) -> str:
     return "unlimited" if amount is None else str(amount)
+
+
+def _effective_budgets(declared: _Budgets, overridden: _Budgets) -> _Budgets:
+    """Apply the overrides to the declared budgets, and add the crashes and recoveries that `down` implies."""
+    budgets = {name: declared[name] | overridden[name] for name in FAULT_BUDGETS}
+    budgets["byzantine"] = {role: maximum for role, maximum in budgets["byzantine"].items() if maximum}
+    for role in budgets["down"]:
+        # A declared `crash up to 0` leaves crashes to the checks, and a check asks for them with `down`.
+        is_requested = bool(overridden["down"].get(role)) and budgets["crash"].get(role) == 0
+        for name in ("crash", "recover"):
+            is_placeholder = is_requested and role not in overridden[name] and declared[name].get(role) == 0
+            if is_placeholder or role not in budgets[name]:
+                budgets[name][role] = Unlimited  # A limit on simultaneous crashes does not limit their total number.
+    return budgets
 
 
 def configure(checked: CheckedSpec, overrides: tuple[Override, ...]) -> tuple[Configuration | None, list[Diagnostic]]:
@@ -242,8 +257,8 @@ class _ConfigurationBuilder:
             self.errors.append(Diagnostic("DS0502", "the network order must be `fifo` or `unordered`", span))
 
     def _faults(self) -> dict[str, Any]:
-        budgets: dict[str, dict[str, int | None]] = {name: {} for name in FAULT_BUDGETS}
-        settings: dict[str, Any] = dict(budgets)
+        budgets: _Budgets = {name: {} for name in FAULT_BUDGETS}
+        settings: dict[str, Any] = {}
         for option in self.checked.faults.options if self.checked.faults else ():
             name = option.name.name
             if name == "torn":
@@ -256,6 +271,7 @@ class _ConfigurationBuilder:
                     budgets[name][role] = self._amount(option.amount, option.span, bare=Unlimited)
             else:
                 self._unknown_option(option, (*FAULT_BUDGETS, "total", "torn"))
+        declared, budgets = budgets, {name: {} for name in FAULT_BUDGETS}
         for override in self.overrides:
             match override.key:
                 case ("faults", "torn"):
@@ -271,12 +287,7 @@ class _ConfigurationBuilder:
                         budgets[name][role] = self._amount(override.value, override.span)
                 case ("faults", *_):
                     self._unknown(override)
-        settings["byzantine"] = {role: maximum for role, maximum in budgets["byzantine"].items() if maximum}
-        for role in budgets["down"]:
-            # A limit on simultaneous crashes does not limit their total number.
-            budgets["crash"].setdefault(role, Unlimited)
-            budgets["recover"].setdefault(role, Unlimited)
-        return settings
+        return settings | _effective_budgets(declared, budgets)
 
     def _only_role(self, budget: str, span: Span | None) -> str | None:
         words = ("byzantine",) if budget == "byzantine" else ("crash", "down")

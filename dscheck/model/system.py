@@ -230,11 +230,12 @@ class Instance:
 class Refinement:
     """The abstract system of a refinement, and the tuple of the mapped values of its variables.
 
-    The value of an array is a map from process IDs.
+    The value of an array is a map from process IDs. `stutters` is the step formula that the tuple does not change.
     """
 
     abstract: "System"
     mapping: Expression
+    stutters: Expression
 
 
 @record

@@ -21,9 +21,7 @@ def budget(context: Context, name: str, amount: int) -> str:
 
 def link_roles(context: Context) -> list[tuple[str, str]]:
     """Return the pairs of process sets whose links may be cut."""
-    pairs = {
-        (min(route.sender, route.receiver), max(route.sender, route.receiver)) for route in context.features.routes
-    }
+    pairs = {(min(pair), max(pair)) for pair in context.spec.linked_sets()}
     only = context.settings.cut_of
     return sorted(pair for pair in pairs if only is None or pair == (only, only))
 

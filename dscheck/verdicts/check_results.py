@@ -1,6 +1,6 @@
 """Construction of a `CheckResult`, both for checks that ran and for checks that never started."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
 from typing import TYPE_CHECKING
@@ -14,11 +14,11 @@ from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.options import CheckOptions
 from dscheck.results.counterexample import Counterexample
-from dscheck.results.verdict import Caution, CheckResult, Outcome, PropertyResult, Statistics
+from dscheck.results.verdict import BlockResult, Caution, CheckResult, Outcome, PropertyResult, Statistics
 from dscheck.search.exploration import Exploration, SearchEnd, Violation
 from dscheck.search.watchdog import end_of
 from dscheck.source import examples_folder
-from dscheck.verdicts.expectations import Judgement
+from dscheck.verdicts.expectations import Judgement, assumption_texts, judge_without_search
 from dscheck.verdicts.unused_faults import unused_faults
 from dscheck.verdicts.vacuity import cautions
 
@@ -168,6 +168,23 @@ def skipped_result(
         interrupted=end_of(interrupt) is SearchEnd.INTERRUPTED,
         line=plan.line,
         replay=replay_command(checked, plan, options),
+    )
+
+
+def refuted_result(
+    checked: CheckedSpec, plan: Plan, system: System, options: CheckOptions, proofs: Mapping[str, BlockResult]
+) -> CheckResult:
+    """Build the result of a check that is not searched, because the timing block of an assumption is violated."""
+    judgement = judge_without_search(system.assumed, proofs)
+    return replace(
+        skipped_result(checked, plan, options, judgement.reason, KeyboardInterrupt()),
+        settings=system.settings,
+        outcome=judgement.outcome,
+        met=judgement.met,
+        properties=judgement.properties,
+        assumptions=assumption_texts(system.assumed, proofs),
+        assuming=tuple(assumption.name for assumption in system.assumed),
+        interrupted=False,
     )
 
 

@@ -123,6 +123,8 @@ def _reasons(
             return explain_formula(system, prop.declared or prop.condition, last, states[-2])
         case "bound":
             return _bound_reasons(system, prop, run)
+        case _ if prop.kind == "assumption":
+            return _assumption_reasons(system, prop, last, steps)
         case _:
             if evaluate(prop.condition, scope_of(system, last)):
                 raise NotConfirmed(f"{prop.name} is true at the end of the run")
@@ -130,8 +132,6 @@ def _reasons(
                 return _deadlock_reasons(system, prop, last, steps)
             if isinstance(prop.origin, Monitor):
                 return explain_history(system, prop.origin, run)
-            if prop.kind == "assumption":
-                return _assumption_reasons(system, prop, last, steps)
             return explain_formula(system, prop.condition, last, last)
 
 
@@ -165,9 +165,14 @@ def _deadlock_reasons(system: System, prop: Property, state: State, steps: Seque
 def _assumption_reasons(system: System, prop: Property, state: State, steps: Sequence[Step]) -> tuple[Reason, ...]:
     """Explain which timeout an assumption blocks, and why no other step can unblock it."""
     ((_, delayed),) = prop.antecedents
+    scope = scope_of(system, state)
+    if not evaluate(delayed, scope):
+        raise NotConfirmed(f"{prop.name} delays no timeout at the end of the run")
+    waiting = Reason(prop.text, "not yet", explain_formula(system, delayed, state, state))
+    if evaluate(prop.condition, scope):  # The state is not final.
+        return waiting, Reason("no run without faults ends the delay, so the assumption blocks the timeout forever", "")
     reason = "no other step is enabled, so the assumption blocks the timeout forever"
-    blocked = explain_deadlock(system, prop.condition, state, steps)
-    return (Reason(prop.text, "not yet", explain_formula(system, delayed, state, state)), Reason(reason, ""), *blocked)
+    return (waiting, Reason(reason, ""), *explain_deadlock(system, prop.condition, state, steps))
 
 
 def _unfinished(system: System, state: State) -> tuple[Reason, ...]:

@@ -280,6 +280,16 @@ def without_releases(exploration: Exploration, assumed: Iterable[Assumption]) ->
     )
 
 
+def judge_without_search(assumed: Sequence[Assumption], blocks: Mapping[str, BlockResult]) -> Judgement:
+    """Return the verdict of a check with an assumption whose block is violated, which no search could change."""
+    properties = tuple(PropertyResult(assumption.name, "assumption", Outcome.UNKNOWN) for assumption in assumed)
+    judgement = Judgement(Outcome.UNKNOWN, None, "", properties)
+    for assumption in assumed:
+        if assumption.block:
+            judgement = _require_proof(judgement, assumption, blocks.get(assumption.block))
+    return judgement
+
+
 def _require_proof(judgement: Judgement, assumption: Assumption, block: BlockResult | None) -> Judgement:
     """Adjust the verdict for the block that proves an assumption. If the proof fails, the check is never met."""
     if block is not None and block.met is True:

@@ -10,10 +10,11 @@ from dscheck.model.intervals import arithmetic
 from dscheck.model.lowering.context import FALSE, conjunction, disjunction
 from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.rewriting import effects_in
-from dscheck.model.system import System
+from dscheck.model.system import Property, Refinement, System
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, SearchEnd
 
+MAPPING_CHANGES = "a step changes the mapped state"
 Search = Callable[[System, str], Exploration]  # Explores a system until the named property is violated.
 
 
@@ -45,6 +46,24 @@ def with_initial_tightness(system: System, exploration: Exploration, search: Sea
         elif result.outcomes[tight.name] is Outcome.UNKNOWN:
             outcomes = {**exploration.outcomes, tight.name: Outcome.UNKNOWN}
             exploration = replace(exploration, outcomes=outcomes, end=result.end)
+    return exploration
+
+
+def with_constant_mappings(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Find the refinements that hold although no step changes the mapped state, and mark them as unexercised."""
+    for prop in system.properties:
+        is_refinement = prop.kind == "step" and isinstance(prop.origin, Refinement)
+        if not is_refinement or exploration.outcomes[prop.name] is not Outcome.HOLDS:
+            continue
+        assert isinstance(prop.origin, Refinement)
+        result = search(replace(system, properties=(Property(prop.name, "step", prop.origin.stutters),)), prop.name)
+        if result.end is SearchEnd.INTERRUPTED:
+            raise KeyboardInterrupt
+        if result.outcomes[prop.name] is Outcome.HOLDS:
+            exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, MAPPING_CHANGES)))
+        elif result.outcomes[prop.name] is Outcome.UNKNOWN:
+            note = f"a limit stopped the search for a step that changes the mapped state of {prop.name}"
+            exploration = replace(exploration, notes=(*exploration.notes, note))
     return exploration
 
 

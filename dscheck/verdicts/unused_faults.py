@@ -1,62 +1,99 @@
-"""Vacuity warnings for fault budgets that no execution can use."""
+"""Vacuity warnings for the faults in a check's settings that no execution contains.
+
+There is one rule: every fault that the settings allow occurs in a complete search, or it gets a warning.
+"""
 
 from collections.abc import Iterator
-from collections.abc import Set as AbstractSet
+from typing import NamedTuple
 
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.plans import Plan
-from dscheck.model.settings import Configuration
-from dscheck.model.system import System
+from dscheck.model.system import Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.search.exploration import Exploration, SearchEnd
 
+_NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "faults.total"})
+
+
+class _Use(NamedTuple):
+    """What a search has shown about one setting.
+
+    Attributes:
+        reason: the usual cause if it does not occur.
+        is_excused: whether it cannot occur because a fault that it needs is switched off or gets a warning itself.
+    """
+
+    occurs: bool
+    reason: str
+    is_excused: bool = False
+
 
 def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration: Exploration) -> Iterator[Caution]:
-    """Warn about each budget that a complete search never used, if the check expects everything to hold.
+    """Warn about each fault that a complete search never took, if the check expects everything to hold.
 
     A budget that the check disables on purpose, as `faults.crash = 0` disables recovery, gets no warning.
     """
     is_complete = exploration.end is SearchEnd.EXHAUSTED
     if not is_complete or not isinstance(plan.expectation, syntax.ExpectHolds) or plan.configuration.total == 0:
         return
-    fired = {rule.kind for rule, count in zip(system.rules, exploration.fired, strict=True) if count}
-    for block, unused in (
-        (checked.network, _network_faults(checked, plan, system, fired)),
-        (checked.faults, _process_faults(plan.configuration)),
-    ):
+    fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
+    for key in plan.configuration.shown() | ({"network.heal": ""} if plan.configuration.heal != 0 else {}):
+        group, _, fault = key.partition(".")
+        if group not in {"network", "faults"} or not fault or key in _NOT_FAULTS:
+            continue
+        use = _use_of(fault, checked, plan, system, fired)
+        if use.occurs or use.is_excused:
+            continue
+        block = checked.network if group == "network" else checked.faults
         line = plan.line if block is None else system.source.line_of(block.span)
-        for key, reason in unused:
-            yield Caution("vacuity", f"{key} is never used: {reason}", line)
+        if system.starts_midway:  # The scenario may have spent the budget.
+            yield Caution("remark", f"after the scenario, {key} is never used", line)
+        else:
+            yield Caution("vacuity", f"{key} is never used: {use.reason}", line)
 
 
-def _network_faults(
-    checked: CheckedSpec, plan: Plan, system: System, fired: AbstractSet[str]
-) -> Iterator[tuple[str, str]]:
+def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired: list[Rule]) -> _Use:
+    """Look for a fault, such as `loss` or `crash.Node`, among the rules that have fired."""
     settings = plan.configuration
-    if settings.cut and "cut" not in fired:
-        among = f" of {settings.cut_of}" if settings.cut_of else ""
-        yield "network.cut", f"no two processes{among} exchange messages, so there is no link to cut"
-    declared = {option.name.name for option in checked.network.options} if checked.network else set()
-    mentions_cut = "cut" in declared or any(override.name == "network.cut" for override in plan.overrides)
-    if settings.heal != 0 and not mentions_cut:
-        yield "network.heal", "no link can be cut"
+    name, _, process = fault.partition(".")
+    kinds = {rule.kind for rule in fired if not process or rule.process == process}
     # Dead-message elimination removes messages before a fault can hit them, but it still counts their deliveries.
-    has_traffic = not fired.isdisjoint({"arrival", "quorum", "discard"})
-    # A persistent message is lost as part of its send, without a rule of its own.
-    has_persistent = settings.duplicate is None or any(message.kept for message in checked.messages.values())
-    if settings.loss and "loss" not in fired and not has_traffic and not has_persistent:
-        yield "network.loss", "no message is ever in flight"
-    if settings.duplicate and "duplicate" not in fired:
-        if not has_traffic or all(variable.role != "channel" for variable in system.variables):
-            yield "network.duplicate", "no message is ever in a channel"
-        elif settings.capacity is not None:
-            yield "network.duplicate", "no channel ever has room for a copy"
-
-
-def _process_faults(settings: Configuration) -> Iterator[tuple[str, str]]:
-    for process in settings.recover:
-        if settings.may_recover(process) and process not in settings.crash:
-            yield f"faults.recover.{process}", f"{process} has no crash budget"
-    if settings.torn and not settings.crash:
-        yield "faults.torn", "no process has a crash budget"
+    has_traffic = not kinds.isdisjoint({"arrival", "quorum", "discard"})
+    crashes = "crash" in kinds
+    overridden = {override.key[1] for override in plan.overrides if len(override.key) > 1}
+    no_crash = f"{process} has no crash budget"
+    match name:
+        case "loss":
+            # A persistent message is lost as part of its send, without a rule of its own.
+            is_persistent = settings.duplicate is None or any(message.kept for message in checked.messages.values())
+            is_sent = has_traffic or (is_persistent and any(checked.senders.values()))
+            return _Use("loss" in kinds or is_sent, "no message is ever in flight")
+        case "duplicate" if settings.duplicate is None:
+            return _Use(has_traffic, "no message is ever delivered")
+        case "duplicate":
+            if has_traffic and any(variable.role == "channel" for variable in system.variables):
+                return _Use("duplicate" in kinds or settings.capacity is None, "no channel ever has room for a copy")
+            return _Use("duplicate" in kinds, "no message is ever in a channel")
+        case "cut":
+            among = f" of {settings.cut_of}" if settings.cut_of else ""
+            return _Use("cut" in kinds, f"no two processes{among} exchange messages, so there is no link to cut")
+        case "heal":
+            declared = {option.name.name for option in checked.network.options} if checked.network else set()
+            return _Use("heal" in kinds, "no link can be cut", "cut" in declared | overridden and "cut" not in kinds)
+        case "crash":
+            return _Use(crashes, f"no {process} can ever crash", process in settings.down)
+        case "down":
+            if settings.crash[process] != 0:
+                return _Use(crashes, f"no {process} can ever crash")
+            options = checked.faults.options if checked.faults else ()
+            is_fixed = any(option.name.name == "crash" and option.amount == syntax.Number(0) for option in options)
+            return _Use(crashes, no_crash, "down" not in overridden and ("crash" in overridden or not is_fixed))
+        case "recover":
+            return _Use("recover" in kinds, no_crash, process in settings.crash and not crashes)
+        case "torn" | "reset":
+            return _Use(crashes, "no process has a crash budget", bool(settings.crash))
+        case "byzantine":  # Staying silent is a fault too, so choosing the process is enough.
+            return _Use(system.processes[process] > 0, f"there is no {process}")
+        case _:
+            return _Use(False, "it occurs in no run")

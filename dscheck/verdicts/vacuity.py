@@ -13,6 +13,7 @@ from dscheck.model.lowering.context import FALSE, TRUE
 from dscheck.model.system import LIVENESS_KINDS, Property, Rule, System
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.verdicts.follow_up_searches import MAPPING_CHANGES
 
 if TYPE_CHECKING:
     from dscheck.verdicts.near_misses import NearMisses
@@ -43,9 +44,12 @@ def cautions(
         if exploration.kinds[name] == "assumption":
             continue  # An unused assumption is reported as a violation instead.
         item = properties.get(name)
+        line = system.source.line_of(None if item is None else item.span)
+        if text == MAPPING_CHANGES:
+            warnings.append(Caution("vacuity", f"{name}: no step changes the mapped state", line))
+            continue
         if item is not None and _switched_off(system, item, dict(item.antecedents)[text]):
             continue
-        line = system.source.line_of(None if item is None else item.span)
         what = f"`{text}`" if text == "quiet" else f"its left side `{text}`"
         warnings.append(Caution("vacuity", f"{name}: {what} is never true", line))
     if system.starts_midway:  # The scenario has usually completed some phases of the protocol.

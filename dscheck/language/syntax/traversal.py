@@ -1,12 +1,13 @@
 """Generic traversal of syntax trees."""
 
 from collections.abc import Iterator
-from dataclasses import fields, is_dataclass
+from dataclasses import fields, is_dataclass, replace
 from functools import cache
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from dscheck.source import Span
 
+_Node = TypeVar("_Node")
 _MAX_CACHED_WALKS = 512
 # Every check of a spec walks the same declarations. The cache holds each node so that its `id` stays valid.
 _walk_cache: dict[int, tuple[object, list[object]]] = {}
@@ -40,6 +41,16 @@ def _preorder(node: object) -> Iterator[object]:
         elif (names := _field_names(current.__class__)) is not None:
             yield current
             stack.extend([getattr(current, name) for name in names])
+
+
+def copied(node: _Node) -> _Node:
+    """Return an equal tree that shares no node with `node`, for tables that are keyed by identity."""
+    if isinstance(node, tuple):
+        return cast("_Node", tuple(map(copied, node)))
+    names = _field_names(node.__class__)
+    if names is None:
+        return node
+    return cast("_Node", replace(cast("Any", node), **{name: copied(getattr(node, name)) for name in names}))
 
 
 def children(node: Any) -> Iterator[object]:

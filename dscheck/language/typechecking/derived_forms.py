@@ -8,7 +8,8 @@
     R(b = 1, a = 2)        R(2, 1)
     Epoch                  0..EPOCHS, given `type Epoch = 0..EPOCHS`
 
-Each expansion is recorded in `Tables.core`, so that later stages need no rules for the derived form.
+Each expansion is recorded in `Tables.core`, so that later stages need no rules for the derived form. An operand
+that occurs twice is copied, because its type and whether it may be `none` depend on its context.
 """
 
 from dataclasses import replace
@@ -18,6 +19,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.language.findings import listing
 from dscheck.language.scopes import Context
+from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
 from dscheck.language.types import Int, List, Map, Record, Type, Unknown
 
@@ -28,7 +30,7 @@ def _infer_as(ctx: Context, node: syntax.Expression, core: syntax.Expression, ex
 
 
 def _length(collection: syntax.Expression) -> syntax.Call:
-    return syntax.Call(syntax.Identifier("len"), (collection,))
+    return syntax.Call(syntax.Identifier("len"), (copied(collection),))
 
 
 def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -> Type:
@@ -45,7 +47,7 @@ def infer_map_function(ctx: Context, node: syntax.Call, expected: Type | None) -
     if function == "get":
         key, default = other_arguments
         entry = syntax.Index(mapping, key, span=node.span)
-        lookup = syntax.IfElse(entry, syntax.Binary("in", key, mapping), default, span=node.span)
+        lookup = syntax.IfElse(entry, syntax.Binary("in", copied(key), copied(mapping)), default, span=node.span)
         return _infer_as(ctx, node, lookup, expected)
     name = f"key{node.span.start}"
     while name in ctx.source.text:
@@ -85,7 +87,7 @@ def infer_with_default(
     if isinstance(node, syntax.Aggregate):
         takes_default = node.kind in {"min", "max"}
         extreme = replace(node, default=None)
-        is_nonempty = syntax.Aggregate("any", syntax.Name("true"), node.generators)
+        is_nonempty = syntax.Aggregate("any", syntax.Name("true"), copied(node.generators))
     else:
         takes_default = len(node.arguments) == 2
         extreme = replace(node, arguments=node.arguments[:1])

@@ -2,27 +2,49 @@
 
 from collections.abc import Sequence
 
+from dscheck.language import syntax
+from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Int
 from dscheck.model.expressions import Apply, Conditional, Expression, Literal, empty_collection
 from dscheck.model.intervals import arithmetic, join
-from dscheck.model.lowering.context import BOOL, FALSE, TRUE, negation
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, negation
 from dscheck.model.lowering.embedding import list_of
 from dscheck.model.lowering.failure_conditions import compare, item_at, length
 from dscheck.model.lowering.flattening import entry_at
 
-INTEGERS = Int(-(10**8), 10**8)
+_MIN_MAGNITUDE = 10**8
+_MAX_NATIVE_MAGNITUDE = 4 * 10**18  # The sum of two such integers has 64 bits.
 MAX_LIST_LENGTH = 64
 _NONE = Literal(None, domains.Optional(domains.Tuple(())))
 
 
-def empty_object(name: str, key: Domain, value: Domain, client: Domain) -> Literal:
-    """Return the default initial state of an object. Its domain is that of all its states."""
+def integers(lowering: Lowering) -> Int:
+    """Return the range of the integers in a history, which the spec does not declare.
+
+    It covers the product of any two numbers, constants or ends of ranges of the spec, as far as 64 bits allow.
+    """
+    numbers = [value for value in lowering.configuration.constants.values() if isinstance(value, int)]
+    for node in walk(lowering.checked.spec):
+        if isinstance(node, syntax.Number) and isinstance(node.value, int):
+            numbers.append(node.value)
+        elif isinstance(node, syntax.RangeType):
+            numbers += map(lowering.constant, (node.low, node.high))
+    largest = max(map(abs, numbers), default=0)
+    magnitude = max(_MIN_MAGNITUDE, largest, min(largest**2, _MAX_NATIVE_MAGNITUDE))
+    return Int(-magnitude, magnitude)
+
+
+def empty_object(name: str, key: Domain, value: Domain, client: Domain, total: Int) -> Literal:
+    """Return the default initial state of an object. Its domain is that of all its states.
+
+    `total` is the range of a counter.
+    """
     return {
         "register": Literal(None, domains.Optional(value)),
         "cas_register": Literal(None, domains.Optional(value)),
         "kv": empty_collection(domains.Map(key, domains.Optional(value))),
-        "counter": Literal(0, INTEGERS),
+        "counter": Literal(0, total),
         "set": empty_collection(domains.Set(value)),
         "queue": empty_collection(domains.List(value, MAX_LIST_LENGTH)),
         "stack": empty_collection(domains.List(value, MAX_LIST_LENGTH)),

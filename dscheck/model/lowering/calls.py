@@ -126,8 +126,7 @@ def links(lowering: Lowering) -> tuple[tuple[str, str], ...]:
     if not configuration.cut:
         return ()
     order = list(lowering.checked.processes)
-    pairs = {pair for traffic in lowering.checked.senders.values() for pair in traffic}
-    result = {tuple(sorted(pair, key=order.index)) for pair in pairs}
+    result = {tuple(sorted(pair, key=order.index)) for pair in lowering.linked_sets}
     if configuration.cut_of is not None:
         result = {pair for pair in result if set(pair) == {configuration.cut_of}}
     kept = [pair for pair in result if pair[0] != pair[1] or lowering.sizes[pair[0]] > 1]

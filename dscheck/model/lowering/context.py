@@ -206,6 +206,11 @@ class Lowering:
             case _:
                 return BOOL
 
+    @cached_property
+    def linked_sets(self) -> set[tuple[str, str]]:
+        """See `CheckedSpec.linked_sets`."""
+        return self.checked.linked_sets()
+
     # Clocks
 
     @cached_property

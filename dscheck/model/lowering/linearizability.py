@@ -31,10 +31,10 @@ from dscheck.model.expressions import (
 )
 from dscheck.model.intervals import arithmetic
 from dscheck.model.lowering.built_in_objects import (
-    INTEGERS,
     MAX_LIST_LENGTH,
     apply_operation,
     empty_object,
+    integers,
     without_key,
 )
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, disjunction, negation
@@ -134,7 +134,8 @@ class MonitorBuilder:
             yield RESULT, self._domain(signature.result)
 
     def _initial_built_in(self) -> Expression:
-        empty = empty_object(self._built_in, self._domain("key"), self._domain("value"), self._client)
+        key, element = self._domain("key"), self._domain("value")
+        empty = empty_object(self._built_in, key, element, self._client, integers(self._lowering))
         state: Expression = empty
         for setting in self._item.settings:
             value = lower_expression(self._lowering, setting.value, Scope(self._lowering.checked.tables))
@@ -306,7 +307,7 @@ def _unbounded(lowering: Lowering, static: types.Type) -> Domain:
     """Return a domain for the values of a static type, with generous bounds."""
     match static:
         case types.Int():
-            return INTEGERS
+            return integers(lowering)
         case types.Optional(inner):
             return domains.Optional(_unbounded(lowering, inner))
         case types.Set(element):
@@ -316,7 +317,7 @@ def _unbounded(lowering: Lowering, static: types.Type) -> Domain:
         case types.Map(key, value):
             return domains.Map(_unbounded(lowering, key), _unbounded(lowering, value))
         case types.Empty():
-            return domains.Set(INTEGERS)
+            return domains.Set(integers(lowering))
         case _:
             return lowering.domain_of_static(static)
 

@@ -52,9 +52,11 @@ def refinement_properties(lowering: Lowering, item: syntax.Refines) -> tuple[Pro
     steps = (Apply("in", (after, embedding.outcomes(rule, before)), BOOL) for rule in abstract.rules)
     is_allowed = disjunction(Apply("==", (before, after), BOOL), *steps)
     mapping = _mapping(lowering, item)
-    condition = _with_state(before, _mapping(lowering, item, old=True), _with_state(after, mapping, is_allowed))
+    previous = _mapping(lowering, item, old=True)
+    condition = _with_state(before, previous, _with_state(after, mapping, is_allowed))
+    origin = Refinement(abstract, mapping, Apply("==", (previous, mapping), BOOL))
     text = f"refines {item.target.value}"
-    step = Property(item.name.name, "step", condition, text=text, span=item.span, origin=Refinement(abstract, mapping))
+    step = Property(item.name.name, "step", condition, text=text, span=item.span, origin=origin)
     return step, replace(step, kind="invariant", condition=Read(_flag(item), (), BOOL))
 
 

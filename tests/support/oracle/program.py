@@ -23,6 +23,7 @@ class Program:
         checked = read_spec(SourceFile.of_bytes("spec", text.encode()))
         self.spec = checked.spec
         self.traffic = sorted({pair for pairs in checked.senders.values() for pair in pairs})
+        self.probed = checked.linked_sets()
         self.constants = _by_name(self.declared(syntax.Constant))
         self.enums = _by_name(self.declared(syntax.EnumType))
         self.records = _by_name(self.declared(syntax.RecordType))
@@ -104,7 +105,8 @@ class Program:
         if option is None:
             return set()
         allowed = set(self.ids[option.process.name] if option.process else self.all_ids)
-        return {link for link in map(frozenset, self.channels) if len(link) == 2 and link <= allowed}
+        probed = [ends for first, second in self.probed for ends in product(self.ids[first], self.ids[second])]
+        return {link for link in map(frozenset, [*self.channels, *probed]) if len(link) == 2 and link <= allowed}
 
     # --- history that is part of the state only if something reads it ----------------------------
 
