@@ -144,7 +144,8 @@ def test_one_corrupted_result_is_never_accepted(model, seeds):
         implementation = IMPLEMENTATIONS[model](random)
         steps = [next(implementation) for _ in range(7)]
         calls = [step[:4] for step in steps]
-        assert finding_for(calls, model).outcome is TraceOutcome.ACCEPTED, calls
+        correct = finding_for(calls, model)
+        assert correct.outcome is TraceOutcome.ACCEPTED or (correct.kind, correct.counts["reads"]) == ("no read", 0)
         for position, (*call, _, wrong_results) in enumerate(steps):
             for wrong in random.sample(wrong_results, 3):
                 corrupted = [*calls[:position], (*call, wrong), *calls[position + 1 :]]

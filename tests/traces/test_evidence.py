@@ -42,9 +42,9 @@ def assert_result(report, outcome, phrase=""):
         ([("inc", None, 0), ("inc", None, 1)], {"words": {"inc": "fetch-add"}}, ACCEPTED, ""),
         ([("incr", 1, 1), ("incr", 1, 1)], {}, UNKNOWN, "--ignore-result incr"),
         ([("incr", 1, 1), ("incr", 1, 1), ("get", None, 2)], {}, UNKNOWN, "--ignore-result incr"),
-        ([("incr", 1, 1), ("incr", 1, 1)], {"ignore_results": "incr"}, ACCEPTED, ""),
+        ([("incr", 1, 1), ("incr", 1, 1)], {"ignore_results": "incr"}, UNKNOWN, "No successful read"),
         ([("add", 1, 1), ("get", None, 1), ("add", 1, 1)], {}, UNKNOWN, "--ignore-result add"),
-        ([("incr", 1, 1, "x"), ("incr", 1, 1, "y")], {}, ACCEPTED, ""),
+        ([("incr", 1, 1, "x"), ("incr", 1, 1, "y"), ("get", None, 1, "y")], {}, ACCEPTED, ""),
         ([("get", None, None), ("incr", None, 1)], {}, ACCEPTED, ""),
         ([("add", 0, 0), ("add", 1, 1), ("add", 1, 1), ("read", None, [0, 1])], {}, ACCEPTED, ""),
         ([("put", 1, 17), ("get", None, 1)], {}, UNKNOWN, "--ignore-result put"),
@@ -58,6 +58,13 @@ def assert_result(report, outcome, phrase=""):
         ([("Save", 1, 1), ("get", None, 1)], {"words": {"save": "write"}}, ACCEPTED, ""),
         ([("append", "p", None), ("get", None, ["p"])], {}, ACCEPTED, ""),
         ([("txn", {"x": 1}, None)], {}, UNKNOWN, "[function, key, value]"),
+        ([("put", 1, None), ("put", 2, None)], {}, UNKNOWN, "No successful read"),
+        ([("put", None, None), ("get", None, None)], {}, UNKNOWN, "No successful read"),
+        ([("put", 1, None, "x"), ("get", None, None, "y")], {}, UNKNOWN, "No successful read"),
+        ([("get", None, None), ("put", 1, None)], {}, ACCEPTED, ""),
+        ([("put", 1, None), ("get", None, 1), ("get", None, 1)], {}, ACCEPTED, "2 reads returned a value"),
+        ([("enqueue", 1, None)], {}, UNKNOWN, "No successful read"),
+        ([("txn", [["w", "x", 1]], [["w", "x", 1]])], {}, UNKNOWN, "No successful read"),
         ([("txn", [], [])], {}, UNKNOWN, "tests nothing"),
     ],
 )
@@ -74,7 +81,11 @@ def test_a_history_without_a_success_is_unknown(ending):
 def test_null_is_a_wildcard_only_in_jepsen_histories_with_an_initial_value():
     native = one_by_one(("p", "write", 1, 1), ("p", "read", None, None))
     jepsen = replace(native, format="jepsen-edn")
-    assert_result(dscheck.verify(jepsen, initial=0), ACCEPTED, "1 read of nil matched any value")
+    assert_result(dscheck.verify(jepsen, initial=0), UNKNOWN, "No successful read")
+    tested = replace(
+        one_by_one(("p", "write", 1, 1), ("p", "read", None, None), ("p", "read", None, 1)), format="jepsen-edn"
+    )
+    assert_result(dscheck.verify(tested, initial=0), ACCEPTED, "1 read of nil matched any value")
     assert_result(dscheck.verify(jepsen, initial=0, strict_null=True), REJECTED)
     assert_result(dscheck.verify(jepsen), REJECTED)
     assert_result(dscheck.verify(native, initial=0), REJECTED)
@@ -107,7 +118,12 @@ IN_SECONDS = [{"format": "dscheck-trace/1", "clock": {"unit": "s"}}, *holds("a",
         (CLOCKED, {}, UNKNOWN, "examined 0 of 2 operation events"),
         (CLOCKED, {"checks": "causality"}, ACCEPTED, ""),
         ([call("invoke", "inc"), call("ok", "inc", result=7)], {}, UNKNOWN, "looks like a result"),
-        ([call("invoke", "inc"), call("ok", "inc", result="OK")], {}, ACCEPTED, ""),
+        (
+            [call("invoke", "inc"), call("ok", "inc", result="OK"), call("invoke", "get"), call("ok", "get", 1)],
+            {},
+            ACCEPTED,
+            "",
+        ),
         (PIPELINED, {}, ACCEPTED, ""),
         (PIPELINED, {"checks": "session-guarantees"}, UNKNOWN, "concurrent operations"),
         ([*PIPELINED, {"node": "b", "f": "read", "value": 9}], {}, UNKNOWN, "no `kind`"),
@@ -123,6 +139,8 @@ IN_SECONDS = [{"format": "dscheck-trace/1", "clock": {"unit": "s"}}, *holds("a",
         ([{"node": node, "vars": {"role": "leader", "term": "2"}} for node in "ab"], {}, REJECTED, "two leaders"),
         ([{"node": node, "vars": {"lock": "L", "hold": True}} for node in "ab"], {}, REJECTED, "overlap seen"),
         (holds("a", 1, 2), {}, UNKNOWN, "only one node"),
+        ([role("a", "leader"), {"node": "b", "term": 1}], {}, UNKNOWN, "only one node, a"),
+        ([*holds("a", 1, 2), {"node": "b", "lock": "M", "hold": True}], {}, UNKNOWN, "No two nodes use the same lock"),
         ([*holds("a", 1, 2), {"node": "b", "lock": "L", "taken": True}], {}, UNKNOWN, "never with `hold`"),
         ([{"node": "a", "lock": "L", "hold": False}, {"node": "b"}], {}, UNKNOWN, "No node ever acquires"),
         ([*holds("a", 1, 2), *holds("b", 3, 4)], {}, ACCEPTED, ""),

@@ -178,8 +178,8 @@ def test_the_log_is_judged_as_the_mapping_says(tmp_path: Path) -> None:
 
 def test_a_model_that_nobody_knows_is_no_guess(tmp_path: Path) -> None:
     log = tmp_path / "log"
-    log.write_text('{"n": "a", "k": "invoke", "f": "read"}\n{"n": "a", "k": "ok", "f": "read"}\n', "utf-8")
-    mapping = "node = n\nkind = k\nf = f\nheader.model = owned-lok"
+    log.write_text('{"n": "a", "k": "invoke", "f": "read"}\n{"n": "a", "k": "ok", "f": "read", "v": 0}\n', "utf-8")
+    mapping = "node = n\nkind = k\nf = f\nvalue = v\nheader.init.value = 0\nheader.model = owned-lok"
 
     def found(**question: Any) -> TraceFinding:
         question |= {"reading": ReadOptions(mapping=mapping), "checks": ("linearizability",)}

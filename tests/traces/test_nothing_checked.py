@@ -40,7 +40,7 @@ def test_a_check_whose_fields_lack_another_is_unknown_and_names_it(lines, option
 def test_fields_that_belong_to_others_too_leave_no_check_open(tmp_path):
     version = '{"node":"a","f":"put","key":"x","dot":["a",1],"vv_context":{},"siblings":[["a",1]]}'
     assert verified(tmp_path, [version]).outcome is ACCEPTED
-    led = ['{"node":"b","term":1}', '{"node":"a","term":1,"role":"leader"}']
+    led = ['{"node":"b","term":1}', '{"node":"b","role":"follower"}', '{"node":"a","term":1,"role":"leader"}']
     assert verified(tmp_path, led).outcome is ACCEPTED
 
 
@@ -55,7 +55,11 @@ def test_fields_that_belong_to_others_too_leave_no_check_open(tmp_path):
             "No check reads `colour` (t.jsonl:2)",
         ),
         (
-            ['{"node":"a","lock":"L","hold":true}', '{"node":"a","lock":"L"}', '{"node":"b"}'],
+            [
+                '{"node":"a","lock":"L","hold":true,"ts":3}',
+                '{"node":"a","lock":"L","ts":4}',
+                '{"node":"b","lock":"L","hold":false,"ts":1}',
+            ],
             {},
             "no `hold`, the first at t.jsonl:2",
         ),

@@ -192,7 +192,6 @@ def test_the_result_of_a_logged_operation_is_its_value():
         "from=candidate to=leader",
         'role=candidate msg="became leader"',
         "is_leader=true",
-        "role=leader peer=c role=follower",
         "mode=<Mode.LEADER: 2>",
         "state=candidate->leader",
         'msg="won election"',

@@ -57,12 +57,26 @@ def traces_as_text(
             after_a_line = brief
     if accepted_count > _MAX_TRACES and not (options.quiet or options.full_runs):
         blocks.append(style("dim", f"… and {count(accepted_count - _MAX_TRACES, 'accepted trace')} (-v shows all)"))
-    if report.apart and not options.quiet:
+    if options.quiet or (len(report.traces) > 1 and not options.full_runs):
+        blocks += filter(None, ["\n".join(_assumptions(report, style))])
+    if report.apart:
         blocks.append(
             "\n".join(_keyed("note", sentence_lines(_separate_runs_note(report), WIDTH - _KEY), "dim", style, left=0))
         )
     blocks.append(summary_of_traces(report, style=style))
     return "\n\n".join(blocks) + "\n"
+
+
+def _assumptions(report: TraceReport, style: Style) -> Iterator[str]:
+    """Render what the accepted traces rest on, for a report that omits their details. Each text appears once."""
+    names: dict[str, list[str]] = {}
+    for trace in report.traces:
+        for text in trace.assumptions if trace.outcome is TraceOutcome.ACCEPTED else ():
+            names.setdefault(text, []).append(trace.name)
+    for text, (first, *others) in names.items():
+        more = f" and {len(others):,} more" if others else ""
+        note = text if len(report.traces) == 1 else f"{first}{more}: {text}"
+        yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
 
 
 def _separate_runs_note(report: TraceReport) -> str:

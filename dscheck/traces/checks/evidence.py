@@ -1,17 +1,20 @@
 """Accepts a trace only on evidence: whatever was recorded but not checked makes the result unknown.
 
 Each check attaches `Evidence` to its finding: the events and values that it used, and the omissions that it knows of.
-This module compares that evidence with the contents of the trace. A rejection always stands, and a check that
-`--checks` excluded has no finding to review.
+This module compares that evidence with the contents of the trace. A rejection stands, unless it rests on
+timestamps that cannot be compared. A check that `--checks` excluded has no finding to review.
 """
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks
+from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import (
+    CONFORMANCE,
     causality,
     clock_bounds,
     delivery,
@@ -26,9 +29,11 @@ from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import counted, counted_with, listed
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import is_from_recorder
+from dscheck.traces.formats.time_bases import scale_name, time_bases_of
+from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.linearizability.objects.locks import LOCK, OWNED_LOCK
-from dscheck.traces.packed_events import at_nodes, kinds_of, marks_of, nodes_in
+from dscheck.traces.packed_events import at_nodes, column_of, kinds_of, marks_of
 
 INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"
@@ -67,18 +72,19 @@ class _Subject:
 
     Attributes:
         noun: what one such event is called.
-        compares_nodes: the check cannot fail on the log of a single node.
+        contested: the check cannot fail unless two nodes have such events with the same value of this attribute. It
+            is empty if any two nodes will do, and None if one node can fail the check.
     """
 
     noun: str
     select: _Selector
-    compares_nodes: bool = False
+    contested: str | None = None
 
 
 _SUBJECTS = {
     **dict.fromkeys(_HISTORY_CHECKS, _Subject("operation event", _operation_events)),
-    mutual_exclusion.CHECK: _Subject("lock event", _having("holds"), compares_nodes=True),
-    single_leader.CHECK: _Subject("role event", _having("role"), compares_nodes=True),
+    mutual_exclusion.CHECK: _Subject("lock event", _having("holds"), contested="lock"),
+    single_leader.CHECK: _Subject("role event", _having("role"), contested=""),
 }
 
 
@@ -133,7 +139,8 @@ def require_evidence(
         findings: the results of all checks that ran.
         required: the names of the checks that the user requested.
     """
-    reviewed = [_review(trace, finding) for finding in findings]
+    scales = _scales(trace)
+    reviewed = [_review(trace, _review_times(trace, finding, scales)) for finding in findings]
     for position, finding in enumerate(reviewed):
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
@@ -175,6 +182,30 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
     )
 
 
+def _scales(trace: Trace) -> dict[str, str]:
+    """Return one node for each scale of timestamps that the readers found."""
+    bases = time_bases_of(trace) if trace.time_bases else {}
+    return {base.scale: node for node, base in reversed(list(bases.items()))}
+
+
+def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]) -> TraceFinding:
+    """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
+    if len(scales) < 2 or finding.outcome is TraceOutcome.NOT_ASKED:
+        return finding
+    orders_events = finding.check in (linearizability.CHECK, isolation.CHECK, CONFORMANCE)
+    if not finding.data.get("by_timestamps", orders_events and not is_declared_total(trace)):
+        return finding
+    used = "; ".join(f"{node} uses {scale_name(scale)}" for scale, node in sorted(scales.items()))
+    omitted = {LOCAL: "the zone with --time-zone", NO_YEAR: "the year with --year"}
+    options = [option for words, option in omitted.items() if words in used and NO_DATE not in used]
+    remedy = "Log the date, zone and unit in the same way at every node"
+    remedy += f", or give {' and '.join(options)}." if options else "."
+    reason = f"The timestamps cannot be compared: {used}. {remedy}"
+    if finding.outcome is TraceOutcome.REJECTED:
+        reason += f"\nTaken at face value, they show a violation: {finding.reason}"
+    return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+
+
 def _missing_fields(trace: Trace, check: str) -> Iterator[Omission]:
     for pair in _FIELD_PAIRS:
         if check in pair.checks:
@@ -199,17 +230,28 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
     subject = _SUBJECTS.get(finding.check)
     if subject is None:
         return
-    present = int(subject.select(trace.events).sum())
+    selected = subject.select(trace.events)
+    present = int(selected.sum())
     if evidence.events < present:
         reason = f"The check examined {evidence.events:,} of {counted(present, subject.noun)}."
         is_skipped = finding.outcome is TraceOutcome.NOT_ASKED
         yield Omission("not examined", reason, finding.reason if is_skipped else "Select another check with --checks.")
-    elif present and subject.compares_nodes and len(nodes := nodes_in(trace.events)) == 1:
-        yield Omission(
-            _ONE_NODE,
-            f"The trace has only one node, {nodes[0]}, so it cannot show a conflict (seen: {listed(evidence.values)}).",
-            "Pass the logs of all nodes together, with --merge if necessary.",
-        )
+    elif present and subject.contested is not None:
+        nodes = compress(column_of(trace.events, "node"), selected)
+        names = compress(column_of(trace.events, subject.contested), selected) if subject.contested else repeat(None)
+        yield from _uncontested(set(zip(names, nodes, strict=False)), subject, evidence)
+
+
+def _uncontested(uses: Collection[tuple[object, str]], subject: _Subject, evidence: Evidence) -> Iterator[Omission]:
+    """Report that no two nodes compete for anything, given the pairs of a lock or other object and its user."""
+    nodes = {node for _, node in uses}
+    remedy = "Pass the logs of all nodes together, with --merge if necessary."
+    if len(nodes) == 1:
+        reason = f"The {subject.noun}s come from only one node, {nodes.pop()}, so they cannot show a conflict"
+        yield Omission(_ONE_NODE, f"{reason} (seen: {listed(evidence.values)}).", remedy)
+    elif len({name for name, _ in uses}) == len(uses):
+        reason = f"No two nodes use the same {subject.contested}, so the trace cannot show a conflict"
+        yield Omission(_ONE_NODE, f"{reason} (seen: {listed(evidence.values)}).", f"Check the names. {remedy}")
 
 
 def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings: Sequence[TraceFinding]) -> bool:

@@ -12,8 +12,11 @@ from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcom
 from dscheck.traces.history import History, HistoryError, Operation, first_overlap
 from dscheck.traces.linearizability.formatting import describe_with_location
 from dscheck.traces.linearizability.objects.catalogue import BUILT_IN_FUNCTIONS, OBJECTS, detect_object, object_named
-from dscheck.traces.linearizability.objects.containers import COUNTER, ambiguous_echo, is_numeric_echo
-from dscheck.traces.linearizability.objects.object_type import Assumptions, ObjectType
+from dscheck.traces.linearizability.objects.containers import COUNTER, ELEMENT_SET, SET, ambiguous_echo, is_numeric_echo
+from dscheck.traces.linearizability.objects.locks import LOCK, OWNED_LOCK
+from dscheck.traces.linearizability.objects.object_type import Assumptions, ObjectType, is_acknowledgement
+from dscheck.traces.linearizability.objects.registers import COMPARE
+from dscheck.traces.linearizability.objects.transactions import MULTI_REGISTER
 from dscheck.traces.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.operation_list import NEVER, Groups, OperationList, bulk_history_of
 from dscheck.traces.options import UNSET
@@ -47,7 +50,7 @@ class PreparedHistory:
     Attributes:
         allows_wildcards: a read of null is a wildcard, provided that the initial value is not null.
         counts: statistics for the finding.
-        caveats: sentences about results that were deliberately left unchecked, each preceded by a space.
+        caveats: sentences about the results that were tested or deliberately left unchecked, each preceded by a space.
     """
 
     history: History
@@ -102,6 +105,10 @@ def prepare(
     except ValueError as error:
         return TraceFinding(check, TraceOutcome.UNKNOWN, str(error), kind=_MALFORMED)
     counts = _counts(history, groups, parts, ignored)
+    if counts.get("reads") == 0 and not evidence.omissions and not any(map(_tests_absence, parts)):
+        reason = "No successful read returned a value, so the history tests nothing."
+        remedy = "Check that reads succeed, and that their results are recorded in `value`."
+        evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
     return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, _caveats(counts))
 
 
@@ -233,6 +240,11 @@ def _counts(history: History, groups: Groups, parts: Sequence[Partition], ignore
         "never returned": len(history.operations) - over_successful(lambda _: 1),
     }
     assumed = parts[0].assumed
+    model = parts[0].object
+    if model in OBJECTS and model not in (LOCK, OWNED_LOCK):  # in the others, any successful operation can be illegal
+        counts["reads"] = over_successful(
+            lambda operation: any(value is not None for value in _observed(operation, model, assumed))
+        )
     if assumed.null_is_wildcard:
         counts["wildcard reads"] = over_successful(lambda operation: parts[0].object.wildcards(operation, assumed))
     if ignored:
@@ -242,8 +254,30 @@ def _counts(history: History, groups: Groups, parts: Sequence[Partition], ignore
     return counts
 
 
+def _observed(operation: Operation, model: ObjectType, assumed: Assumptions) -> list[Any]:
+    """Return what a successful operation of a built-in model shows of the object's state. A wildcard shows nothing."""
+    function = operation.function.lower()
+    if model is MULTI_REGISTER:
+        call = model.call(operation, assumed)
+        return [] if call is None else [value for verb, _, value in model.accesses(call) if verb == "read"]
+    if function in COMPARE:
+        return [operation.argument]
+    if function not in model.updates:
+        return [] if model.wildcards(operation, assumed) else [operation.result]
+    tests_membership = model in (SET, ELEMENT_SET) and isinstance(operation.result, Truth)
+    has_result = tests_membership or function in assumed.numeric_results or not is_acknowledgement(operation)
+    return [operation.result] if has_result else []
+
+
+def _tests_absence(part: Partition) -> bool:
+    """Whether a read of null could have been stale. Null is also what a missing field gives, so a value must occur."""
+    return any(operation.argument is not None for operation in part.operations) and any(
+        operation.outcome == "ok" and _observed(operation, part.object, part.assumed) for operation in part.operations
+    )
+
+
 def _caveats(counts: Mapping[str, int]) -> str:
-    text = ""
+    text = f" {counted(counts['reads'], 'read')} returned a value." if counts.get("reads") else ""
     if wildcards := counts.get("wildcard reads"):
         text += f" {counted(wildcards, 'read')} of nil matched any value, as in Knossos; --strict-null disables this."
     if ignored := counts.get("ignored results"):

@@ -13,6 +13,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
 from dscheck.traces.formats.log_fields import (
     EVENT_FIELDS,
+    LEVEL_KEYS,
     ROLE_WORDS,
     TEXT_KEYS,
     is_role,
@@ -21,8 +22,10 @@ from dscheck.traces.formats.log_fields import (
     normalized,
 )
 from dscheck.traces.formats.log_lines import FILE, LOGGER, TIME
-from dscheck.traces.formats.node_detection import node_candidates, node_key
+from dscheck.traces.formats.node_detection import LOGGER_KEYS, node_candidates, node_key
 from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
+
+ADVICE = "review this draft mapping file, save it as log.map, and pass --mapping log.map"
 
 _MAX_RECORDS = 1000
 _MAX_PER_SHAPE = 20
@@ -85,7 +88,12 @@ class RecordSample:
 def mapping_advice(sample: RecordSample, *, among_others: bool) -> str:
     """Return a sentence of advice, followed by the lines of a draft mapping file."""
     lines = _Draft(sample, among_others=among_others).lines()
-    return "\n".join(["review this draft mapping file, save it as log.map, and pass --mapping log.map", *lines])
+    return "\n".join([ADVICE, *lines])
+
+
+def with_node_from_file(advice: str) -> str:
+    """Return a draft in which the node is the name of the file."""
+    return re.sub(r"(?m)^node = .*(?:\n .*)*", f"node = {FILE}", advice)
 
 
 def rule_length(advice: str) -> int:
@@ -278,10 +286,11 @@ class _Draft:
                 if all(matches) and (key != FILE or len({match[1] for match in matches if match}) > 1):
                     self._add("node", [path], rf"/{pattern}/ -> \1")
                     return
+        # Among several files, a logger name that is no series of node names is a component, which every node has.
         varying = [
             path
             for path in self._values
-            if path not in self._used | {*self._texts, "level"}
+            if path not in self._used | {*self._texts, *LEVEL_KEYS, *(LOGGER_KEYS if self._among_others else ())}
             and all(isinstance(event.get(path), str) and event[path][0].isalpha() for event in events)
             and len({event[path] for event in events}) > 1
         ]

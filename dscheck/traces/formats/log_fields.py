@@ -23,7 +23,7 @@ EVENT_FIELDS = frozenset(
 ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking|replica|secondary|slave|standby|backup"
 TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 
-_ROLE = re.compile(rf"\s*(?:<?\w+\.|state_?|role_?)?(?:pre-?)?(?:{ROLE_WORDS})\s*", re.IGNORECASE)
+_ROLE = re.compile(rf"\s*(?:<?\w+\.|state_?|role_?)?(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")

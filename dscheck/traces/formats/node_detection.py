@@ -17,7 +17,7 @@ _CLIENT_KEYS = ("client", "clientid", "process")
 # Nodes may share these, as when they run on one host.
 HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", "host")
 IDENTIFYING_KEYS = frozenset({*_NODE_KEYS, *_CLIENT_KEYS})
-_LOGGER_KEYS = ("logger", "name", LOGGER)
+LOGGER_KEYS = ("logger", "name", LOGGER)
 _NEVER_THE_NODE = re.compile(
     r"peer|leader|vote|remote|target|\A(?:to|from|key|value|lock|msg|op|ts|caller|@text|@file)\Z|term|time|epoch"
     r"|(?i:thread|request|req_?id|trace|span|duration|latency|took|elapsed|\Apid\Z|message|event)"
@@ -47,7 +47,7 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
         if key in spelling and len(_names(events, spelling[key])) > 1:
             return spelling[key]
     candidates = node_candidates(events)
-    for key in _LOGGER_KEYS:
+    for key in LOGGER_KEYS:
         if key in candidates:
             return key
     # A file may mix nodes and name them in an unknown way. Taking it for one node would hide conflicts among them.

@@ -1,5 +1,6 @@
 """Runs the selected checks on each trace and collects their findings in a report."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
@@ -14,13 +15,15 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.search.watchdog import LimitReached
 from dscheck.spelling import closest
 from dscheck.traces.causality.known_order import in_causal_order, with_known_facts
-from dscheck.traces.causality.run_grouping import Runs
+from dscheck.traces.causality.possible_runs import outline_of
+from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, chosen_checks, names_a_spec
 from dscheck.traces.checks.evidence import INPUT, MISSING_FIELD, UNPARSED, incomplete_event_notes, require_evidence
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.guessed_reading import nodes_note
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
@@ -31,9 +34,11 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.packed_events import nodes_in, packed
 from dscheck.traces.runner.diagrams import with_diagrams
+from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
+from dscheck.traces.runner.separate_runs import SeparateRun, revised_results
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.version import version
 
@@ -86,6 +91,7 @@ class _Verification:
         self._limits = VerificationLimits(options.timeout, options.max_memory)
         self._specs: TraceSpecs | None = None
         self._results: list[TraceResult] = []
+        self._separate_runs: list[SeparateRun] = []
         self._errors: list[Unreadable] = []
         self._interrupted = False
 
@@ -100,13 +106,18 @@ class _Verification:
             self._load_named_spec()
             if not self._errors:
                 self._verify_runs(runs, sources)
+                self._review_separate_runs(runs.reading)
         except (LimitReached, MemoryError) as cause:
             self._report_unfinished(sources, cause)
         except KeyboardInterrupt:
             self._interrupted = True
-        return TraceReport(
+        report = TraceReport(
             version(), tuple(self._results), tuple(self._errors), interrupted=self._interrupted, apart=runs.apart
         )
+        if not self._interrupted:
+            with suppress(LimitReached, MemoryError), self._limits.enforced():
+                return with_tried_drafts(report, options.format, runs.reading)
+        return report
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
         for run in runs.of(sources, lambda source: self._read(source, runs.reading), self._limits.enforced):
@@ -115,7 +126,10 @@ class _Verification:
                 note = f"{self._errors[0].file} cannot be read, so events may be missing."
                 trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
             try:
-                self._results.append(self._verify_trace(trace, run.file))
+                result = self._verify_trace(trace, run.file)
+                if runs.reading.merge is None and len(trace.files or (run.file,)) < len(sources):
+                    self._remember_separate_run(trace, run.file, runs.reading)
+                self._results.append(result)
             except TraceError as error:
                 self._report_unreadable(error)
             except (LimitReached, MemoryError) as cause:
@@ -124,6 +138,35 @@ class _Verification:
                 self._report_internal_error(error, run.file)
             if self._interrupted:
                 return
+
+    def _remember_separate_run(self, trace: Trace, file: str, reading: ReadOptions) -> None:
+        """Keep what is needed to check the trace of the next result together with others."""
+        if (outline := outline_of(with_promoted_variables(trace))) is not None:
+            files = trace.files or (file,)
+            is_on_disk = all(
+                name in reading.files and name != STANDARD_INPUT and Path(name).is_file() for name in files
+            )
+            self._separate_runs.append(SeparateRun(len(self._results), files if is_on_disk else (trace,), outline))
+
+    def _review_separate_runs(self, reading: ReadOptions) -> None:
+        executions = Counter(result.file for result in self._results)
+        runs = [run for run in self._separate_runs if executions[self._results[run.position].file] == 1]
+        if not self._interrupted:
+            for position, result in revised_results(runs, self._results, partial(self._verify_together, reading)):
+                self._results[position] = result
+
+    def _verify_together(self, reading: ReadOptions, sources: Sequence[str | Trace]) -> TraceResult | str:
+        def read(source: str | Trace) -> Sequence[Trace]:
+            return (source,) if isinstance(source, Trace) else read_traces([source], self._options.format, reading)
+
+        try:
+            with self._limits.enforced():
+                (run,) = Runs(replace(reading, merge=True), len(sources), raised).of(sources, read)
+            return self._verify_trace(run.trace, run.file)
+        except TraceError as error:
+            return error.message
+        except (LimitReached, MemoryError) as cause:
+            return self._limits.finding(INPUT, cause).reason
 
     def _read(self, source: str | Trace, reading: ReadOptions) -> Sequence[Trace]:
         """Return the executions in a source, or none if it cannot be read."""
@@ -197,6 +240,8 @@ class _Verification:
                 trace = with_promoted_variables(trace)
             has_spec = spec is not None or model is not None
             notes = (*incomplete_event_notes(trace), *unused_option_notes(trace, options, has_spec=has_spec))
+            if trace.is_guessed:
+                notes = (nodes_note(nodes_in(trace.events)), *notes)
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"
             self._errors.append(Unreadable(file, 0, message, "to select trace checks, use --checks"))

@@ -1,0 +1,107 @@
+"""Finds separately checked files that could be one run, because they share a lock, key or term at the same time."""
+
+from collections.abc import Hashable, Iterator, Sequence
+from itertools import compress
+
+from dscheck.record import record
+from dscheck.traces.arrays import np
+from dscheck.traces.event import Trace
+from dscheck.traces.formats.time_bases import MINUTE, time_bases_of, time_range
+from dscheck.traces.formats.timestamps import SECONDS
+from dscheck.traces.history import OPERATION_KINDS
+from dscheck.traces.packed_events import column_of, kinds_of, marks_of, nodes_in, packed
+from dscheck.traces.recorded_values import frozen
+
+_Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
+_UNNAMED_OBJECT: _Subject = ("key", None)
+_MIN_PAUSE = MINUTE  # between two runs
+
+
+@record
+class RunOutline:
+    """What is kept of a checked trace, in order to compare it with others after its events are freed.
+
+    Attributes:
+        subjects: its locks, keys and terms.
+        held: the locks that are still held at its end.
+        times: its first and last timestamp in nanoseconds; None unless all events have one, on one scale.
+        is_dated: its timestamps are dates or Unix times, and not counted from the start of the run.
+    """
+
+    nodes: frozenset[str]
+    subjects: frozenset[_Subject]
+    held: frozenset[_Subject]
+    times: tuple[int, int] | None
+    scale: str
+    is_dated: bool
+    has_header: bool
+
+
+def outline_of(trace: Trace) -> RunOutline | None:
+    """Return the outline of a trace, or None if no other file can continue it. Jepsen writes whole histories."""
+    if trace.format.startswith("jepsen"):
+        return None
+    events = packed(trace.events)
+    codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS)]).tolist()
+    subjects: set[_Subject] = {("key", frozen(events.decoded(code))) for code in codes}
+    if (roles := marks_of(events, "role")).any():
+        subjects.update(("term", term) for term in compress(column_of(events, "term"), roles))
+    holds: dict[tuple[str, str], bool] = {}
+    if (uses := marks_of(events, "holds")).any():
+        users = zip(column_of(events, "lock"), column_of(events, "node"), strict=True)
+        holds = dict(compress(zip(users, column_of(events, "holds"), strict=True), uses))
+        subjects.update(("lock", lock) for lock, _ in holds)
+    if not subjects:
+        return None
+    scales = {base.scale for base in time_bases_of(trace).values()}
+    return RunOutline(
+        frozenset(nodes_in(events)),
+        frozenset(subjects),
+        frozenset(("lock", lock) for (lock, _), is_held in holds.items() if is_held),
+        time_range(trace) if len(scales) == 1 and marks_of(events, "time").all() else None,
+        min(scales, default=""),
+        is_dated=bool(scales - {"", SECONDS}),
+        has_header=trace.has_header,
+    )
+
+
+def possible_runs(outlines: Sequence[RunOutline]) -> Iterator[tuple[list[int], str]]:
+    """Yield the indices of each group of traces that could be one run, and one thing that they share."""
+    remaining = list(range(len(outlines)))
+    while remaining:
+        group = [remaining.pop(0)]
+        shared: list[_Subject] = []
+        for member in group:  # the list grows
+            links = {other: _shared_subjects(outlines[member], outlines[other]) for other in remaining}
+            group += [other for other in remaining if links[other]]
+            shared += [min(links[other], key=str) for other in remaining if links[other]]
+            remaining = [other for other in remaining if not links[other]]
+        if shared:
+            yield sorted(group), _describe(shared[0])
+
+
+def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
+    """Return what two traces share, unless they cannot be one run."""
+    has_same_node = not one.nodes.isdisjoint(other.nodes)
+    have_headers = one.has_header and other.has_header
+    if have_headers and has_same_node:
+        return frozenset()  # each header begins an execution of that node
+    shared = one.subjects & other.subjects
+    if (has_same_node or have_headers) and not (one.is_dated and other.is_dated):
+        shared -= {_UNNAMED_OBJECT}  # nothing suggests that it is the same object
+    if one.times is None or other.times is None or one.scale != other.scale:
+        return shared
+    (first, (start, end)), (_, (next_start, next_end)) = sorted(
+        ((one, one.times), (other, other.times)), key=lambda pair: pair[1]
+    )
+    # Hosts log at different moments, so only a pause that is long for these logs separates two runs.
+    if next_start - end <= max(_MIN_PAUSE, end - start, next_end - next_start):
+        return shared
+    return frozenset() if has_same_node else shared & first.held
+
+
+def _describe(subject: _Subject) -> str:
+    noun, name = subject
+    if name is None:
+        return "operations without a key" if noun == "key" else "roles without a term"
+    return f"{noun} {name}"
