@@ -311,6 +311,23 @@ class CheckedSpec:
                         pairs.add((first, second))
         return pairs
 
+    def relayed_vectors(self, process: str) -> list[str]:
+        """Return the other process sets whose vector timestamps can return to them through `process`.
+
+        A `vector[P]` has entries for `P` only. It still orders the events of `P` exactly, provided that the other
+        processes with a vector clock pass on the greatest one that they have received.
+        """
+        sets = [name for name, info in self.processes.items() if info.clock == "vector"]
+        routes = {pair for traffic in self.senders.values() for pair in traffic if set(pair) <= set(sets)}
+
+        def reached_from(start: str) -> list[str]:
+            reached = [start]
+            for name in reached:  # The list grows during iteration.
+                reached += [receiver for sender, receiver in routes if sender == name and receiver not in reached]
+            return reached
+
+        return [name for name in sets if name in reached_from(process)[1:] and process in reached_from(name)]
+
     def unaliased(self, written: syntax.Type) -> syntax.Type:
         """Resolve a type alias at the top of a type. If the alias `T` is optional, `T?` is the same as `T`."""
         while isinstance(written, syntax.NamedType) and written.name in self.aliases:

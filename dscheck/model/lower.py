@@ -152,10 +152,9 @@ def _variables(lowering: Lowering) -> list[Variable]:
         )
     for name, info in checked.processes.items():
         ids = (lowering.id_domain(name),)
-        if name in lowering.live_clocks:
-            if clash := info.variables.get("clock") or info.timers.get("clock"):
-                raise lowering.refuse("DS0202", f"`{name}.clock` is its logical clock", clash.span, "rename this one")
-            variables.append(Variable(f"{name}.clock", ids, lowering.live_clocks[name], "clock"))
+        if name in lowering.live_clocks and (clash := info.variables.get("clock") or info.timers.get("clock")):
+            raise lowering.refuse("DS0202", f"`{name}.clock` is its logical clock", clash.span, "rename this one")
+        variables += [Variable(held, ids, clock, "clock") for clock, held in lowering.held_clocks(name).items()]
         for variable, item in info.variables.items():
             ghost = item.kind == "ghost"
             variables.append(
@@ -205,10 +204,9 @@ def _initial(lowering: Lowering) -> Effects:
 def _initial_process(lowering: Lowering, info: ProcessInfo) -> Effects:
     own = Bound("self", lowering.id_domain(info.name))
     effects: list[Effect] = []
-    clock = lowering.live_clocks.get(info.name)
-    if clock is not None:
-        zero = 0 if isinstance(clock, domains.Stamp) else (0,) * lowering.sizes[info.name]
-        effects.append(Write(f"{info.name}.clock", (own,), Literal(zero, clock)))
+    for clock, held in lowering.held_clocks(info.name).items():
+        zero = (0,) * clock.size if isinstance(clock, domains.Vector) else 0
+        effects.append(Write(held, (own,), Literal(zero, clock)))
     for variable in info.variables.values():
         first = initialise(lowering, variable, own_scope(lowering, info))
         of = lowering.domain(variable.type)

@@ -29,8 +29,7 @@ def message_domain(context: Context, route: Route) -> domains.Record:
         ("to", domains.Finite(context.addresses(route.receiver))),
         ("body", network.body_domain(context, route.kind)),
     ]
-    if clock := context.features.carried_clock(route.sender, route.receiver):
-        fields.append((clock, context.clocks[route.sender].domain))
+    fields += [(field, held.domain) for field, held in context.carried_clocks(route.sender, route.receiver).items()]
     if context.features.events:
         labels = sorted(
             rf"{{{tla.string(event.label)}}} \X {{{tla.string(event.process)}}} \X {context.members(event.process)}"

@@ -93,6 +93,7 @@ class Context:
         self.slots: dict[tuple[str, str], Variable] = {}
         self.timers: dict[tuple[str, str], Variable] = {}
         self.clocks: dict[str, Variable] = {}
+        self.relays: dict[tuple[str, str], Variable] = {}  # by the relaying process set, and that of the vectors
         self.ids: dict[str, domains.Range] = {}
         self.payloads: dict[str, domains.Record] = {}
         self.limits: dict[str, tuple[str, int]] = {}
@@ -111,6 +112,19 @@ class Context:
                 qualified = f"{role}_{name}"
                 self.variable_names[role, name] = claim(name, qualified) if owners[name] == 1 else claim(qualified)
         self.property_names = {name: claim(name, f"{name}_property") for name in spec.properties}
+
+    def held_clocks(self, role: str) -> dict[str, Variable]:
+        """Return the timestamps that a process set keeps, by the message field that carries them."""
+        held = {f"vector{owner}": variable for (relay, owner), variable in self.relays.items() if relay == role}
+        if role not in self.clocks:
+            return held
+        is_relayed = any(owner == role for _, owner in self.relays)
+        return {self.features.clocks[role] + role * is_relayed: self.clocks[role]} | held
+
+    def carried_clocks(self, sender: str, receiver: str) -> dict[str, Variable]:
+        """Return the sender's timestamps that travel with its messages, by field."""
+        received = {field: variable.domain for field, variable in self.held_clocks(receiver).items()}
+        return {field: held for field, held in self.held_clocks(sender).items() if received.get(field) == held.domain}
 
     def has(self, variable: str) -> bool:
         """Return whether this check needs a variable of the network or fault model."""

@@ -139,6 +139,13 @@ def _spec_variables(context: Context) -> Iterator[Variable]:
                 document.derive(f"{role}Clock"), group, f"{process.clock} clock", zero, stamp, ids
             )
             yield context.clocks[role]
+        for owner in context.features.relayed_clocks(role):
+            stamp = domains.Timestamp(context.members(owner))
+            zero = context.table("idx", stamp.ids, "0")
+            context.relays[role, owner] = Variable(
+                document.derive(f"{role}ClockOf{owner}"), group, f"the latest vector of {owner}", zero, stamp, ids
+            )
+            yield context.relays[role, owner]
 
 
 def define_type_invariant(context: Context) -> None:

@@ -118,7 +118,6 @@ class Features:
             return None
         return self._spec.sender_of.get(id(handler), receiver)
 
-    def carried_clock(self, sender: str, receiver: str) -> str | None:
-        """Return the kind of clock whose value travels with the messages between two process sets, if any."""
-        kind = self.clocks.get(sender)
-        return kind if kind == self.clocks.get(receiver) and (kind == "lamport" or sender == receiver) else None
+    def relayed_clocks(self, role: str) -> list[str]:
+        """Return the other process sets whose vector timestamps a process set keeps and passes on."""
+        return [name for name in self._spec.relayed_vectors(role) if name in self.clocks]

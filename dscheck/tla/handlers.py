@@ -91,14 +91,13 @@ def _learn(scope: Scope, routes: tuple[Route, ...]) -> Scope:
     context = scope.context
     if context.features.events:
         scope = scope.write("knowledge", r"[knowledge EXCEPT ![msg.to] = @ \cup msg.knows]")
-    kind = context.features.clocks.get(scope.role)
-    if kind is None:
-        return scope
-    own = context.clocks[scope.role].own
-    merged = f"Max({{{own}, msg.lamport}})" if kind == "lamport" else f"VectorJoin({own}, msg.vector)"
-    if not all(context.features.carried_clock(route.sender, route.receiver) for route in routes):
-        merged = tla.conditional(rf'"{kind}" \in DOMAIN msg', merged, own)
-    return effects.advance_clock(scope, merged)
+    for field, held in context.held_clocks(scope.role).items():
+        merged = f"Max({{{held.own}, msg.lamport}})" if field == "lamport" else f"VectorJoin({held.own}, msg.{field})"
+        if not all(field in context.carried_clocks(route.sender, route.receiver) for route in routes):
+            merged = tla.conditional(rf'"{field}" \in DOMAIN msg', merged, held.own)
+        is_own = held is context.clocks.get(scope.role)
+        scope = effects.advance_clock(scope, merged) if is_own else scope.write(held.own, merged)
+    return scope
 
 
 def add_delivery(context: Context, catalogue: Catalogue, handlers: list[Handler]) -> None:

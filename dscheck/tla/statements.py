@@ -166,9 +166,8 @@ class Body:
         else:
             targets = stored(scope, node.target, domains.Set(context.ids[receiver])).text
             messages = f"Multicast({sender}, {context.addresses(receiver, targets)}, {body})"
-        metadata = []
-        if clock := context.features.carried_clock(scope.role, receiver):
-            metadata.append((clock, scope.read(context.clocks[scope.role].own)))
+        carried = context.carried_clocks(scope.role, receiver)
+        metadata = [(field, scope.read(held.own)) for field, held in carried.items()]
         if context.features.events:
             metadata.append(("knows", f"{scope.read('knowledge')}[{sender}]"))
         if metadata:

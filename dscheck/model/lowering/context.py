@@ -7,7 +7,7 @@ from functools import cached_property
 from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax, types
 from dscheck.language.certificates import builtins_called, verified_kinds
-from dscheck.language.checked import CheckedSpec, ProcessInfo
+from dscheck.language.checked import CheckedSpec, ProcessInfo, walk_with_callees
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
 from dscheck.model.constants import NotConstantError, evaluate_constant
@@ -230,10 +230,17 @@ class Lowering:
                 result[name] = domains.Vector(name, self.sizes[name])
         return result
 
-    def carries_clock(self, sender: str, receiver: str) -> Domain | None:
-        """Return the timestamp domain of messages between two process sets, or None if their clocks differ."""
-        clock = self.live_clocks.get(sender)
-        return clock if clock is not None and clock == self.live_clocks.get(receiver) else None
+    def held_clocks(self, process: str) -> dict[Domain, str]:
+        """Return the variable for each kind of timestamp that a process keeps: its clock, and the vectors it relays."""
+        own = {self.live_clocks[process]: f"{process}.clock"} if process in self.live_clocks else {}
+        relayed = [name for name in self.checked.relayed_vectors(process) if name in self.live_clocks]
+        return own | {self.live_clocks[name]: f"{process}.clock of {name}" for name in relayed}
+
+    def carried_clocks(self, sender: str, receiver: str) -> dict[Domain, str]:
+        """Return the message field for each kind of timestamp that both process sets keep."""
+        received = self.held_clocks(receiver)
+        held = self.held_clocks(sender).items()
+        return {clock: "@" + variable.partition(".")[2] for clock, variable in held if clock in received}
 
     @property
     def messages_carry_time(self) -> bool:
@@ -387,9 +394,5 @@ def enabled_somewhere(rule: Rule) -> Expression:
 
 
 def _reads_now(info: ProcessInfo, checked: CheckedSpec) -> bool:
-    functions = [d for d in checked.spec.declarations if isinstance(d, syntax.Function)]
-    if any(syntax.Name("now") == node for node in walk(info.declaration)):
-        return True
     # A function reads the clock of its caller.
-    reading = {f.name.name for f in functions if any(syntax.Name("now") == node for node in walk(f.body))}
-    return any(isinstance(node, syntax.Call) and node.function.name in reading for node in walk(info.declaration))
+    return any(node == syntax.Name("now") for node, _ in walk_with_callees(info.declaration, checked.tables))

@@ -22,12 +22,12 @@ from dscheck.model.lowering.rules import (
     bodies,
     fired,
     handler_steps,
+    merge_clocks,
     own_scope,
     self_parameter,
-    tick,
 )
 from dscheck.model.lowering.scope import Scope
-from dscheck.model.lowering.sending import CLOCK_FIELD, channel
+from dscheck.model.lowering.sending import channel
 from dscheck.model.system import Parameter, Rule
 
 
@@ -140,13 +140,13 @@ def _delivery(
     when = lower_condition(lowering, handler.when, scope)
     scope.notes.needs_tick = False
     body = bodies(lowering, handler.body, scope)
-    clock = lowering.carries_clock(*pair)
-    stamp = None if clock is None else payload(message, [name for name, _ in fields].index(CLOCK_FIELD), clock)
+    names = [name for name, _ in fields]
+    stamps = {of: payload(message, names.index(name), of) for of, name in lowering.carried_clocks(*pair).items()}
     prelude = (
         *take,
         Note("received", message, sender, own),
         *fired(lowering, f"delivered {kind}"),
-        *tick(lowering, info.name, own, stamp),
+        *merge_clocks(lowering, info.name, own, stamps),
         *receive_knowledge(lowering, *pair, own, message, len(fields)),
     )
     accepts = (lowering.is_up(info.name, own), is_linked(lowering, sender, own), is_kind(message, kind))

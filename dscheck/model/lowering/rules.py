@@ -4,7 +4,7 @@ The conditions of `require` and `defer` become part of the guard, so testing whe
 its body.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import takewhile
 
@@ -110,6 +110,19 @@ def tick(lowering: Lowering, process: str, own: Expression, received: Expression
         Apply("tick", (now,), clock) if isinstance(clock, domains.Stamp) else Apply("tick_vector", (now, own), clock)
     )
     return (Write(f"{process}.clock", (own,), moved),)
+
+
+def merge_clocks(
+    lowering: Lowering, process: str, own: Expression, received: Mapping[domains.Domain, Expression]
+) -> Effects:
+    """Merge the timestamps of a delivered message into those of its receiver. Only its own clock ticks."""
+    clock = lowering.live_clocks.get(process)
+    relays = (
+        Write(variable, (own,), Apply("max", (Read(variable, (own,), of), received[of]), of))
+        for of, variable in lowering.held_clocks(process).items()
+        if of != clock and of in received
+    )
+    return (*tick(lowering, process, own, None if clock is None else received.get(clock)), *relays)
 
 
 def fired(lowering: Lowering, counter: str) -> Effects:

@@ -32,7 +32,6 @@ from dscheck.model.lowering.scope import Scope
 from dscheck.model.range_checks import fit
 from dscheck.source import Span
 
-CLOCK_FIELD = "@clock"
 BOTH = Literal(frozenset((False, True)), domains.Set(BOOL))
 ONE = Literal(1, Int(1, 1))
 
@@ -54,18 +53,17 @@ def channel_name(sender: str, receiver: str) -> str:
 def message_domain(lowering: Lowering, sender: str, receiver: str) -> domains.Message:
     """Return the domain of the messages in the channels between two process sets.
 
-    The declared fields are followed by a timestamp, if both sets have a clock, and then by happens-before
+    The declared fields are followed by the timestamps that both sets keep, and then by happens-before
     information.
     """
     if (sender, receiver) in lowering.message_domains:
         return lowering.message_domains[sender, receiver]
-    clock = lowering.carries_clock(sender, receiver)
+    stamps = [(field, clock) for clock, field in lowering.carried_clocks(sender, receiver).items()]
     kinds = []
     for name, declaration in lowering.checked.messages.items():
         if (sender, receiver) in lowering.checked.senders[name] and not lowering.is_stored_in_set(name):
-            stamp = () if clock is None else ((CLOCK_FIELD, clock),)
             knowledge = knowledge_fields(lowering, sender, receiver)
-            fields = (*lowering.field_domains(declaration.fields), *stamp, *knowledge)
+            fields = (*lowering.field_domains(declaration.fields), *stamps, *knowledge)
             kinds.append(domains.Record(name, fields))
     result = lowering.message_domains[sender, receiver] = domains.Message(tuple(kinds))
     return result
@@ -182,9 +180,8 @@ def _message(lowering: Lowering, statement: syntax.Send, pair: tuple[str, str], 
     for argument, (field, of) in zip(statement.arguments, fields, strict=False):
         value = lower_expression(lowering, argument, scope)
         parts.append(fit(value, of, f"field `{field}` of {name}", argument.span))
-    clock = lowering.carries_clock(*pair)
-    if clock is not None:
-        parts.append(Read(f"{pair[0]}.clock", (scope.local["self"],), clock))
+    held = lowering.held_clocks(pair[0])
+    parts.extend(Read(held[clock], (scope.local["self"],), clock) for clock in lowering.carried_clocks(*pair))
     parts.extend(sent_knowledge(lowering, *pair, scope.local["self"]))
     return Apply("message", tuple(parts), domain, span=statement.span)
 

@@ -123,6 +123,25 @@ class Program:
         return clocks
 
     @cached_property
+    def kept_clocks(self):
+        """For each process set, the initial timestamps that it keeps, by their `process`.
+
+        A set with a vector clock keeps the vectors of every set that it can both hear from and answer.
+        """
+        vectors = {name for name in self.processes if syntax.Clock("vector") in self.members(name, syntax.Clock)}
+        paths = {pair for pair in self.traffic if set(pair) <= vectors}
+        for _ in vectors:
+            paths |= {(first, last) for first, middle in paths for start, last in paths if middle == start}
+        return {
+            name: {
+                clock.process: clock
+                for owner, clock in self.initial_clocks.items()
+                if owner == name or {(owner, name), (name, owner)} <= paths
+            }
+            for name in self.processes
+        }
+
+    @cached_property
     def compares_events(self):
         return any(isinstance(node, syntax.EventOrder) for node in walk(self.spec))
 

@@ -15,6 +15,7 @@ from tests.support.oracle.values import (
     ProcessId,
     Record,
     arithmetic,
+    clock_key,
     distinct,
     elements,
     item,
@@ -221,8 +222,8 @@ class Executor:
             if program.word("capacity") == "block" and self.may_block:
                 return []
             raise Failure("capacity")
-        if program.initial_clocks.get(self.pid.process) == program.initial_clocks.get(receiver.process):
-            message = message._replace(timestamp=path.state.get(("clock", self.pid)))
+        shared = sorted(program.kept_clocks[self.pid.process].keys() & program.kept_clocks[receiver.process].keys())
+        message = message._replace(timestamps=tuple(path.state[clock_key(self.pid, name)] for name in shared))
         message = message._replace(known_events=path.state["knows", self.pid])
         return [path.updated({channel: (*path.state[channel], message)})]
 

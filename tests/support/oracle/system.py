@@ -14,6 +14,7 @@ from tests.support.oracle.values import (
     Message,
     Timestamp,
     Undecided,
+    clock_key,
     distinct,
     elements,
     map_timestamps,
@@ -84,8 +85,8 @@ class System:
         for pid in program.all_ids:
             state["knows", pid] = frozenset()
             state.update(self._stopped_timers(pid))
-            if pid.process in program.initial_clocks:
-                state["clock", pid] = program.initial_clocks[pid.process]
+            for name, clock in program.kept_clocks[pid.process].items():
+                state[clock_key(pid, name)] = clock
         return state
 
     def _stopped_timers(self, pid):
@@ -97,11 +98,12 @@ class System:
         return [pid for pid in self.program.all_ids if pid not in state["down"] and pid not in state["byzantine"]]
 
     def _ticked(self, path, pid, body, received=None):
+        for timestamp in received.timestamps if received else ():
+            key = clock_key(pid, timestamp.process)
+            path = path.updated({key: path.state[key].combine(max, timestamp)})
         clock = path.state.get(("clock", pid))
         if clock is None or not (received or any(map(_causes_tick, self.program.expansion(pid.process, body)))):
             return path
-        if received and received.timestamp:
-            clock = clock.combine(max, received.timestamp)
         components = list(clock.components)
         components[pid if clock.process else 0] += 1
         return path.updated({("clock", pid): Timestamp(clock.process, tuple(components))})

@@ -64,10 +64,15 @@ class Timestamp:
         return Timestamp(self.process, tuple(map(function, self.components, other.components)))
 
 
+def clock_key(pid, name):
+    """The key of a state under which a process keeps the timestamps whose `process` is `name`."""
+    return ("clock", pid) if name in {"", pid.process} else ("clock", pid, name)
+
+
 class Message(NamedTuple):
     kind: str
     fields: tuple
-    timestamp: Timestamp | None = None
+    timestamps: tuple[Timestamp, ...] = ()
     known_events: frozenset = frozenset()
 
 
