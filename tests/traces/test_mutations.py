@@ -89,8 +89,7 @@ def _certain_causes(events: Sequence[Event]) -> nx.DiGraph:
         sends = [
             j for j, e in enumerate(events) if e.kind == "send" and receipt.kind == "recv" and e.msg == receipt.msg
         ]
-        if len(sends) > 1:
-            sends = [j for j in sends if events[j].peer == receipt.node]
+        sends = [j for j in sends if events[j].peer == receipt.node or events[j].peer not in {e.node for e in events}]
         if sends and len({events[j].node for j in sends}) == 1:
             graph.add_edge(min(sends, key=lambda j: (events[j].seq, j)), i)
     return graph
@@ -109,16 +108,21 @@ def test_messages_are_judged_exactly(
     wrong = not nx.is_directed_acyclic_graph(graph)
     wrong |= order != "per-node" and any(i > j for i, j in message_edges)
 
+    nodes = {event.node for event in events}
+
     def to_receipt(send: Event, receipt: Event) -> bool:
-        alone = sum(each.msg == send.msg for each in sends) == 1
-        return send.msg == receipt.msg and (alone or send.peer == receipt.node)
+        to_it = send.peer == receipt.node or send.peer not in nodes
+        return send.msg == receipt.msg and to_it and (receipt.peer == send.node or receipt.peer not in nodes)
 
     wrong |= not gaps and any(not any(to_receipt(send, each) for send in sends) for each in receipts)
     wrong |= once and len({(e.msg, e.node, e.peer) for e in sends}) < len(sends)
     wrong |= once and len({(e.msg, e.node, e.peer) for e in receipts}) < len(receipts)
-    wrong |= lossless and any(not any(to_receipt(send, each) for each in receipts) for send in sends)
+    lost = lossless and any(not any(to_receipt(send, each) for each in receipts) for send in sends)
+    wrong |= lost and not gaps
+    unknown = lost or any(to_receipt(s, r) and not {s.peer, r.peer} <= {None, *nodes} for s in sends for r in receipts)
     finding = delivery.check(trace_of(events, order, gaps=gaps), once=once, lossless=lossless)
-    assert finding.outcome is (NOT_ASKED if not ends else REJECTED if wrong else ACCEPTED), finding.reason
+    expected = "rejected" if wrong else "unknown" if unknown else "accepted"
+    assert finding.outcome == (expected if ends else NOT_ASKED), finding.reason
 
 
 @settings(deadline=None)

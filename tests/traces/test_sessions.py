@@ -27,7 +27,7 @@ def kept(calls: list[tuple[str, str, Any]]) -> bool:
     for order in itertools.permutations(values):
         age = {value: number for number, value in enumerate([None, *order])}
         pairs = (pair for pair in itertools.combinations(calls, 2) if pair[0][0] == pair[1][0])
-        if all(age[one[2]] <= age[two[2]] for one, two in pairs):
+        if all(age[one[2]] + (two[1] == "write") <= age[two[2]] for one, two in pairs):  # A write is strictly newer.
             return True
     return False
 

@@ -8,6 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import dscheck
 from dscheck import verify
 from dscheck.language.analysis import read_spec
 from dscheck.source import SourceFile
@@ -275,3 +276,40 @@ def test_a_model_that_cannot_be_read_is_told(tmp_path: Path) -> None:
 def test_a_history_of_crashed_operations_has_an_order() -> None:
     trace = history_trace(("a", "invoke", "withdraw", 1), ("b", "invoke", "look", None), ("b", "ok", "look", 0))
     assert check(trace, object_name=spec_object("bank_account")).outcome is ACCEPTED
+
+
+OWNER = """protocol Owner
+process Lock:
+    var holder: 0..9? = none
+    action acquire(caller in 0..9) when holder == none:
+        holder = caller
+    action release(caller in 0..9) when holder == caller:
+        holder = none
+    action give(to in 0..9):
+        holder = to
+"""
+
+
+@pytest.mark.parametrize(
+    ("calls", "outcome", "text"),
+    [
+        ([("east-1", "acquire", None), ("east-1", "release", None)], "accepted", ""),
+        ([("east-1", "acquire", None), ("west-2", "release", None)], "rejected", ""),
+        ([("east-1", "acquire", None), ("west-1", "release", None)], "unknown", "different clients"),
+        ([("1", "acquire", None), ("c01", "release", None)], "unknown", "different clients"),
+        ([("c1", "acquire", 5)], "unknown", "takes no argument, not 5"),
+        ([("c1", "give", {"to": 2}), ("c2", "release", None)], "accepted", ""),
+        ([("c1", "give", {"to": 2, "until": 9})], "unknown", "give takes to, not"),
+    ],
+)
+def test_callers_and_arguments_reach_the_spec_or_are_reported(calls, outcome, text, tmp_path):
+    spec = tmp_path / "owner.dsc"
+    spec.write_text(OWNER)
+    records = [
+        {"node": node, "kind": kind, "f": function, "value": value if kind == "invoke" else None}
+        for node, function, value in calls
+        for kind in ("invoke", "ok")
+    ]
+    [finding] = dscheck.verify(records, model=str(spec), checks="linearizability").traces[0].findings
+    assert finding.outcome == outcome, finding.reason
+    assert text in finding.reason

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import dscheck
 from dscheck.clocks import Siblings, VersionVector
 from dscheck.traces.causality.versions import Version, at_most, maximal, supersedes
 from dscheck.traces.checks import causality
@@ -249,12 +250,13 @@ def test_each_fault_of_a_version_is_named(kind: str, events: list[Event], told: 
     assert "t.jsonl:" in finding.reason
 
 
-def test_what_a_message_brings_may_be_stored_now_or_later() -> None:
+def test_received_versions_are_kept_although_only_the_send_records_them() -> None:
     sent = Event("a", 1, key="x", kind="send", msg="m", siblings=(A1,))
     got = Event("b", 1, kind="recv", msg="m")
     both = put("b", B1, {}, A1, B1)
     assert judged(BOTH[0], sent, got, both).outcome is ACCEPTED
-    assert judged(BOTH[0], sent, got, put("b", B1, {}, B1)).outcome is ACCEPTED  # not stored yet
+    assert judged(BOTH[0], sent, got, put("b", B1, {}, B1)).kind == "lost sibling"
+    assert judged(BOTH[0], sent, replace(got, siblings=())).kind == "lost sibling"
     at_once = replace(got, key="x", siblings=())
     assert judged(BOTH[0], sent, at_once, put("b", B1, {}, B1)).kind == "lost sibling"
     assert judged(BOTH[0], sent, both).kind == "sibling from nowhere"
@@ -308,3 +310,30 @@ def test_a_write_that_is_missing_may_supersede_what_is_no_longer_stored() -> Non
     assert causality.check(trace_of([first, second, third], gaps=True)).outcome is ACCEPTED
     alone = replace(third, siblings=(("c", 3),))  # all that is stored is recorded: nothing superseded write 1
     assert causality.check(trace_of([first, alone], gaps=True)).outcome is REJECTED
+
+
+def outcome_of(*records):
+    return dscheck.verify([{"key": "x", **record} for record in records], checks="causality").outcome
+
+
+@pytest.mark.parametrize(
+    "seen",
+    [
+        [{"node": "c", "f": "get", "vv": {"a": 1, "b": 1}}, {"node": "c", "f": "get", "vv": {"a": 1}}],
+        [{"node": "c", "f": "get", "vv_context": {"a": 1, "b": 1}}],
+        [{"node": "b", "kind": "send", "msg": "m", "vv": {"b": 1}}, {"node": "c", "kind": "recv", "msg": "m"}],
+    ],
+    ids=["an earlier read", "a context", "a delivery"],
+)
+def test_write_must_dominate_everything_that_its_node_has_seen(seen):
+    before = [{"node": "a", "f": "put", "vv": {"a": 1}}, {"node": "b", "f": "put", "vv": {"b": 1}}, *seen]
+    assert outcome_of(*before, {"node": "c", "f": "put", "vv": {"a": 2}}) == "rejected"
+    assert outcome_of(*before, {"node": "c", "f": "put", "vv": {"a": 2, "b": 1}}) == "accepted"
+
+
+def test_version_of_a_write_that_may_be_unrecorded_is_unknown():
+    first = {"node": "a", "f": "put", "vv": {"a": 1}}
+    read = {"node": "b", "f": "get", "vv": {"a": 2}}
+    assert outcome_of(first, read) == "rejected"
+    assert outcome_of(first, {"node": "a", "f": "put"}, read) == "unknown"
+    assert outcome_of(read) == "unknown"

@@ -1,12 +1,22 @@
-"""Matching of deliveries with sends by message id."""
+"""Matching of deliveries with sends by message id.
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+A delivery can belong to a send with the same id unless a `peer` at either end names another node. A peer that is no
+node of the trace may be an address or an alias: it excludes nothing, and the match is listed as unconfirmed.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
+from operator import attrgetter
+from typing import Any, NamedTuple
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
+from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.event import Event
 from dscheck.traces.packed_events import PackedEvents, kinds_of, packed
+
+_ANYONE = -1  # the peer of an event that records none, or that of a broadcast
+_FOREIGN = -2  # a peer that is no node of the trace
+_BROADCAST = frozenset({"*", "all", "broadcast", "everyone", ""})
 
 
 class SendOf(Mapping[int, int]):
@@ -60,6 +70,8 @@ class Matching:
         unreceived: sends without a delivery.
         repeated: pairs of sends with the same id and destination.
         again: pairs of deliveries of one message at one node.
+        candidates: the possible sends of each ambiguous delivery, by node and in program order.
+        unconfirmed: matched sends and deliveries whose peer is no node of the trace.
     """
 
     send_of: SendOf
@@ -68,6 +80,8 @@ class Matching:
     unreceived: tuple[int, ...]
     repeated: tuple[tuple[int, int], ...]
     again: tuple[tuple[int, int], ...]
+    candidates: dict[int, tuple[int, ...]]
+    unconfirmed: tuple[int, ...]
 
     def edges(self) -> SendOf:
         """Return, for each delivery, a send that certainly happened before it."""
@@ -75,142 +89,149 @@ class Matching:
         return self.send_of.followed_by(SendOf.of(earliest))
 
 
-_Values = Sequence[Hashable] | Mapping[int, Hashable]
-
-
 @record
-class _Endpoints:
-    """The sends and deliveries of a trace, and their fields by event index, as strings or interned codes."""
+class Ends:
+    """The two nodes of each event's message, as indices into the nodes of the trace. A negative peer is not known."""
 
-    sends: list[int]
-    receipts: list[int]
-    msg: _Values
-    node: _Values
-    peer: _Values  # None where it is not recorded
-    seq: Sequence[int] | Mapping[int, int]
+    node: Numbers
+    peer: Numbers
+
+    @staticmethod
+    def of(events: PackedEvents) -> "Ends":
+        """Number the nodes and the peers alike."""
+        names, node = events.nodes()
+        _, peers, peer = events.messages()
+        number = dict.fromkeys([None, *_BROADCAST], _ANYONE) | {name: at for at, name in enumerate(names)}
+        return Ends(node, np.array([number.get(name, _FOREIGN) for name in peers], np.int64)[peer])
+
+    def fit(self, sends: Numbers | int, deliveries: Numbers | int) -> Marks:
+        """Return, elementwise, whether neither end names another node than the other end's."""
+        to = self.peer[sends]
+        origin = self.peer[deliveries]
+        fits: Marks = ((to < 0) | (to == self.node[deliveries])) & ((origin < 0) | (origin == self.node[sends]))
+        return fits
 
 
 def matched_messages(events: Sequence[Event]) -> Matching:
-    """Match deliveries with sends.
+    """Match deliveries with sends. One send may have several receivers (multicast).
 
-    One send may have several receivers (multicast). Sends that share an id are distinguished by their peers.
+    Ids with at most one send and one delivery, which is nearly all of them, are matched in bulk.
     """
-    return _matched_by_number(packed(events))
-
-
-def _matched_by_number(events: PackedEvents) -> Matching:
-    """Match packed events, with a vectorized fast path for ids that have at most one send and one delivery."""
-    msg, peers, peer = events.messages()
-    names, node = events.nodes()
-    seq = events.numbers("seq")
+    events = packed(events)
+    msg, _, _ = events.messages()
+    ends = Ends.of(events)
     sends = np.flatnonzero(kinds_of(events, ("send",)) & (msg >= 0))
-    receipts = np.flatnonzero(kinds_of(events, ("recv",)) & (msg >= 0))
+    deliveries = np.flatnonzero(kinds_of(events, ("recv",)) & (msg >= 0))
     ids = int(msg.max(initial=-1)) + 1
-    sent = np.bincount(msg[sends], minlength=ids)
-    got = np.bincount(msg[receipts], minlength=ids)
-    simple = (sent <= 1) & (got <= 1)
+    simple = (np.bincount(msg[sends], minlength=ids) <= 1) & (np.bincount(msg[deliveries], minlength=ids) <= 1)
     send_of_id = np.full(ids, -1)
     send_of_id[msg[sends]] = sends
-    one = receipts[simple[msg[receipts]]]
-    its_send = send_of_id[msg[one]]
-    some_sends = sends[~simple[msg[sends]]].tolist()
-    some_receipts = receipts[~simple[msg[receipts]]].tolist()
-    number = {name: at for at, name in enumerate(names)}
-    ends = (*some_sends, *some_receipts)
-    other = _matched(
-        _Endpoints(
-            some_sends,
-            some_receipts,
-            {at: int(msg[at]) for at in ends},
-            {at: int(node[at]) for at in ends},
-            {at: None if (name := peers[int(peer[at])]) is None else number.get(name, name) for at in ends},
-            {at: int(seq[at]) for at in ends},
-        )
-    )
-    send_of = SendOf(one[its_send >= 0], its_send[its_send >= 0]).followed_by(other.send_of)
-    alone = sends[simple[msg[sends]] & (got[msg[sends]] == 0)].tolist()
+    single = deliveries[simple[msg[deliveries]]]
+    its_send = send_of_id[msg[single]]
+    found = (its_send >= 0) & ends.fit(its_send, single)
+    shared = _SharedIds(events, msg, ends)
+    shared.match(sends[~simple[msg[sends]]], deliveries[~simple[msg[deliveries]]])
+    send_of = SendOf(single[found], its_send[found]).followed_by(SendOf.of(shared.send_of))
+    matched = np.zeros(len(events), bool)
+    matched[deliveries] = True
+    unsent = sorted([*single[~found].tolist(), *shared.unsent])
+    matched[unsent] = False
+    matched[its_send[found]] = True
+    matched[list(shared.received)] = True
     return Matching(
-        send_of=send_of.selected(np.argsort(send_of.deliveries)) if other.send_of else send_of,
-        unsent=tuple(sorted([*one[its_send < 0].tolist(), *other.unsent])),
-        ambiguous=other.ambiguous,
-        unreceived=_by_message((*alone, *other.unreceived), msg, sends),
-        repeated=other.repeated,
-        again=other.again,
-    )
-
-
-def _by_message(indices: tuple[int, ...], msg: Numbers, sends: Numbers) -> tuple[int, ...]:
-    """Sort sends by the first occurrence of their message id."""
-    if not indices:
-        return ()
-    first = np.full(int(msg.max(initial=-1)) + 1, len(msg))
-    np.minimum.at(first, msg[sends], sends)
-    return tuple(sorted(indices, key=lambda index: (int(first[msg[index]]), index)))
-
-
-def _matched(ends: _Endpoints) -> Matching:
-    msg = ends.msg
-    node = ends.node
-    peer = ends.peer
-    sends: dict[Hashable, int] = {}  # the first send of each id
-    several: dict[Hashable, list[int]] = {}  # all sends of the ids that have several
-    for index in ends.sends:
-        sent = sends.setdefault(msg[index], index)
-        if sent != index:
-            several.setdefault(msg[index], [sent]).append(index)
-    send_of: dict[int, int] = {}
-    unsent: list[int] = []
-    ambiguous: dict[int, int | None] = {}
-    again: list[tuple[int, int]] = []
-    received: set[int] = set()
-    heard: dict[Hashable, int] = {}  # the first delivery of each id
-    first: dict[tuple[Hashable, Hashable, Hashable], int] = {}  # only for ids with several deliveries
-    for index in ends.receipts:
-        earlier = heard.setdefault(msg[index], index)
-        if earlier != index:
-            first.setdefault((msg[earlier], node[earlier], peer[earlier]), earlier)
-            before = first.setdefault((msg[index], node[index], peer[index]), index)
-            if before != index:
-                again.append((before, index))
-        if msg[index] in several:
-            candidates = _narrowed(ends, several[msg[index]], index)
-            received.update(candidates)
-            if len(candidates) > 1:
-                one_node = len({node[send] for send in candidates}) == 1
-                ambiguous[index] = min(candidates, key=lambda send: (ends.seq[send], send)) if one_node else None
-        else:
-            candidates = [sends[msg[index]]] if msg[index] in sends else []
-            received.update(candidates)
-        if not candidates:
-            unsent.append(index)
-        elif len(candidates) == 1:
-            send_of[index] = candidates[0]
-    everything = (send for message, sent in sends.items() for send in several.get(message, (sent,)))
-    return Matching(
-        send_of=SendOf.of(send_of),
+        send_of=send_of.selected(np.argsort(send_of.deliveries)) if shared.send_of else send_of,
         unsent=tuple(unsent),
-        ambiguous=ambiguous,
-        unreceived=tuple(index for index in everything if index not in received),
-        repeated=tuple(_repeated(ends, sorted(several.values()))),
-        again=tuple(again),
+        ambiguous=dict(sorted(shared.ambiguous.items())),
+        unreceived=tuple(sends[~matched[sends]].tolist()),
+        repeated=tuple(sorted(shared.repeated)),
+        again=tuple(sorted(shared.again, key=lambda pair: pair[1])),
+        candidates=shared.candidates,
+        unconfirmed=tuple(np.flatnonzero(matched & (ends.peer == _FOREIGN)).tolist()),
     )
 
 
-def _narrowed(ends: _Endpoints, candidates: list[int], receipt: int) -> list[int]:
-    """Return the candidate sends whose node and peer agree with a delivery."""
-    to_it = [send for send in candidates if ends.peer[send] in {None, ends.node[receipt]}]
-    if ends.peer[receipt] is not None:
-        to_it = [send for send in to_it if ends.node[send] == ends.peer[receipt]]
-    return to_it
+class _End(NamedTuple):
+    """A send or a delivery. `node` and `peer` are numbered as in `Ends`, and `peer_code` tells foreign peers apart."""
+
+    node: int
+    seq: int
+    event: int
+    peer: int
+    peer_code: int
 
 
-def _repeated(ends: _Endpoints, several: list[list[int]]) -> list[tuple[int, int]]:
-    pairs = []
-    for same_id in several:
-        first: dict[tuple[Hashable, Hashable], int] = {}
-        for send in same_id:
-            key = (ends.node[send], ends.peer[send])
-            if key in first:
-                pairs.append((first[key], send))
-            first.setdefault(key, send)
-    return pairs
+class _SharedIds:
+    """Matches the ids that have several sends or several deliveries. The attributes are those of `Matching`."""
+
+    def __init__(self, events: PackedEvents, msg: Numbers, ends: Ends) -> None:
+        self._columns = (ends.node, events.numbers("seq"), np.arange(len(events)), ends.peer, events.messages()[2])
+        self._msg = msg
+        self.send_of: dict[int, int] = {}
+        self.ambiguous: dict[int, int | None] = {}
+        self.candidates: dict[int, tuple[int, ...]] = {}
+        self.unsent: list[int] = []
+        self.received: set[int] = set()
+        self.repeated: list[tuple[int, int]] = []
+        self.again: list[tuple[int, int]] = []
+
+    def match(self, sends: Numbers, deliveries: Numbers) -> None:
+        """Match all sends and deliveries of some ids."""
+        sent = self._by_id(sends)
+        delivered = self._by_id(deliveries)
+        for message in sent.keys() | delivered.keys():
+            by_receiver = _grouped(delivered.get(message, ()), attrgetter("node"))
+            by_peer = _grouped(sent.get(message, ()), attrgetter("peer"))
+            for node, group in by_receiver.items():
+                # A send that names this node excludes those to a foreign peer, which then is another node.
+                to_it = [*(by_peer.get(node) or by_peer.get(_FOREIGN, ())), *by_peer.get(_ANYONE, ())]
+                self._match_at_node(sorted(to_it), group)
+            for copies in _grouped(sent.get(message, ()), attrgetter("node", "peer_code")).values():
+                # Sends without a peer may each have gone to another receiver.
+                allowed = max(1, len(by_receiver)) if copies[0].peer == _ANYONE else 1
+                self.repeated += [(copies[0].event, copy.event) for copy in copies[allowed:]]
+
+    def _by_id(self, indices: Numbers) -> dict[int, list[_End]]:
+        """Group events by id, and sort each group by node and into program order."""
+        groups: dict[int, list[_End]] = {}
+        ends = map(_End, *(column[indices].tolist() for column in self._columns))
+        for end, message in sorted(zip(ends, self._msg[indices].tolist(), strict=True)):
+            groups.setdefault(message, []).append(end)
+        return groups
+
+    def _match_at_node(self, sends: list[_End], deliveries: list[_End]) -> None:
+        """Match the deliveries of one id at one node with the sends that may have gone there."""
+        by_sender = _grouped(sends, attrgetter("node"))
+        copies = {sender: tuple(send.event for send in group) for sender, group in by_sender.items()}
+        any_copy = tuple(send.event for send in sends)
+        first: dict[int, int] = {}  # the first delivery from each sender
+        anonymous: list[int] = []
+        for delivery in deliveries:
+            candidates = any_copy if delivery.peer < 0 else copies.get(delivery.peer, ())
+            sender = next(iter(copies)) if delivery.peer < 0 and len(copies) == 1 else delivery.peer
+            if delivery.peer == _FOREIGN and not copies:  # Its sender has no events, and is known by that name alone.
+                sender = len(self._msg) + delivery.peer_code
+            if sender < 0:
+                anonymous.append(delivery.event)
+            elif first.setdefault(sender, delivery.event) != delivery.event:
+                self.again.append((first[sender], delivery.event))
+            if not candidates:
+                self.unsent.append(delivery.event)
+            elif len(candidates) == 1:
+                self.send_of[delivery.event] = candidates[0]
+            else:
+                self.ambiguous[delivery.event] = None if sender < 0 else candidates[0]
+                self.candidates[delivery.event] = candidates
+        # Each delivery without a known sender accounts for at most one of the remaining senders.
+        remaining = [sender for sender in copies if sender not in first]
+        for sender in (*first, *remaining[: len(anonymous)]):
+            self.received.update(copies.get(sender, ()))
+        surplus = anonymous[len(remaining) if copies or first else 1 :]
+        earliest = deliveries[0].event
+        self.again += [(earliest, deliveries[1].event if again == earliest else again) for again in surplus]
+
+
+def _grouped(ends: Iterable[_End], key: Callable[[_End], Any]) -> dict[Any, list[_End]]:
+    groups: dict[Any, list[_End]] = {}
+    for end in ends:
+        groups.setdefault(key(end), []).append(end)
+    return groups

@@ -7,8 +7,10 @@ one replica. The `versions` module checks the siblings that a node stores.
 
 from bisect import bisect_right
 from collections.abc import Callable, Hashable, Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
+from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING, DUPLICATE, NOT_CLOSED
 from dscheck.traces.causality.versions import (
@@ -23,9 +25,10 @@ from dscheck.traces.causality.versions import (
 from dscheck.traces.event import Dot, Event
 from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.finding import Fault
-from dscheck.traces.packed_events import marks_of
+from dscheck.traces.packed_events import kinds_of, marks_of, packed
 
 WRITES = frozenset({"write", "put", "set", "append", "add", "cas", "update", "delete", "remove", "store"})
+UNRECORDED = "unrecorded writes"
 
 _Key = Hashable
 _Before = Callable[[int, int], bool]
@@ -35,6 +38,8 @@ def version_fault(
     columns: Columns, send_of: Mapping[int, int], before: _Before, *, gaps: bool = False
 ) -> tuple[Fault | None, int]:
     """Return the first error in the versions, if any, and the number of events checked.
+
+    The error has the kind `UNRECORDED` if it is only that writes which a version includes may not be recorded.
 
     A versioned event other than a delivery is a write if its function is in `WRITES`. Without a function, it is a
     write if it introduces a dot or increases its node's own entry. All other events read, send or store a
@@ -50,18 +55,28 @@ def version_fault(
     versioned = {index: columns.events[index] for index in columns.index[marked[columns.index]].tolist()}
     if not versioned:
         return None, 0
-    tracker = _Versions(columns, versioned.values(), send_of, gaps=gaps)
-    for index in versioned:
-        tracker.find_writes(index)
-    for index in columns.index.tolist():
+    for index, event in versioned.items():
+        if event.key is None and index in send_of:  # A delivery need not repeat the key.
+            versioned[index] = replace(event, key=columns.events[send_of[index]].key)
+    is_named_write = packed(columns.events).map_rows(lambda row: (row.function or "").casefold() in WRITES, bool)
+    unversioned = np.flatnonzero(is_named_write & ~marks[0] & ~marks[1] & ~kinds_of(columns.events, ("invoke", "fail")))
+    incomplete = {hashable(columns.events[index].key) for index in unversioned.tolist()}
+    tracker = _Versions(columns, versioned.values(), send_of, incomplete, gaps=gaps)
+    involved = [index for index in columns.index.tolist() if index in versioned or send_of.get(index) in versioned]
+    for index in involved:
+        if send_of.get(index) in versioned:
+            tracker.learn(columns.events[index].node, versioned[send_of[index]])
+        if index in versioned:
+            tracker.find_writes(index, versioned[index])
+    for index in involved:
         event = versioned.get(index)
+        if send_of.get(index) in versioned:
+            tracker.receive(index)
         if event is not None:
             fault = tracker.fault_of(index, event) or tracker.fault_of_names(index, event, before)
             if fault is not None:
                 return fault, tracker.count
-        elif send_of.get(index) in versioned:
-            tracker.receive(index)
-    return None, tracker.count
+    return tracker.unrecorded, tracker.count
 
 
 class _Versions:
@@ -69,16 +84,29 @@ class _Versions:
 
     Attributes:
         count: the number of events checked so far.
+        unrecorded: the first version that includes a missing write, of a key whose writes are not all versioned.
     """
 
-    def __init__(self, columns: Columns, versioned: Iterable[Event], send_of: Mapping[int, int], *, gaps: bool) -> None:
+    def __init__(
+        self,
+        columns: Columns,
+        versioned: Iterable[Event],
+        send_of: Mapping[int, int],
+        incomplete: set[_Key],
+        *,
+        gaps: bool,
+    ) -> None:
         self.count = 0
+        self.unrecorded: Fault | None = None
+        self._incomplete = incomplete  # the keys that have a write without a version
         self._events = columns.events
         self._send_of = send_of
         self._gaps = gaps
         self._replicas = {node for event in versioned for node in (*(event.version or ()), *(event.dot or ())[:1])}
-        self._held: dict[tuple[str, _Key], HeldVersions] = {}
-        self._received: dict[tuple[str, _Key], list[HeldVersions]] = {}  # received, but possibly not stored
+        self._held: dict[tuple[str, _Key], HeldVersions] = {}  # what a node last reported
+        # The maximal versions that a node has stored, written, read or received, each with an event that shows it.
+        self._seen: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}
+        self._contexts: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}  # likewise for contexts that it read
         self._greatest: dict[tuple[str, _Key], dict[str, int]] = {}  # the largest entries that each node has seen
         self._is_write: set[int] = set()
         self._by_dot: dict[tuple[_Key, Dot], int] = {}
@@ -87,12 +115,10 @@ class _Versions:
         self._written: set[_Key] = set()
         self._sorted = False
 
-    def find_writes(self, index: int) -> None:
+    def find_writes(self, index: int, event: Event) -> None:
         """Index an event if it is a write. Call this for all events, in program order, before checking any."""
-        event = self._events[index]
         key = hashable(event.key)
         seen = self._greatest.setdefault((event.node, key), {})
-        names = _named_writes(event)
         if _is_write(event, seen):
             self._is_write.add(index)
             self._written.add(key)
@@ -104,8 +130,13 @@ class _Versions:
                 new = {node: number for node, number in (event.version or {}).items() if number > base.get(node, 0)}
                 for node in {event.node} & new.keys() or new:  # a client may write on behalf of a replica
                     self._numbers.setdefault((key, node), []).append((new[node], index))
-        for node, number in names.items():
-            seen[node] = max(seen.get(node, 0), number)
+        self.learn(event.node, event)
+
+    def learn(self, node: str, event: Event) -> None:
+        """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
+        seen = self._greatest.setdefault((node, hashable(event.key)), {})
+        for replica, number in _named_writes(event).items():
+            seen[replica] = max(seen.get(replica, 0), number)
 
     def fault_of(self, index: int, event: Event) -> Fault | None:
         """Check the versions of an event against those that its node held and received."""
@@ -117,28 +148,29 @@ class _Versions:
         fault = (
             self._dot_fault(index, event, key, write=write)
             or _context_fault(event)
-            or (self._write_fault(event, version, held, index) if write and version is not None else None)
+            or (self._write_fault(event, version, index) if write and version is not None else None)
         )
         if fault is not None:
             return fault
         arriving = [] if version is None else [HeldVersions(event, (version,))]
         sent = self._sent(index, key)
-        if sent is not None:
-            arriving.append(sent)
-            if event.siblings is None and version is not None and event.dot is None:
-                for entry in sent.versions:
-                    if not at_most(entry, version):
-                        return _not_above(NOT_CLOSED, event, version, sent.event, entry)
+        if sent is not None and event.siblings is None and version is not None and event.dot is None:
+            for entry in sent.versions:
+                if not at_most(entry, version):
+                    return _not_above(NOT_CLOSED, event, version, sent.event, entry)
+        seen = self._seen.setdefault((event.node, key), [])
+        if event.context is not None and not write:
+            _include(self._contexts.setdefault((event.node, key), []), Version(event.context), event)
         if event.siblings is not None:
             stored = tuple(self._sibling(entry, key) for entry in event.siblings)
-            had = [held] if held is not None else []
+            had = [HeldVersions(cause, (entry,)) for entry, cause in seen]
             complete = not self._gaps and (write or sent is not None)
-            maybe = self._received.get((event.node, key), []) if complete else None
             contexts = not self._gaps or all(self._is_written(entry, key) for entry in event.siblings)
-            fault = sibling_fault(event, stored, [*had, *arriving], maybe, contexts=contexts)
+            fault = sibling_fault(event, stored, [*had, *arriving], complete=complete, contexts=contexts)
             if fault is not None:
                 return fault
             self._held[event.node, key] = HeldVersions(event, stored)
+            seen[:] = [(entry, event) for entry in stored]
         elif version is not None:
             plain = event.dot is None and event.context is None
             if plain and not write and held is not None and event.node in self._replicas:
@@ -147,14 +179,17 @@ class _Versions:
                         return _not_above(BACKWARDS, event, version, held.event, entry)
             kept = () if plain or held is None else held.versions
             self._held[event.node, key] = HeldVersions(event, maximal([*kept, version]))
+            _include(seen, version, event)
         return None
 
     def receive(self, index: int) -> None:
-        """Process a delivery whose versions are recorded only at its send."""
+        """Process the versions that the send of a delivery records."""
         key = hashable(self._events[self._send_of[index]].key)
         sent = self._sent(index, key)
-        if sent is not None:
-            self._received.setdefault((self._events[index].node, key), []).append(sent)
+        for version in () if sent is None else sent.versions:
+            _include(
+                self._seen.setdefault((self._events[index].node, key), []), version, self._events[self._send_of[index]]
+            )
 
     def _dot_fault(self, index: int, event: Event, key: _Key, *, write: bool) -> Fault | None:
         """Check that a dot belongs to one write, is not in its own context, and always has the same context."""
@@ -185,15 +220,15 @@ class _Versions:
                 return Fault(BACKWARDS, reason, (witness(event, now), witness(other, was)))
         return None
 
-    def _write_fault(self, event: Event, version: Version, held: HeldVersions | None, index: int) -> Fault | None:
+    def _write_fault(self, event: Event, version: Version, index: int) -> Fault | None:
         """Check that a write dominates its context or, without one, everything that its node had seen."""
         if event.dot is None:
             key = hashable(event.key)
-            if event.context is None and held is not None:
-                for entry in held.versions:
-                    if not supersedes(version, entry):
-                        kind = DUPLICATE if at_most(version, entry) else BACKWARDS
-                        return _not_above(kind, event, version, held.event, entry, write=True)
+            seen = (*self._seen.get((event.node, key), ()), *self._contexts.get((event.node, key), ()))
+            for entry, cause in seen if event.context is None else ():
+                if not supersedes(version, entry) and not (_one_operation(event, cause) and at_most(entry, version)):
+                    kind = DUPLICATE if at_most(version, entry) else BACKWARDS
+                    return _not_above(kind, event, version, cause, entry, write=True)
             if event.context is not None and not supersedes(version, Version(event.context)):
                 now = entries(version.vector)
                 had = entries(event.context)
@@ -233,8 +268,6 @@ class _Versions:
     def fault_of_names(self, index: int, event: Event, before: _Before) -> Fault | None:
         """Check that every write included in a version exists and did not happen later."""
         key = hashable(event.key)
-        if key not in self._written:
-            return None
         if not self._sorted:
             for entry in self._numbers.values():
                 entry.sort()
@@ -253,7 +286,10 @@ class _Versions:
                 if writes and writes[-1][0] >= number:
                     last = "the trace does not have that one"
                 reason = f"{placed(event)}: its version includes {dot}{to}, but {last}"
-                return Fault(DANGLING, reason, (witness(event, f"knows {dot}"),))
+                if key in self._written and key not in self._incomplete:
+                    return Fault(DANGLING, reason, (witness(event, f"knows {dot}"),))
+                remedy = "Record each write with `vv` or `dot`, or set `gaps` in the header."
+                self.unrecorded = self.unrecorded or Fault(UNRECORDED, f"{reason}. {remedy}", (witness(event),))
             if at >= 0 and before(index, writes[at][1]):
                 write = self._events[writes[at][1]]
                 dot = format_dot((node, writes[at][0]))
@@ -266,6 +302,12 @@ class _Versions:
                 core = (witness(later, lower), witness(event, dot))
                 return Fault(BACKWARDS, f"{reason}: the dots of a replica must increase", core)
         return None
+
+
+def _include(maximal_versions: list[tuple[Version, Event]], version: Version, cause: Event) -> None:
+    """Add a version unless another includes it, and drop those that it supersedes."""
+    if not any(at_most(version, other) for other, _ in maximal_versions):
+        maximal_versions[:] = [*(pair for pair in maximal_versions if not at_most(pair[0], version)), (version, cause)]
 
 
 def _version(event: Event) -> Version | None:

@@ -84,8 +84,8 @@ def sibling_fault(
     event: Event,
     stored: Sequence[Version],
     got: Sequence[HeldVersions],
-    maybe: Sequence[HeldVersions] | None,
     *,
+    complete: bool,
     contexts: bool = True,
 ) -> Fault | None:
     """Check the siblings that a node stores after an event.
@@ -93,7 +93,7 @@ def sibling_fault(
     Args:
         stored: the siblings, which must be distinct and pairwise concurrent.
         got: the versions that the node held, writes or receives. Each must be stored or superseded.
-        maybe: the only other versions that it may store; None if they are unknown.
+        complete: it may store no other versions than these.
         contexts: the context of every sibling is known. Otherwise a sibling may supersede any missing version.
     """
     subject = placed(event)
@@ -119,8 +119,8 @@ def sibling_fault(
                 if candidate.event is not event:
                     core.append(witness(candidate.event, f"has {version}"))
                 return Fault(LOST, reason, tuple(core))
-    known = [version for candidate in (*got, *(maybe or ())) for version in candidate.versions]
-    for version in stored if maybe is not None else ():
+    known = [version for candidate in got for version in candidate.versions]
+    for version in stored if complete else ():
         if not any(at_most(version, candidate) and at_most(candidate, version) for candidate in known):
             reason = (
                 f"{subject} stores{of}: {_listed(stored)}; but it never held, wrote or received {version}. "

@@ -18,7 +18,7 @@ from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP
-from dscheck.traces.causality.version_vectors import version_fault
+from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, counted_with, placed, witness
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
@@ -77,10 +77,12 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     data: dict[str, Any] = {}
     try:
         fault = _clock_fault(trace, columns, matching, counts, summary, data)
-        if fault is None:
-            fault = _sequence_fault(trace, columns) or _order_fault(trace, columns, matching, counts, summary)
+        if fault is None or fault.kind == UNRECORDED:
+            fault = _sequence_fault(trace, columns) or _order_fault(trace, columns, matching, counts, summary) or fault
     except TableTooLarge as error:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind=TOO_LARGE, counts=counts)
+    if fault is not None and fault.kind == UNRECORDED:
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, fault.reason, kind=UNRECORDED, counts=counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)
     if not summary:

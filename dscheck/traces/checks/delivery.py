@@ -1,35 +1,77 @@
 """The delivery check: each message is received after it is sent, at most once, and optionally in order.
 
-FIFO order means that messages between two nodes arrive in the order in which they were sent. Causal order means
-that a node receives two messages in the happens-before order of their sends.
-
-A. Schiper, J. Eggli, A. Sandoz: A new algorithm to implement causal ordering. WDAG 1989.
+A rule that some events lack the data for is never reported as kept. If it is required, the result is unknown.
 """
 
-from dscheck.traces.arrays import Numbers, np
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+
+from dscheck.record import record
+from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, order_of
-from dscheck.traces.causality.messages import Matching, matched_messages
+from dscheck.traces.causality.delivery_order import causal_fault, fifo_fault, first_deliveries, with_last_copies
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, message_cycle, rebuilt
+from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages
+from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals
 from dscheck.traces.event import Trace
-from dscheck.traces.event_descriptions import counted, described, placed, witness
-from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.packed_events import kinds_of, marks_of
+from dscheck.traces.event_descriptions import counted, counted_with, described, placed, witness
+from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.packed_events import kinds_of, marks_of, packed
 
 CHECK = "delivery"
 UNSENT = "received but not sent"
+MISDELIVERED = "wrong peer"
 LOST = "sent but not received"
 SENT_TWICE = "sent twice"
 RECEIVED_TWICE = "received twice"
 EARLY = "received before sent"
-NOT_FIFO = "not in FIFO order"
-NOT_CAUSAL = "not in causal order"
 NOT_ORDERED = "not ordered"
+UNIDENTIFIED = "unidentified messages"
+_RECORD_IDS = "Record `msg` at both ends of every message."
+
+
+@record
+class _Messages:
+    """The messages of a trace.
+
+    Attributes:
+        anonymous_sends: the sends without an id, like `anonymous_deliveries`.
+    """
+
+    trace: Trace
+    matching: Matching
+    anonymous_sends: Numbers
+    anonymous_deliveries: Numbers
+
+    @property
+    def anonymous(self) -> Numbers:
+        return np.union1d(self.anonymous_sends, self.anonymous_deliveries)
+
+    @property
+    def without_sender(self) -> list[int]:
+        """The deliveries whose id several nodes send."""
+        return [got for got, sent in self.matching.ambiguous.items() if sent is None]
+
+
+@record
+class _Orders:
+    """The orders that the identified deliveries keep.
+
+    Attributes:
+        fifo: a violation of FIFO order, if there is one; likewise `causal`.
+        undecided: why causal order is neither confirmed nor violated; otherwise empty.
+    """
+
+    fifo: Fault | None
+    causal: Fault | None = None
+    undecided: str = ""
 
 
 def check(
     trace: Trace, *, once: bool = True, lossless: bool = False, fifo: bool = False, causal: bool = False
 ) -> TraceFinding:
-    """Check the `send` and `recv` events that have a message id.
+    """Check the `send` and `recv` events.
 
     Args:
         trace: the trace to check.
@@ -39,69 +81,167 @@ def check(
         causal: require causal order. The result always reports whether it holds.
     """
     matching = matched_messages(trace.events)
-    receipts = len(matching.send_of) + len(matching.ambiguous) + len(matching.unsent)
-    sends = int((kinds_of(trace.events, ("send",)) & marks_of(trace.events, "msg")).sum())
+    identified = marks_of(trace.events, "msg")
+    is_send = kinds_of(trace.events, ("send",))
+    is_delivery = kinds_of(trace.events, ("recv",))
+    sends = int((is_send & identified).sum())
+    deliveries = int((is_delivery & identified).sum())
     counts = {
         "sends": sends,
-        "receipts": receipts,
+        "receipts": deliveries,
         "never received": len(matching.unreceived),
         "never sent": len(matching.unsent),
         "received twice": len(matching.again),
     }
-    if not sends + receipts:
+    if not sends + deliveries:
         reason = "the trace identifies no messages: no event that sends or receives has a `msg`"
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, reason, counts=counts)
-    columns = columns_of(trace)
-    order = order_of(trace, columns, matching.edges())
-    out_of_order = _out_of_fifo(columns, matching)
-    acausal = _out_of_causal_order(order, matching) if isinstance(order, HappensBefore) else None
+    messages = _Messages(trace, matching, *(np.flatnonzero(kind & ~identified) for kind in (is_send, is_delivery)))
+    order = happens_before(trace)
+    columns = order.columns if isinstance(order, HappensBefore) else columns_of(trace)
+    orders = _orders(columns, order, matching)
+    unsent = () if trace.header.gaps else matching.unsent
+    lost = matching.unreceived if lossless else ()
     fault = (
-        _early(trace, order, matching)
-        or _one_end(trace, UNSENT, () if trace.header.gaps else matching.unsent, "sends that message", "never sent")
+        _early(trace, columns, order, matching)
+        or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
-        or _one_end(trace, LOST, matching.unreceived if lossless else (), "receives it", "never received")
-        or (out_of_order if fifo else None)
-        or (acausal if causal else None)
+        or _lost(trace, () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries))
+        or (orders.fifo if fifo else None)
+        or (orders.causal if causal else None)
     )
-    kept = {"fifo": out_of_order is None, "causal": isinstance(order, HappensBefore) and acausal is None}
-    if fault is None and causal and isinstance(order, NoOrder):
-        reason = f"causal delivery cannot be checked: {order.reason}"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind=NOT_ORDERED, counts=counts)
+    unordered = tuple(_unordered(messages))
+    kept = {
+        "fifo": orders.fifo is None and not unordered,
+        "causal": orders.causal is None and not orders.undecided and not unordered,
+    }
     if fault is not None:
         return rejected(CHECK, fault, counts, kept)
-    reason = _accepted(matching, _describe_order(out_of_order, acausal, order), sends, receipts)
-    return TraceFinding(
-        CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=kept, evidence=Evidence(sends + receipts)
-    )
-
-
-def _describe_order(unordered: Fault | None, acausal: Fault | None, order: HappensBefore | NoOrder) -> str:
-    """Describe the strongest order that the deliveries satisfy."""
-    if unordered is not None:
-        overtakes, overtaken = (member.place for member in unordered.core[:2])
-        return f"not in FIFO order (the delivery at {overtakes} overtakes the one at {overtaken})"
-    if isinstance(order, NoOrder):
-        return f"in FIFO order; causal order cannot be checked: {order.reason}"
-    return "in causal order" if acausal is None else "in FIFO order, not in causal order"
-
-
-def _accepted(matching: Matching, kept_order: str, sends: int, receipts: int) -> str:
-    sent = receipts - len(matching.unsent)
-    if not receipts:
-        return (
-            "the one message sent is never received" if sends == 1 else f"none of {sends:,} messages sent is received"
+    omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
+    if causal and orders.undecided:
+        omissions.append(Omission(NOT_ORDERED, f"causal delivery cannot be checked: {orders.undecided}.", ""))
+    evidence = Evidence(sends + deliveries, omissions=tuple(dict.fromkeys(omissions)))
+    if omissions:
+        reason = "\n".join(f"{omission.reason} {omission.remedy}".strip() for omission in evidence.omissions)
+        return TraceFinding(
+            CHECK, TraceOutcome.UNKNOWN, reason, kind=omissions[0].kind, counts=counts, evidence=evidence
         )
-    summary = [f"{counted(receipts, 'message')} received after being sent"]
+    reason = "; ".join(_summary(messages, orders, sends, deliveries))
+    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=kept, evidence=evidence)
+
+
+def _orders(columns: Columns, order: HappensBefore | NoOrder, matching: Matching) -> _Orders:
+    first_copies = first_deliveries(matching)
+    fifo, copies = fifo_fault(columns, matching, first_copies)
+    if isinstance(order, NoOrder):
+        return _Orders(fifo, fifo, order.reason)
+    if copies is not first_copies and order.before_all(copies.deliveries, copies.sends).any():
+        fifo, copies = fifo_fault(columns, replace(matching, candidates={}), first_copies)
+    causal = causal_fault(order, first_copies)
+    if causal is None or not matching.candidates:
+        return _Orders(fifo, causal)
+    if causal := causal_fault(order, first_copies, with_last_copies(matching, first_copies)) or fifo:
+        return _Orders(fifo, causal)
+    # Later copies lengthen the causal pasts. Vector clocks have recorded those pasts already.
+    later = order if order.basis == "vector clocks" else rebuilt(columns, copies)
+    if isinstance(later, HappensBefore) and causal_fault(later, copies) is None:
+        return _Orders(None)
+    return _Orders(None, None, "it depends on which copy of a retransmitted message arrived, so give each its own id")
+
+
+def _without_partner(trace: Trace, ends: Sequence[int], anonymous: Numbers) -> Sequence[int]:
+    """Return those of some unmatched sends or deliveries whose other end cannot be one of the events without an id."""
+    if not len(anonymous):
+        return ends
+    nodes = Ends.of(packed(trace.events))
+    _, distinct = np.unique([nodes.node[anonymous], nodes.peer[anonymous]], axis=1, return_index=True)
+    return [end for end in ends if not nodes.fit(end, anonymous[distinct]).any()]  # `fit` is symmetric.
+
+
+def _unmatched(
+    messages: _Messages, unsent: Sequence[int], lost: Sequence[int], *, lossless: bool
+) -> Iterator[Omission]:
+    """Yield the reasons why it is open whether the two ends of each message belong together."""
+    events = messages.trace.events
+    for at in messages.matching.unconfirmed[:1]:
+        reason = (
+            f"{placed(events[at])}, but `{events[at].peer}` has no events, so another node may have taken its place."
+        )
+        yield Omission(MISDELIVERED, reason, "Record node names in `peer`, or translate them with --mapping.")
+    for at in unsent[:1]:
+        yield Omission(UNIDENTIFIED, f"{placed(events[at])}, which only a send without an id explains.", _RECORD_IDS)
+    if lossless and len(messages.anonymous):
+        yield _anonymous(messages)
+    elif lost:
+        reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
+        yield Omission(LOST, reason, "The trace has gaps: verify a complete one.")
+
+
+def _unordered(messages: _Messages) -> Iterator[Omission]:
+    """Yield the reasons why the order of some deliveries is not checked."""
+    events = messages.trace.events
+    if len(messages.anonymous_deliveries):
+        yield _anonymous(messages)
+    for at in messages.without_sender[:1]:
+        reason = f"{placed(events[at])}, which several nodes send, so its order is not checked."
+        yield Omission(NOT_ORDERED, reason, "Record the sender in `peer`.")
+    if messages.matching.unsent and not messages.matching.edges():
+        yield Omission(NOT_ORDERED, "No delivery has a recorded send, so no order is tested.", _RECORD_IDS)
+
+
+def _anonymous(messages: _Messages) -> Omission:
+    subject = counted_with(len(messages.anonymous), "event", "sends or receives", "send or receive")
+    first = messages.trace.events[int(messages.anonymous[0])].place
+    return Omission(UNIDENTIFIED, f"{subject} a message without an id, the first at {first}.", _RECORD_IDS)
+
+
+def _summary(messages: _Messages, orders: _Orders, sends: int, deliveries: int) -> Iterator[str]:
+    matching = messages.matching
+    checked = len(matching.edges())
+    if not deliveries:
+        yield "the one message sent is never received" if sends == 1 else f"none of {sends:,} messages sent is received"
+    if checked:
+        yield f"{counted(checked, 'message')} received after being sent"
     if matching.unsent:
-        summary = [f"{counted(sent, 'message')} received after being sent"] if sent else []
-        summary.append(f"{counted(len(matching.unsent), 'message')} received without a recorded send")
-    if matching.unreceived:
-        summary.append(f"{len(matching.unreceived):,} of {counted(sends, 'message')} never received")
-    summary.append(kept_order)
-    return "; ".join(summary)
+        yield f"{counted(len(matching.unsent), 'message')} received without a recorded send"
+    if messages.without_sender:
+        yield f"{counted(len(messages.without_sender), 'message')} from one of several senders, in an unchecked order"
+    if matching.unreceived and deliveries:
+        yield f"{len(matching.unreceived):,} of {counted(sends, 'message')} never received"
+    if checked:
+        yield _describe_order(orders)
+    if len(messages.anonymous):
+        yield f"note: {counted(len(messages.anonymous), 'event')} without a message id not checked"
 
 
-def _one_end(trace: Trace, kind: str, indices: tuple[int, ...], missing: str, role: str) -> Fault | None:
+def _describe_order(orders: _Orders) -> str:
+    """Describe the strongest order that the deliveries satisfy."""
+    if orders.fifo is not None:
+        overtakes, overtaken = (member.place for member in orders.fifo.core[:2])
+        return f"not in FIFO order (the delivery at {overtakes} overtakes the one at {overtaken})"
+    if orders.undecided:
+        return f"in FIFO order; causal order cannot be checked: {orders.undecided}"
+    return "in causal order" if orders.causal is None else "in FIFO order, not in causal order"
+
+
+def _unsent(trace: Trace, deliveries: Sequence[int]) -> Fault | None:
+    """Report deliveries without a send, and name a send of the same id between other nodes."""
+    if not deliveries:
+        return None
+    got = trace.events[deliveries[0]]
+    same_id = packed(trace.events).messages_among({got.msg}) & kinds_of(trace.events, ("send",))
+    if not same_id.any():
+        return _one_end(trace, UNSENT, deliveries, "sends that message", "never sent")
+    sent = trace.events[int(same_id.argmax())]
+    reason = f"{placed(got)}, but {placed(sent)}: the two ends name different nodes"
+    return Fault(MISDELIVERED, reason, (witness(got, "not this message"), witness(sent, "the send with that id")))
+
+
+def _lost(trace: Trace, sends: Sequence[int]) -> Fault | None:
+    return _one_end(trace, LOST, sends, "receives it", "never received")
+
+
+def _one_end(trace: Trace, kind: str, indices: Sequence[int], missing: str, role: str) -> Fault | None:
     """Report messages that lack either their send or their delivery."""
     if not indices:
         return None
@@ -120,93 +260,43 @@ def _repeated(trace: Trace, matching: Matching) -> Fault | None:
     return None
 
 
-def _early(trace: Trace, order: HappensBefore | NoOrder, matching: Matching) -> Fault | None:
-    """Find a delivery that precedes its send, in file order or causally."""
+def _early(trace: Trace, columns: Columns, order: HappensBefore | NoOrder, matching: Matching) -> Fault | None:
+    """Find a delivery that precedes its send. With several possible senders, it must precede the send of each."""
     events = trace.events
     edges = matching.edges()
-    by_file = (edges.deliveries < edges.sends) & (trace.header.order != "per-node")
-    by_causes = np.zeros(len(edges), bool)
-    if isinstance(order, HappensBefore):
-        by_causes = order.before_all(edges.deliveries, edges.sends)
-    early = np.flatnonzero(by_file | by_causes)
-    if len(early):
-        got = events[edges.deliveries.item(early[0])]
-        sent = events[edges.sends.item(early[0])]
-        by = "program order" if got.node == sent.node else "happens-before"
-        if by_file[early[0]]:
-            by = "the order of the file"
-        reason = f"{placed(got)} before {placed(sent)}, by {by}"
-        return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
-    if isinstance(order, NoOrder) and order.cycle:
-        sent, got = (events[index] for index in order.cycle[:2])
-        core = tuple(witness(events[index]) for index in order.cycle)
-        through = ", ".join(described(events[index]) for index in order.cycle[2:6])
-        reason = f"{placed(got)} before {placed(sent)}"
-        return Fault(EARLY, reason + (f", by way of: {through}" if through else ""), core)
-    return None
-
-
-def _message_rows(columns: Columns, matching: Matching) -> tuple[Numbers, Numbers]:
-    """Return the rows of the send and of the first delivery of each message that has both."""
-    is_first = np.ones(len(columns.index), bool)
-    is_first[[second for _, second in matching.again]] = False
-    pairs = matching.send_of.selected(np.flatnonzero(is_first[matching.send_of.deliveries]))
-    return columns.row[pairs.sends], columns.row[pairs.deliveries]
-
-
-def _out_of_fifo(columns: Columns, matching: Matching) -> Fault | None:
-    sends, receipts = _message_rows(columns, matching)
-    # Rows are in program order, so this sorts the messages of each channel by their sends.
-    order = np.lexsort((sends, columns.node[receipts]))
-    sends = sends[order]
-    receipts = receipts[order]
-    same = (columns.node[sends][1:] == columns.node[sends][:-1]) & (
-        columns.node[receipts][1:] == columns.node[receipts][:-1]
-    )
-    overtaken = np.flatnonzero(same & (receipts[1:] < receipts[:-1]) & (sends[1:] > sends[:-1]))
-    if not len(overtaken):
+    for by, is_early in _sources_of_order(trace, columns, order):
+        early = edges.selected(np.flatnonzero(is_early(edges.deliveries, edges.sends))[:1])
+        for delivery, earliest in () if early else matching.ambiguous.items():
+            sends = np.array(matching.candidates[delivery] if earliest is None else ())
+            if len(sends) and is_early(np.full(len(sends), delivery), sends).all():
+                early = SendOf.of({delivery: int(sends[0])})
+                break
+        for delivery, send in early.items():
+            got, sent = events[delivery], events[send]
+            is_local = got.node == sent.node and by == "happens-before"
+            reason = f"{placed(got)} before {placed(sent)}, by {'program order' if is_local else by}"
+            return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
+    cyclic = None if isinstance(order, HappensBefore) else order if order.cycle else message_cycle(columns, edges)
+    if cyclic is None:
         return None
-    at = int(overtaken[np.argmin(columns.index[receipts[overtaken + 1]])])
-    return _overtaken(columns, NOT_FIFO, (sends[at], receipts[at]), (sends[at + 1], receipts[at + 1]))
+    sent, got = (events[index] for index in cyclic.cycle[:2])
+    core = tuple(witness(events[index]) for index in cyclic.cycle)
+    through = ", ".join(described(events[index]) for index in cyclic.cycle[2:6])
+    reason = f"{placed(got)} before {placed(sent)}"
+    return Fault(EARLY, reason + (f", by way of: {through}" if through else ", by happens-before"), core)
 
 
-def _out_of_causal_order(order: HappensBefore, matching: Matching) -> Fault | None:
-    """Find a message that is delivered before another one whose send is in its causal past."""
-    columns = order.columns
-    sends, receipts = _message_rows(columns, matching)
-    violations: dict[int, tuple[tuple[np.int64, np.int64], tuple[np.int64, np.int64]]] = {}  # by overtaking event
-    receivers = columns.node[receipts]
-    for receiver in np.flatnonzero(np.bincount(receivers)):
-        to_it = receivers == receiver
-        mine = sends[to_it]
-        got = receipts[to_it]
-        senders = columns.node[mine]
-        for sender in np.flatnonzero(np.bincount(senders)):
-            chosen = np.flatnonzero(senders == sender)
-            chosen = chosen[np.argsort(mine[chosen], kind="stable")]
-            numbers = mine[chosen] - columns.starts[sender] + 1
-            latest = np.maximum.accumulate(got[chosen])
-            # A send is in its own past, which is harmless: its delivery is not later than itself.
-            before = np.searchsorted(numbers, order.known[mine, sender], "right") - 1
-            wrong = np.flatnonzero((before >= 0) & (latest[before] > got))
-            if len(wrong):
-                second = int(wrong[np.argmin(columns.index[got[wrong]])])
-                first = int(chosen[np.flatnonzero(got[chosen] == latest[before[second]])[0]])
-                violations[int(columns.index[got[second]])] = (mine[first], got[first]), (mine[second], got[second])
-    return _overtaken(columns, NOT_CAUSAL, *violations[min(violations)]) if violations else None
-
-
-def _overtaken(
-    columns: Columns, kind: str, first: tuple["np.int64", "np.int64"], second: tuple["np.int64", "np.int64"]
-) -> Fault:
-    """Report that the second message was sent after the first but received before it."""
-    sent, got = (columns.event(int(row)) for row in first)
-    sent_later, got_first = (columns.event(int(row)) for row in second)
-    reason = f"{placed(got_first)} before {placed(got)}, although {sent_later.place} was sent after {sent.place}"
-    core = (
-        witness(got_first, "overtakes"),
-        witness(got, "overtaken"),
-        witness(sent, "sent first"),
-        witness(sent_later, "sent later"),
-    )
-    return Fault(kind, reason, core)
+def _sources_of_order(
+    trace: Trace, columns: Columns, order: HappensBefore | NoOrder
+) -> Iterator[tuple[str, Callable[[Numbers, Numbers], Marks]]]:
+    """Yield the name of each source that is certain, and its elementwise test of whether one event precedes another."""
+    if trace.header.order != "per-node" and header_value(trace.header, "sort") is None:
+        yield "the order of the file", np.less
+    if isinstance(order, HappensBefore):
+        yield "happens-before", order.before_all
+    if (timed := has_declared_error(trace)).any():
+        times = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
+        yield (
+            "their timestamps",
+            lambda first, second: times.latest[columns.row[first]] < times.earliest[columns.row[second]],
+        )

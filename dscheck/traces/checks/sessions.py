@@ -116,7 +116,7 @@ def _edges(operations: Sequence[Operation]) -> list[_Edge]:
         kind, value = _use(current)
         seen = earlier.setdefault(current.process, {})
         for (before, older), operation in seen.items():
-            if older != value:
+            if older != value or (before, kind) == ("read", "write"):  # A value cannot be read before its only write.
                 requirements.append(_Edge(_GUARANTEE[before, kind], operation, current, older, value))
         if current.outcome != "ok":
             continue  # It may take effect after later operations, or never.
@@ -170,7 +170,11 @@ def _contradiction(key: Hashable, cycle: Sequence[_Edge], keys: int) -> TraceFin
         f"than {format_value(edge.older)} ({edge.guarantee})"
         for edge in cycle[:6]
     ]
-    if len(cycle) == 1:
+    if cycle[0].older == cycle[0].newer:
+        read, write = (describe_with_location(end) for end in (cycle[0].earlier, cycle[0].later))
+        opening = f"{key_prefix(key)}{names[0]} is violated: {read} returned the value of its own later {write}."
+        lines = []
+    elif len(cycle) == 1:
         first = format_value(cycle[0].newer)
         opening = f"{key_prefix(key)}{names[0]} is violated: the initial value {first} is older than all others."
     else:

@@ -28,7 +28,7 @@ from dscheck.traces.linearizability.objects.object_type import (
     spellings,
 )
 from dscheck.traces.linearizability.objects.spec_actions import SpecAction, actions_of, initial_states_of
-from dscheck.traces.recorded_values import Truth, text_of
+from dscheck.traces.recorded_values import Truth, frozen, text_of
 from dscheck.traces.typed_values import TypedValues
 
 KEY = "key"
@@ -37,14 +37,42 @@ _NUMBER_AT_END = re.compile(r"\D*(\d+)\W*")
 
 
 class _Numbered:
-    """Matches the clients of a history to processes by the number at the end of their names."""
+    """Matches the clients of one history to processes by the number at the end of their names."""
+
+    def __init__(self) -> None:
+        self.typed = TypedValues(self)
+        self._callers: dict[tuple[Domain, Value], str] = {}
+        self._names: dict[int, tuple[str, str]] = {}  # the first name with each number, and the rest of that name
 
     def is_process(self, recorded: Any, process: str, index: int) -> bool:
-        """Match `Client[2]`, `client-2` and `2` by index, and a singleton process by name."""
-        return recorded == process or _number_of(recorded) == index
+        """Match `Client[2]`, `client-2` and `2` by index, and a singleton process by name.
+
+        Raises:
+            ValueError: another client has the same number.
+        """
+        if recorded == process:
+            return True
+        if _number_of(recorded) != index:
+            return False
+        stem = "".join(filter(str.isalpha, str(recorded))).casefold()
+        if stem and stem != process.casefold():
+            first, its_stem = self._names.setdefault(index, (recorded, stem))
+            if its_stem != stem:
+                raise ValueError(_same_number(first, recorded, index))
+        return True
+
+    def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
+        """Raise `ValueError` if another client has become the same `caller`."""
+        first = self._callers.setdefault((_inner(domain), caller), operation.process)
+        if first != operation.process:
+            raise ValueError(f"{operation.invoked}: {_same_number(first, operation.process, caller)}")
 
 
-_RECORDED = TypedValues(_Numbered())
+def _same_number(first: str, second: str, number: Value) -> str:
+    return (
+        f"{first} and {second} are different clients, but the spec would take both for number {number}. Give each "
+        "client its own number, for example with --mapping"
+    )
 
 
 @record
@@ -78,6 +106,7 @@ class SpecObjects:
     def object(self, words: Mapping[str, str]) -> ObjectType:
         """Build the specification for one history. `words` maps recorded operation names to actions."""
         named = spellings(self._actions, words)
+        clients = _Numbered()
         outside: list[Failed] = []
         keyed = any(each.name == KEY for action in self._actions.values() for each in action.parameters)
 
@@ -98,7 +127,7 @@ class SpecObjects:
             initial=self._initial,
             step=step,
             keeps_state=self._keeps_state,
-            call=lambda operation, _: _call(named[operation.function.lower()], operation),
+            call=lambda operation, _: _call(named[operation.function.lower()], operation, clients),
             checks_result=lambda operation, _: _checks_result(named[operation.function.lower()], operation),
             part=(lambda _: None) if keyed else by_key,
             finite=all(isinstance(_inner(domain), Bool | Int | Enum | Id) for domain in self._domains),
@@ -132,7 +161,7 @@ class SpecObjects:
         name = self._slots[slot]
         if name not in given:
             return value
-        matches = _RECORDED.values(given[name], self._domains[slot])
+        matches = _Numbered().typed.values(given[name], self._domains[slot])
         if matches is None or len(matches) != 1:
             raise invalid_initial_value(start, self._system.protocol, f"a value of the type of `{name}`")
         return matches[0]
@@ -148,9 +177,25 @@ class SpecObjects:
         return ", ".join(texts) if texts else "the object has no state"
 
 
-def _call(action: SpecAction, operation: Operation) -> Call | None:
-    arguments = tuple(_argument(action, parameter, operation) for parameter in action.parameters)
-    return Call(action.name, arguments, _result(action, operation))
+def _call(action: SpecAction, operation: Operation, clients: _Numbered) -> Call | None:
+    _require_no_surplus_argument(action, operation)
+    arguments = tuple(_argument(action, parameter, operation, clients) for parameter in action.parameters)
+    return Call(action.name, arguments, _result(action, operation, clients))
+
+
+def _require_no_surplus_argument(action: SpecAction, operation: Operation) -> None:
+    """Raise `ValueError` if no parameter would receive the recorded argument, or one of its named parts."""
+    names = [parameter.name for parameter in action.parameters if parameter.name not in (KEY, CALLER)]
+    recorded = operation.argument
+    if isinstance(recorded, Mapping) and any(name in recorded for name in names):
+        surplus = not set(recorded) <= set(names)
+    else:
+        surplus = not names and recorded is not None and recorded != () and recorded != frozen({})
+    if surplus:
+        raise ValueError(
+            f"{operation.invoked}: {action.name} takes {', '.join(names) or 'no argument'}, not {text_of(recorded)}. "
+            "Add a parameter to the action, or do not record the argument"
+        )
 
 
 def _checks_result(action: SpecAction, operation: Operation) -> bool:
@@ -158,7 +203,7 @@ def _checks_result(action: SpecAction, operation: Operation) -> bool:
     return action.result is None or operation.result is not None or isinstance(action.result.domain, Bool | Optional)
 
 
-def _argument(action: SpecAction, parameter: Parameter, operation: Operation) -> Value:
+def _argument(action: SpecAction, parameter: Parameter, operation: Operation, clients: _Numbered) -> Value:
     """Return the value of one parameter.
 
     Raises:
@@ -169,7 +214,8 @@ def _argument(action: SpecAction, parameter: Parameter, operation: Operation) ->
     if parameter.name == KEY:
         recorded = operation.key
     elif parameter.name == CALLER:
-        recorded = _number_of(operation.process) if isinstance(_inner(parameter.domain), Int) else operation.process
+        number = _number_of(operation.process) if isinstance(_inner(parameter.domain), Int) else None
+        recorded = operation.process if number is None else number
     elif isinstance(recorded, Mapping):
         recorded = recorded.get(parameter.name, recorded)
     elif len(positional) > 1:
@@ -177,15 +223,17 @@ def _argument(action: SpecAction, parameter: Parameter, operation: Operation) ->
             names = ", ".join(other.name for other in positional)
             raise ValueError(f"{operation.invoked}: {action.name} takes {names}, not {text_of(operation.argument)}")
         recorded = recorded[positional.index(parameter)]
-    matches = _RECORDED.values(recorded, parameter.domain)
+    matches = clients.typed.values(recorded, parameter.domain)
     if matches is None or len(matches) != 1:
         raise ValueError(
             f"{operation.invoked}: {text_of(recorded)} is not a valid `{parameter.name}` of {action.name} in the spec"
         )
+    if parameter.name == CALLER:
+        clients.require_one_client(operation, parameter.domain, matches[0])
     return matches[0]
 
 
-def _result(action: SpecAction, operation: Operation) -> Hashable:
+def _result(action: SpecAction, operation: Operation, clients: _Numbered) -> Hashable:
     """Return the spec values that match the recorded result, or `Unknown.RESULT` if it is unconstrained.
 
     Raises:
@@ -206,7 +254,7 @@ def _result(action: SpecAction, operation: Operation) -> Hashable:
         return (True,)  # An acknowledgement means success.
     if recorded is None and not isinstance(domain, Optional):
         return Unknown.RESULT
-    matches = _RECORDED.values(recorded, domain)
+    matches = clients.typed.values(recorded, domain)
     if matches is None:
         raise ValueError(f"{operation.completed}: {text_of(recorded)} matches too many results of {action.name}")
     return matches

@@ -1,0 +1,130 @@
+"""FIFO and causal order of deliveries.
+
+FIFO order means that messages between two nodes arrive in the order in which they were sent. Causal order means
+that a node receives two messages in the happens-before order of their sends. Only the first delivery of a message at
+a node counts. Of a retransmitted message, any copy may have arrived, because the others may have been lost.
+
+A. Schiper, J. Eggli, A. Sandoz: A new algorithm to implement causal ordering. WDAG 1989.
+"""
+
+from bisect import bisect_left
+
+from dscheck.traces.arrays import np
+from dscheck.traces.causality.columns import Columns
+from dscheck.traces.causality.happens_before import HappensBefore, message_cycle
+from dscheck.traces.causality.messages import Matching, SendOf
+from dscheck.traces.event_descriptions import placed, witness
+from dscheck.traces.finding import Fault
+
+NOT_FIFO = "not in FIFO order"
+NOT_CAUSAL = "not in causal order"
+
+
+def first_deliveries(matching: Matching) -> SendOf:
+    """Return the first delivery of each message whose sender is known, with the first copy that was sent."""
+    edges = matching.edges()
+    return edges.selected(np.flatnonzero(~np.isin(edges.deliveries, [second for _, second in matching.again])))
+
+
+def with_last_copies(matching: Matching, messages: SendOf) -> SendOf:
+    """Replace the send of each retransmitted message by its last copy."""
+    return SendOf.of({got: matching.candidates.get(got, (sent,))[-1] for got, sent in messages.items()})
+
+
+def fifo_fault(columns: Columns, matching: Matching, messages: SendOf) -> tuple[Fault | None, SendOf]:
+    """Find a violation of FIFO order, whichever copies arrived.
+
+    Returns:
+        The violation, if any, and `messages` with the earliest copies that FIFO order allows.
+    """
+    fault = _overtaking_on_channel(columns, messages)
+    if fault is None or not matching.candidates:
+        return fault, messages
+    chosen = _earliest_copies_in_order(columns, matching, messages)
+    if (remaining := _overtaking_on_channel(columns, chosen)) is not None:
+        return remaining, messages
+    # No earlier copies are in order, and later ones only add to a causal cycle.
+    return (None, chosen) if message_cycle(columns, chosen) is None else (fault, messages)
+
+
+def _earliest_copies_in_order(columns: Columns, matching: Matching, messages: SendOf) -> SendOf:
+    """Give each delivery the first copy after that of the previous delivery on its channel, or else the last copy."""
+    row = columns.row.tolist()
+    node = columns.node.tolist()
+    latest: dict[tuple[int, int], int] = {}
+    chosen = {}
+    for got in sorted(messages, key=row.__getitem__):
+        copies = matching.candidates.get(got, (messages[got],))
+        channel = node[row[copies[0]]], node[row[got]]
+        at = bisect_left(copies, latest.get(channel, 0), key=row.__getitem__)
+        chosen[got] = copies[min(at, len(copies) - 1)]
+        latest[channel] = row[chosen[got]]
+    return SendOf.of({got: chosen[got] for got in messages})
+
+
+def _overtaking_on_channel(columns: Columns, messages: SendOf) -> Fault | None:
+    sends = columns.row[messages.sends]
+    receipts = columns.row[messages.deliveries]
+    # Rows are in program order, so this sorts the messages of each channel by their sends.
+    order = np.lexsort((sends, columns.node[receipts]))
+    sends = sends[order]
+    receipts = receipts[order]
+    same = (columns.node[sends][1:] == columns.node[sends][:-1]) & (
+        columns.node[receipts][1:] == columns.node[receipts][:-1]
+    )
+    overtaken = np.flatnonzero(same & (receipts[1:] < receipts[:-1]) & (sends[1:] > sends[:-1]))
+    if not len(overtaken):
+        return None
+    at = int(overtaken[np.argmin(columns.index[receipts[overtaken + 1]])])
+    return _overtaken(columns, NOT_FIFO, (sends[at], receipts[at]), (sends[at + 1], receipts[at + 1]))
+
+
+def causal_fault(order: HappensBefore, messages: SendOf, last_copies: SendOf | None = None) -> Fault | None:
+    """Find a message that is delivered before another one whose send is in its causal past.
+
+    Args:
+        messages: the first deliveries and their sends.
+        last_copies: the same deliveries with the last copies of their sends. If given, a message counts as overtaken
+            only if all its copies were sent earlier.
+    """
+    columns = order.columns
+    sends = columns.row[messages.sends]
+    last_sends = sends if last_copies is None else columns.row[last_copies.sends]
+    receipts = columns.row[messages.deliveries]
+    violations: dict[int, tuple[tuple[np.int64, np.int64], tuple[np.int64, np.int64]]] = {}  # by overtaking event
+    receivers = columns.node[receipts]
+    for receiver in np.flatnonzero(np.bincount(receivers)):
+        to_it = receivers == receiver
+        mine = sends[to_it]
+        last = last_sends[to_it]
+        got = receipts[to_it]
+        senders = columns.node[mine]
+        for sender in np.flatnonzero(np.bincount(senders)):
+            chosen = np.flatnonzero(senders == sender)
+            chosen = chosen[np.argsort(last[chosen], kind="stable")]
+            numbers = last[chosen] - columns.starts[sender] + 1
+            latest = np.maximum.accumulate(got[chosen])
+            # A send is in its own past, which is harmless: its delivery is not later than itself.
+            before = np.searchsorted(numbers, order.known[mine, sender], "right") - 1
+            wrong = np.flatnonzero((before >= 0) & (latest[before] > got))
+            if len(wrong):
+                second = int(wrong[np.argmin(columns.index[got[wrong]])])
+                first = int(chosen[np.flatnonzero(got[chosen] == latest[before[second]])[0]])
+                violations[int(columns.index[got[second]])] = (last[first], got[first]), (mine[second], got[second])
+    return _overtaken(columns, NOT_CAUSAL, *violations[min(violations)]) if violations else None
+
+
+def _overtaken(
+    columns: Columns, kind: str, first: tuple["np.int64", "np.int64"], second: tuple["np.int64", "np.int64"]
+) -> Fault:
+    """Report that the second message was sent after the first but received before it."""
+    sent, got = (columns.event(int(row)) for row in first)
+    sent_later, got_first = (columns.event(int(row)) for row in second)
+    reason = f"{placed(got_first)} before {placed(got)}, although {sent_later.place} was sent after {sent.place}"
+    core = (
+        witness(got_first, "overtakes"),
+        witness(got, "overtaken"),
+        witness(sent, "sent first"),
+        witness(sent_later, "sent later"),
+    )
+    return Fault(kind, reason, core)
