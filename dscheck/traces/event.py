@@ -15,6 +15,12 @@ OrderKind = Literal["total", "causal", "per-node"]
 ORDERS: tuple[OrderKind, ...] = get_args(OrderKind)
 Dot = tuple[str, int]
 EVERYWHERE = "system"  # the node of an event that records a global state without saying which process acted
+RESIGNED = "resigned"  # the role that marks the very moment at which a node stops leading
+# Fields of `Event.other` that stand for `group`, best first.
+GROUP_SYNONYMS = (
+    "group_id", "groupId", "raft_group", "shard", "shard_id", "shardId", "shardID", "partition", "partition_id",
+    "partitionId", "range", "range_id", "rangeId", "rangeID", "region_id", "tablet", "tablet_id",
+)  # fmt: skip
 
 
 @record
@@ -67,6 +73,7 @@ class Event:
         role: the role of the node after the event, such as `leader`.
         place: the source location.
         other: all remaining fields of the record, unchanged.
+        group: identifies the election that `role` and `term` belong to, if there are several.
     """
 
     node: str
@@ -97,6 +104,7 @@ class Event:
     role: str | None = None
     place: Place = Place("-", 0)
     other: Mapping[str, Any] = field(default_factory=dict)
+    group: Any = None
 
 
 NOTHING: Mapping[str, Any] = {}  # All events share this empty mapping.

@@ -73,6 +73,8 @@ def _verb_phrase(event: Event) -> str:
         of = f" {shortened(event.key)}" if event.key is not None else ""
         kind = f"{event.kind} " if event.kind != "internal" else ""
         return f"{kind}{event.function}{of}" + (f" {shortened(event.value)}" if event.value is not None else "")
+    if event.term is not None:
+        return f"is in term {event.term}"
     return f"event {event.seq}" + (f" ({event.kind})" if event.kind != "internal" else "")
 
 

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, overload
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
-from dscheck.traces.event import Event, Place, draft, finished
+from dscheck.traces.event import GROUP_SYNONYMS, Event, Place, draft, finished
 from dscheck.traces.recorded_values import SCALAR_TYPES, exact_number
 
 PACKED_FROM = 50_000
@@ -26,7 +26,12 @@ MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside
 CHECKED_VARIABLES = {"lock": "lock", "hold": "holds", "role": "role", "term": "term"}
 RESULT_FIELDS = ("result", "ret", "output", "response")  # where a log may put a result that belongs in `value`
 REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in which a store numbers its updates
-CHECKED_OTHER_FIELDS = (*RESULT_FIELDS, *REVISION_FIELDS, "observes")  # what checks without a spec read of `other`
+CHECKED_OTHER_FIELDS = (
+    *RESULT_FIELDS,
+    *GROUP_SYNONYMS,
+    *REVISION_FIELDS,
+    "observes",
+)  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {"variables": tuple(CHECKED_VARIABLES), "other": CHECKED_OTHER_FIELDS}
 _GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
 _BATCH_SIZE = 4096

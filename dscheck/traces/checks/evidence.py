@@ -49,6 +49,13 @@ def _having(attribute: str) -> _Selector:
     return lambda events: marks_of(events, attribute)
 
 
+def _in_trace_with_roles(events: Sequence[Event]) -> Marks:
+    """Select all events if any has a role, since a node may record its terms and its roles separately."""
+    roles = marks_of(events, "role")
+    selected: Marks = roles | roles.any()
+    return selected
+
+
 def _by_clients(events: Sequence[Event]) -> Marks:
     return ~at_nodes(events, (FAULT_INJECTOR, f":{FAULT_INJECTOR}"))
 
@@ -124,7 +131,7 @@ _FIELD_PAIRS = (
     ),
     _FieldPair((mutual_exclusion.CHECK,), "`lock`", _having("lock"), "`hold`", _having("holds"), "note"),
     _FieldPair((mutual_exclusion.CHECK,), "`hold`", _having("holds"), "`lock`", _having("lock"), "unknown"),
-    _FieldPair((single_leader.CHECK,), "`term`", _having("term"), "`role`", _having("role"), "nothing"),
+    _FieldPair((single_leader.CHECK,), "`term`", _having("term"), "`role`", _in_trace_with_roles, "nothing"),
     _FieldPair((clock_bounds.CHECK,), "`ts_err`", _having("time_error"), "`ts`", _having("time"), "note"),
 )
 

@@ -2,6 +2,8 @@
 
 import re
 
+from dscheck.traces.event import RESIGNED
+
 LEADER_WORDS = ("leader", "leading", "master", "primary")
 _NEGATIONS = (
     "no", "non", "not", "pre", "ex", "former", "lost", "stopped", "standby", "backup", "deputy", "candidate",
@@ -34,3 +36,8 @@ def is_leader(role: str) -> bool | None:
         return False
     is_waiting = not set(words).isdisjoint(("for", "to", "of", "from", "without", "wait", "waiting", "awaiting"))
     return True if letters.endswith(LEADER_WORDS) and not is_waiting else None
+
+
+def is_resignation(role: str) -> bool:
+    """Return whether a role marks the very moment at which a node stops leading."""
+    return role.strip().lower() == RESIGNED

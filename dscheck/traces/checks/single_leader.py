@@ -1,47 +1,64 @@
-"""The single-leader check: at most one leader per term or, if no terms are recorded, at a time."""
+"""The single-leader check: in each group, at most one leader per term or, if no terms are recorded, at a time."""
 
 import shlex
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
+from itertools import pairwise
 
-from dscheck.traces.causality.columns import Columns, columns_of
-from dscheck.traces.causality.happens_before import happens_before
-from dscheck.traces.checks.roles import is_leader
-from dscheck.traces.event import NOTHING, Event, Trace
-from dscheck.traces.event_descriptions import counted, listed, placed, witness
-from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.checks.elections import Election, Leadership, Status, elections_in, statuses_in
+from dscheck.traces.checks.roles import is_leader, is_resignation
+from dscheck.traces.event import NOTHING, RESIGNED, Trace
+from dscheck.traces.event_descriptions import counted, listed, placed, shortened, witness
+from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, exclusion
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
-from dscheck.traces.packed_events import marks_of
+from dscheck.traces.formats.header_fields import header_value
 
 CHECK = "single-leader"
 TWO_LEADERS = "two leaders of a term"
 TERM_FALLS = "term goes backwards"
 
+_MISSING_FIELD = "missing field"
+_WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
+_MAX_DESCRIBED = 5
+_MAX_IN_DATA = 100
+
 
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
-    """Check the leaders of a trace. An event with a `role` sets the role of its node.
+    """Check the leaders of a trace. An event with a `role` sets the role of its node in its group.
 
-    Leaders of different terms may overlap, because a deposed leader may not know it yet. The term of a node must
-    never decrease.
+    Leaders of different terms may overlap, because a deposed leader may not know it yet. The term of a node in a group
+    must never decrease.
 
     Args:
         trace: the trace to check.
         words: replacement names for roles, by their recorded names in lower case.
     """
-    roles = Counter(trace.events[index].role or "" for index in marks_of(trace.events, "role").nonzero()[0].tolist())
-    if not roles:
-        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles")
-    columns = columns_of(trace)
+    statuses = statuses_in(trace)
+    roles = Counter(status.role for status in statuses if status.role is not None)
     leads = {role: is_leader(words.get(role.strip().lstrip(":").lower(), role)) for role in sorted(roles)}
-    terms = _leaderships(columns, {role for role in roles if leads[role]})
-    result = _term_falls(columns) or _two_of_a_term(trace, terms)
-    if result is None and len({section.node for section in terms.get(None, [])}) > 1:
-        result = exclusion(trace, terms[None], happens_before(trace))
-    sections = [section for group in terms.values() for section in group]
-    counts = {"leaderships": len(sections), "terms": len([term for term in terms if term is not None])}
-    if result is None:
-        result = Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, _describe_leaders(terms) + _other_roles(leads))
+    checker = _Checker(trace, statuses, {role for role in roles if leads[role]})
+    result = checker.result()
+    if not roles and result.outcome is not TraceOutcome.REJECTED:
+        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles")
+    omissions = (*_role_omissions(leads, checker.elections), *checker.omissions())
+    others = [role for role, verdict in leads.items() if not verdict]
+    if result.outcome is TraceOutcome.ACCEPTED and others:
+        result = replace(result, reason=f"{result.reason}; other roles: {listed(others)}")
+    leaders = dict.fromkeys(
+        (election.group, leadership.term, leadership.node)
+        for election in checker.elections
+        for leadership in election.leaderships
+    )
+    counts = {
+        "leaderships": sum(len(election.leaderships) for election in checker.elections),
+        "terms": len({(group, term) for group, term, _ in leaders if term is not None}),
+    }
+    data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
     return TraceFinding(
         CHECK,
         result.outcome,
@@ -49,15 +66,13 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         events=result.core,
         core=result.core,
         kind=result.kind,
-        counts=counts,
-        data={"leaders": [{"term": t, "node": n} for t in terms for n in sorted({s.node for s in terms[t]})][:100]},
-        evidence=Evidence(roles.total(), tuple(leads), tuple(_omissions(trace, leads, terms))),
+        counts=counts | ({"groups": len(checker.groups)} if checker.by_group else {}),
+        data={"leaders": data[:_MAX_IN_DATA]},
+        evidence=Evidence(roles.total(), tuple(leads), omissions),
     )
 
 
-def _omissions(
-    trace: Trace, leads: Mapping[str, bool | None], terms: Mapping[int | None, list[Section]]
-) -> Iterator[Omission]:
+def _role_omissions(leads: Mapping[str, bool | None], elections: Sequence[Election]) -> Iterator[Omission]:
     unclear = [role for role, verdict in leads.items() if verdict is None]
     if unclear:
         role = shlex.quote(unclear[0].strip())
@@ -66,99 +81,196 @@ def _omissions(
             f"It is unclear whether these roles denote a leader: {listed(unclear)}.",
             f"Pass --word {role}=leader or --word {role}=follower.",
         )
-    elif not terms:
+    elif not any(election.leaderships for election in elections):
         yield Omission(
             "no leader",
             f"No role was recognised as a leader (seen: {listed(list(leads))}).",
             "If one of them is, pass --word ROLE=leader. Otherwise include the log of the leader.",
         )
-    with_term = {section.node for term, sections in terms.items() if term is not None for section in sections}
-    without_term = next((section for section in terms.get(None, ()) if with_term - {section.node}), None)
-    if without_term is not None:
-        yield Omission(
-            "missing field",
-            f"{placed(trace.events[_begins(without_term)])} without a term, but other leaders have one.",
-            "Record `term` for every leader, so that they can be compared.",
-        )
 
 
-def _other_roles(leads: Mapping[str, bool | None]) -> str:
-    others = [role for role, verdict in leads.items() if not verdict]
-    return f"; other roles: {listed(others)}" if others else ""
+class _Checker:
+    """Applies the rules to each election of a trace.
 
+    Attributes:
+        groups: the distinct groups that the events name.
+        by_group: there are several. Otherwise the events without a group belong to the only election.
+    """
 
-def _leaderships(columns: Columns, leading: Collection[str]) -> dict[int | None, list[Section]]:
-    """Return the periods of leadership by term. A role without a term belongs to the node's last recorded term."""
-    sections: dict[int | None, list[Section]] = {}
-    node: str | None = None
-    since: int | None = None
-    term: int | None = None  # the term of the current leadership
-    last_term: int | None = None  # the last term that the node recorded
-    for index in columns.index.tolist():
-        event = columns.events[index]
-        changed = event.node != node
-        last_term = event.term if changed or event.term is not None else last_term
-        if not changed and event.role is None:
-            continue
-        leads = event.role is not None and event.role in leading
-        if since is not None and node is not None and (changed or not leads or last_term != term):
-            sections.setdefault(term, []).append(Section(node, since, None if changed else index))
-            since = None
-        if leads and since is None:
-            since = index
-            term = last_term
-        node = event.node
-    if since is not None and node is not None:
-        sections.setdefault(term, []).append(Section(node, since, None))
-    return sections
+    def __init__(self, trace: Trace, statuses: Sequence[Status], leading: Collection[str]) -> None:
+        self._trace = trace
+        self._statuses = statuses
+        self._leading = leading
+        self._crashes = bool(header_value(trace.header, "crashes"))
+        self._synonym = next((status.synonym for status in statuses if status.synonym), "")
+        self.groups = {status.group for status in statuses if status.group is not None}
+        self.by_group = len(self.groups) > 1
+        self.elections = elections_in(statuses, leading, by_group=self.by_group)
+        # Events without a group may belong to different groups, so they cannot refute each other.
+        self._ungrouped = next((each for each in self.elections if self.by_group and each.group is None), None)
+        self._checked = [election for election in self.elections if election is not self._ungrouped]
 
+    @cached_property
+    def _order(self) -> HappensBefore | NoOrder:
+        return happens_before(self._trace)
 
-def _two_of_a_term(trace: Trace, terms: Mapping[int | None, list[Section]]) -> Exclusion | None:
-    second: dict[int, tuple[int, int | None]] = {}  # the first leader's event and the term, by the second's event
-    for term, sections in terms.items():
-        first, *others = sorted(sections, key=_begins)
-        other = next((section for section in others if section.node != first.node), None)
-        if term is not None and other is not None:
-            second[_begins(other)] = _begins(first), term
-    if second:
-        at = min(second)
-        one = trace.events[second[at][0]]
-        two = trace.events[at]
-        term = second[at][1]
-        reason = f"term {term} has two leaders: {one.node} ({one.place}) and {two.node} ({two.place})"
-        core = (witness(two, f"leads term {term}"), witness(one, f"leads term {term}"))
-        return Exclusion(TraceOutcome.REJECTED, TWO_LEADERS, reason, core)
-    return None
+    @cached_property
+    def _last_events(self) -> dict[str, int]:
+        columns = columns_of(self._trace)
+        rows = zip(columns.nodes, pairwise(columns.starts.tolist()), strict=True)
+        return {node: int(columns.index[end - 1]) for node, (start, end) in rows if start < end}
 
+    def result(self) -> Exclusion:
+        """Return the worst result of all elections, or an acceptance that says what was tested."""
+        results = [(result, election) for election in self._checked if (result := self._result_of(election))]
+        if not results:
+            return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, self._summary(""))
+        worst, election = min(results, key=lambda pair: (_WORST_FIRST.index(pair[0].outcome), pair[0].at))
+        if self.by_group:
+            worst = replace(worst, reason=f"{self._name(election)}: {worst.reason}")
+        return replace(worst, reason=self._summary(worst.reason)) if worst.outcome is TraceOutcome.ACCEPTED else worst
 
-def _begins(section: Section) -> int:
-    return section.start or 0
+    def _name(self, election: Election) -> str:
+        return f"{self._synonym or 'group'} {shortened(election.group)}"
 
+    def _result_of(self, election: Election) -> Exclusion | None:
+        """Return a violation, or the comparison of the leaders without a term; None if there is neither."""
+        return self._falling_term(election) or self._two_leaders(election) or self._overlap(election)
 
-def _term_falls(columns: Columns) -> Exclusion | None:
-    last: Event | None = None
-    fell: dict[int, tuple[Event, Event]] = {}
-    for index in columns.index.tolist():
-        event = columns.events[index]
-        if event.role is None or event.term is None:
-            continue
-        if last is not None and last.node == event.node and last.term is not None and event.term < last.term:
-            fell[index] = event, last
-        last = event
-    if not fell:
+    def _falling_term(self, election: Election) -> Exclusion | None:
+        if not election.falls:
+            return None
+        before, after = min(election.falls, key=lambda pair: pair[1].at)
+        earlier = self._trace.events[before.at]
+        event = self._trace.events[after.at]
+        reason = f"{placed(event)}, but it was in term {earlier.term} before ({earlier.place})"
+        core = (witness(event, f"term {event.term}"), witness(earlier, f"term {earlier.term}"))
+        return Exclusion(TraceOutcome.REJECTED, TERM_FALLS, reason, core, after.at)
+
+    def _two_leaders(self, election: Election) -> Exclusion | None:
+        first_of_term: dict[int | None, Leadership] = {}
+        for second in sorted(election.leaderships, key=lambda leadership: leadership.start):
+            first = first_of_term.setdefault(second.term, second)
+            if second.term is not None and first.node != second.node:
+                one = self._trace.events[first.start]
+                two = self._trace.events[second.start]
+                reason = f"term {second.term} has two leaders: {one.node} ({one.place}) and {two.node} ({two.place})"
+                core = (witness(two, f"leads term {second.term}"), witness(one, f"leads term {second.term}"))
+                return Exclusion(TraceOutcome.REJECTED, TWO_LEADERS, reason, core, second.start)
         return None
-    event, last = fell[min(fell)]
-    reason = f"{placed(event)}, but it was in term {last.term} before ({last.place})"
-    core = (witness(event, f"term {event.term}"), witness(last, f"term {last.term}"))
-    return Exclusion(TraceOutcome.REJECTED, TERM_FALLS, reason, core)
 
+    def _overlap(self, election: Election) -> Exclusion | None:
+        """Check the leaderships without a term like the sections of a lock."""
+        leaderships = [leadership for leadership in election.leaderships if leadership.term is None]
+        if len({leadership.node for leadership in leaderships}) < 2:
+            return None
+        result = exclusion(self._trace, [self._section(leadership) for leadership in leaderships], self._order)
+        if result.outcome is not TraceOutcome.ACCEPTED or not self._crashes:
+            return result
+        # Silence is evidence of a crash only if the node had been repeating its role.
+        for leadership, successor in pairwise(self._in_succession(leaderships)):
+            is_single_event = leadership.start == leadership.confirmed
+            if is_single_event and not self._resigns(leadership) and leadership.node != successor.node:
+                one = self._trace.events[leadership.start]
+                two = self._trace.events[successor.start]
+                reason = (
+                    f"{placed(one)}, and neither repeats that role nor resigns; then {placed(two)}. The trace does not "
+                    f"show whether {one.node} had crashed. Log each renewal of a leadership, or its end as `{RESIGNED}`"
+                )
+                core = (witness(two, "next leader"), witness(one, "may still lead"))
+                return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core, successor.start)
+        return result
 
-def _describe_leaders(terms: Mapping[int | None, list[Section]]) -> str:
-    if not terms:
-        return "no node is ever a leader"
-    named = [(term, sections[0].node) for term, sections in terms.items() if term is not None]
-    if not named:
-        return f"only {terms[None][0].node} is ever a leader"
-    shown = ", ".join(f"{node} of term {term}" for term, node in sorted(named)[:5])
-    each = "" if len(named) == 1 else " each"
-    return f"{counted(len(named), 'term')} with one leader{each}: {shown}" + (", …" if len(named) > 5 else "")
+    def _resigns(self, leadership: Leadership) -> bool:
+        return leadership.end is not None and is_resignation(self._trace.events[leadership.end].role or "")
+
+    def _section(self, leadership: Leadership) -> Section:
+        """Return the period in which a node is known to lead."""
+        end = leadership.end
+        if self._crashes and not self._resigns(leadership):
+            # The next role may be that of a restarted process. Without one, the node leads as long as it logs.
+            end = self._last_events[leadership.node] if end is None else leadership.confirmed
+        return Section(leadership.node, leadership.start, end)
+
+    def _in_succession(self, leaderships: Sequence[Leadership]) -> list[Leadership]:
+        """Sort leaderships that do not conflict."""
+        events = self._trace.events
+        return sorted(leaderships, key=lambda each: (each.term or 0, events[each.start].time or 0, each.start))
+
+    def _summary(self, comparison: str) -> str:
+        """Describe an accepted trace. `comparison` describes an election without terms, if there is one."""
+        successions = [self._in_succession(election.leaderships) for election in self._checked]
+        changes = sum(one.node != two.node for succession in successions for one, two in pairwise(succession))
+        terms = {
+            f"{each.node} of term {each.term}" + (f" in {self._name(election)}" if self.by_group else ""): None
+            for election, succession in zip(self._checked, successions, strict=True)
+            for each in succession
+            if each.term is not None
+        }
+        parts = [comparison] if comparison else []
+        if terms:
+            shown = ", ".join(list(terms)[:_MAX_DESCRIBED]) + (", …" if len(terms) > _MAX_DESCRIBED else "")
+            parts.append(f"{counted(len(terms), 'term')} with one leader{' each' if len(terms) > 1 else ''}: {shown}")
+        if not parts:
+            nodes = sorted({leadership.node for succession in successions for leadership in succession})
+            several = "only one node is ever the leader of each group"
+            parts.append(several if len(nodes) > 1 else f"only {nodes[0]} is ever a leader" if nodes else "no leader")
+        source = f" (by `{self._synonym}`)" if self._synonym else ""
+        scope = f" in {counted(len(self.groups), 'group')}{source}" if self.by_group else ""
+        parts.append((counted(changes, "change") if changes else "no change") + f" of leader{scope}")
+        if any(election.compared_terms for election in self._checked):
+            parts.append("the term of a node never decreases")
+        if comparison and self._crashes:
+            parts.append("a leader that falls silent is assumed to have crashed")
+        return "; ".join(parts)
+
+    def omissions(self) -> Iterator[Omission]:
+        """Yield the reasons why the absence of a violation does not justify an acceptance."""
+        for find in (self._missing_term, self._unclear_term):
+            if omission := next(filter(None, map(find, self._checked)), None):
+                yield omission
+        if self._ungrouped is not None and (self._ungrouped.leaderships or self._ungrouped.falls):
+            starts = [leadership.start for leadership in self._ungrouped.leaderships]
+            event = self._trace.events[min(starts or [after.at for _, after in self._ungrouped.falls])]
+            reason = f"{placed(event)} without a group, but other events have one."
+            yield Omission(_MISSING_FIELD, reason, f"Record `{self._synonym or 'group'}` with every role and term.")
+        if self._synonym and self.by_group and not self._groups_are_evident():
+            yield Omission(
+                "unclear group",
+                f"The leaders conflict unless each value of `{self._synonym}` has its own election.",
+                f"If it does, pass a mapping file with `group = {self._synonym}`.",
+            )
+        elif (self.by_group or self._crashes) and all(len(election.nodes) < 2 for election in self._checked):
+            reason = "No election has the roles or terms of more than one node, so the trace cannot show a conflict."
+            yield Omission("one node", reason, "Pass the complete logs of all nodes together.")
+
+    def _missing_term(self, election: Election) -> Omission | None:
+        with_term = {leadership.node for leadership in election.leaderships if leadership.term is not None}
+        for leadership in election.leaderships:
+            if leadership.term is None and with_term - {leadership.node}:
+                reason = f"{placed(self._trace.events[leadership.start])} without a term, but other leaders have one."
+                return Omission(_MISSING_FIELD, reason, "Record `term` for every leader, so that they can be compared.")
+        return None
+
+    def _unclear_term(self, election: Election) -> Omission | None:
+        """Find a leader that enters the term of another leader, and does not say that it has stepped down."""
+        leader_of = {leadership.term: leadership.node for leadership in election.leaderships}
+        for leadership in election.leaderships:
+            for status in leadership.later_terms:
+                if leader_of.get(status.term, status.node) != status.node:
+                    reason = (
+                        f"{status.node} is a leader when it enters term {status.term} "
+                        f"({self._trace.events[status.at].place}), which {leader_of[status.term]} leads."
+                    )
+                    return Omission(_MISSING_FIELD, reason, "Record `role` whenever a leader steps down.")
+        return None
+
+    def _groups_are_evident(self) -> bool:
+        """Whether a synonym may be trusted: the verdict does not need it, or nodes and groups meet as replicas do."""
+        led = [election for election in self._checked if election.leaderships]
+        memberships = Counter(node for election in self._checked for node in election.nodes)
+        if all(len(election.nodes) > 1 for election in led) and max(memberships.values()) > 1:
+            return True
+        (whole,) = elections_in(self._statuses, self._leading, by_group=False)
+        result = self._result_of(whole)
+        return result is None or result.outcome is TraceOutcome.ACCEPTED

@@ -11,7 +11,7 @@ from typing import Any
 from dscheck.spelling import closest
 from dscheck.traces.arrays import first_occurrences
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import NOTHING, Dot, Event, EventKind, Place, draft, finished
+from dscheck.traces.event import GROUP_SYNONYMS, NOTHING, Dot, Event, EventKind, Place, draft, finished
 from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.numbering import OPERATION_KINDS, Pairing, numbered
@@ -32,7 +32,7 @@ _LARGEST = (1 << 63) - 1
 _QUOTED_COUNT = re.compile(r"\s*\d{1,19}\s*", re.ASCII)
 _INT = {int}
 _AUXILIARY_FIELDS = frozenset(
-    {"other", "step", "observes", "torn", "message", "revision", "mod_revision", "version", "token"}
+    {"other", "step", "observes", "torn", "message", "revision", "mod_revision", "version", "token", *GROUP_SYNONYMS}
 )
 _MAX_UNREAD_FIELDS = 6
 _LIKELY_MEANT = {
@@ -184,6 +184,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], Any]]] = {
     "hold": ("holds", _bool),
     "term": ("term", _term),
     "role": ("role", _text),
+    "group": ("group", _any),
     "src": ("place", _place),
 }
 
@@ -204,7 +205,7 @@ _TYPED = frozenset(
     {"seq", "args", "vars", "vars_before", "ts", "ts_err", "lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
     | {"hold", "term", "src"}
 )
-_GUESSED = frozenset({"key", "value", "result"})
+_GUESSED = frozenset({"key", "value", "result", "group"})
 _SCALARS = frozenset({"seq", "ts", "ts_err", "lc", "hold", "term"})
 _WHOLE = re.compile(r"-?\d+", re.ASCII)
 # pandas writes an integer column with a missing value as `7.0` or `7,0`. These fields read that as 7.

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from dscheck.traces.event import GROUP_SYNONYMS
 from dscheck.traces.formats.field_mapping import FieldMapping
 from dscheck.traces.formats.log_fields import LEVEL_KEYS, NESTED_FIELDS, TEXT_KEYS, aliases_in
 from dscheck.traces.formats.log_lines import CONTAINER, FILE, LOGGER, TIME
@@ -42,6 +43,8 @@ class GuessedReading:
             for field, key in keys.items():
                 sources[field][key] = None
             read = {*keys.values(), *self._mapping.source_keys, *LEVEL_KEYS, *TEXT_KEYS, *NESTED_FIELDS}
+            if "role" in native or "term" in native:
+                read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
             other = native.get("other", ())
             unread |= {key: None for key in logged if key in other and read.isdisjoint((key, key.lower()))}
         notes = [_describe_sources(sources)] if self._examples else []

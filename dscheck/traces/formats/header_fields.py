@@ -43,6 +43,7 @@ HEADER_FIELDS: dict[str, HeaderField] = {
     "model": HeaderField("text", "the sequential specification: a built-in model or a spec file"),
     "delivery": HeaderField("texts", "the delivery guarantees"),
     "lease": HeaderField("count", "how long a lock is held at most, in the unit of the times"),
+    "crashes": HeaderField("truth", "whether a leader may stop without recording it"),
     "sort": HeaderField("time", "`time`: the events are to be sorted by their times"),
     "expect": HeaderField("text", "what the verdict should be, where the trace is a test"),
     "by": HeaderField("text", "the check that should reject it"),

@@ -1,0 +1,151 @@
+"""Divides the roles and terms of a trace into elections, one per group, and finds the leaderships in each."""
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import field
+from typing import NamedTuple
+
+from dscheck.record import mutable
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.checks.roles import is_resignation
+from dscheck.traces.event import GROUP_SYNONYMS, Event, Trace
+from dscheck.traces.formats.field_mapping import as_text
+from dscheck.traces.packed_events import marks_of
+
+
+class Status(NamedTuple):
+    """An event with a role or a term.
+
+    Attributes:
+        at: the index of the event.
+        synonym: the field that the group was taken from; empty for `group` itself.
+    """
+
+    at: int
+    node: str
+    role: str | None
+    term: int | None
+    group: str | None
+    synonym: str
+
+
+@mutable
+class Leadership:
+    """A period in which a node leads one term, as indices of events.
+
+    Attributes:
+        confirmed: the last event that gives the node a leader's role.
+        end: the event that gives it another role or term.
+        later_terms: terms that the node recorded without a role, and without stepping down afterwards.
+    """
+
+    node: str
+    term: int | None
+    start: int
+    confirmed: int
+    end: int | None = None
+    later_terms: list[Status] = field(default_factory=list)
+
+
+@mutable
+class Election:
+    """The leaderships and terms of one group.
+
+    Attributes:
+        nodes: the nodes that record a role or a term.
+        falls: pairs of consecutive terms of a node, of which the second is smaller.
+        compared_terms: the number of terms that have an earlier term of their node to be compared with.
+    """
+
+    group: str | None
+    nodes: set[str] = field(default_factory=set)
+    leaderships: list[Leadership] = field(default_factory=list)
+    falls: list[tuple[Status, Status]] = field(default_factory=list)
+    compared_terms: int = 0
+
+
+def statuses_in(trace: Trace) -> list[Status]:
+    """Return the events with a role or a term, node by node and in the order of each node."""
+    relevant = marks_of(trace.events, "role") | marks_of(trace.events, "term")
+    if not relevant.any():
+        return []
+    order = columns_of(trace).index
+    events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
+    return [Status(at, event.node, event.role, event.term, *_group_of(event)) for at, event in events]
+
+
+def _group_of(event: Event) -> tuple[str | None, str]:
+    if event.group is not None:
+        return as_text(event.group), ""
+    for name in GROUP_SYNONYMS if event.other else ():
+        if event.other.get(name) is None:
+            continue
+        value = as_text(event.other[name])
+        if name != "partition" or any(map(str.isdecimal, value)):  # `partition=minority` is a network partition
+            return value, name
+    return None, ""
+
+
+def elections_in(statuses: Sequence[Status], leading: Collection[str], *, by_group: bool) -> list[Election]:
+    """Return the election of each group. Events without a group form one of their own.
+
+    Args:
+        statuses: the result of `statuses_in`.
+        leading: the roles that denote a leader.
+        by_group: if false, all events belong to one election.
+    """
+    elections: dict[str | None, Election] = {}
+    node: _Node | None = None
+    for status in statuses:
+        if node is None or node.name != status.node:
+            node = _Node(status.node)
+        group = status.group if by_group else None
+        if group not in elections:
+            elections[group] = Election(group)
+        node.record(status, elections[group], leads=status.role in leading)
+    return list(elections.values())
+
+
+class _Node:
+    """The current term and leadership of one node in each group."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        self._terms: dict[str | None, Status] = {}
+        self._leaderships: dict[str | None, Leadership] = {}
+
+    def record(self, status: Status, election: Election, *, leads: bool) -> None:
+        """Add the node's next event to the election that it belongs to."""
+        group = election.group
+        election.nodes.add(self.name)
+        if status.term is not None:
+            self._record_term(status, status.term, election)
+        # A node may keep one counter for all its groups, as Redis Sentinel does.
+        last = self._terms.get(group) or self._terms.get(None)
+        term = None if last is None else last.term
+        current = self._leaderships.get(group)
+        if status.role is None:
+            if current is not None and current.term != term:
+                current.later_terms.append(status)
+        elif leads and current is not None and current.term == term:
+            current.confirmed = status.at
+        else:
+            for ended in self._pop_leaderships(group, everywhere=group is None and is_resignation(status.role)):
+                ended.end = status.at
+                if not leads:
+                    ended.later_terms.clear()
+            if leads:
+                self._leaderships[group] = Leadership(self.name, term, status.at, status.at)
+                election.leaderships.append(self._leaderships[group])
+
+    def _record_term(self, status: Status, term: int, election: Election) -> None:
+        last = self._terms.get(election.group)
+        if last is not None and last.term is not None:
+            election.compared_terms += 1
+            if term < last.term:
+                election.falls.append((last, status))
+        self._terms[election.group] = status
+
+    def _pop_leaderships(self, group: str | None, *, everywhere: bool) -> Iterator[Leadership]:
+        for name in list(self._leaderships) if everywhere else [group]:
+            if name in self._leaderships:
+                yield self._leaderships.pop(name)

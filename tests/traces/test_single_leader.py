@@ -1,0 +1,126 @@
+"""Terms, groups and crashes in the single-leader check."""
+
+import json
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+import dscheck
+from dscheck.traces.checks import single_leader
+from tests.support.log_reading import one
+
+
+def trace_text(lines, **header):
+    """Each line of the form `NODE ROLE key=value…` is an event. The role `-` is absent."""
+    records = [{"format": "dscheck-trace/1", **header}]
+    for line in lines.split(";"):
+        node, role, *pairs = line.split()
+        fields = {key: int(value) if value.isdecimal() else value for key, value in (pair.split("=") for pair in pairs)}
+        records.append({"node": node, "role": None if role == "-" else role, **fields})
+    return "".join(f"{json.dumps(record)}\n" for record in records)
+
+
+@pytest.fixture
+def finding(tmp_path):
+    def verify(lines, **header):
+        path = tmp_path / "run.jsonl"
+        path.write_text(trace_text(lines, **header))
+        return dscheck.verify(path, checks="single-leader").traces[0].findings[0]
+
+    return verify
+
+
+TWO_SHARDS = "a leader term=2 {0}=1; b follower term=2 {0}=1; b leader term=2 {0}=2; a follower term=1 {0}=2"
+CASES = [
+    ("a leader term=5; b follower term=5; a - term=3; a leader", "rejected", "in term 3"),
+    ("a - term=5; b - term=5; a - term=3", "rejected", "in term 5 before"),
+    ("a - term=1; a leader; b - term=1; b leader", "rejected", "term 1 has two leaders"),
+    (
+        "a - term=1; a leader; b - term=1; b - term=2; b leader",
+        "accepted",
+        "1 change of leader; the term of a node never",
+    ),
+    ("a - term=1; b - term=2", "unknown", "no `role`"),
+    ("a leader term=1; a - term=2; b leader term=2", "unknown", "a is a leader when it enters term 2"),
+    ("a leader term=1; a - term=2; a follower; b leader term=2", "accepted", "2 terms"),
+    ("a leader term=1; a leader term=2; b leader term=3; a leader term=4", "accepted", "2 changes of leader"),
+    ("a leader term=1; b follower term=1", "accepted", "no change of leader; other roles"),
+    ("a leader ts=1; a follower ts=2; b leader ts=9", "accepted", "1 change of leader; other roles"),
+    (TWO_SHARDS.format("group"), "accepted", "in 2 groups"),
+    *((TWO_SHARDS.format(name), "accepted", f"(by `{name}`)") for name in ("shard", "partition", "range", "range_id")),
+    (TWO_SHARDS.format("zone"), "rejected", "term"),
+    (TWO_SHARDS.format("shard") + "; c leader term=2 shard=2", "rejected", "shard 2: term 2 has two leaders"),
+    (TWO_SHARDS.format("group") + "; b - term=1 group=2", "rejected", "group 2: b is in term 1"),
+    (TWO_SHARDS.format("group") + "; c leader term=2", "unknown", "without a group"),
+    (TWO_SHARDS.format("group") + "; c - term=2; c - term=1", "unknown", "without a group"),
+    ("a leader term=2 group=1; b leader term=2", "rejected", "two leaders"),
+    ("a leader term=2 group=1; b leader term=2 group=2", "unknown", "cannot show a conflict"),
+    ("a leader term=2 range=1-5; b leader term=2 range=6-9; a follower range=6-9", "unknown", "`group = range`"),
+    ("a leader term=2 shard=1; b follower shard=1; c leader term=2 shard=2; d follower shard=2", "unknown", "`shard`"),
+    ("a leader term=2 group=1; b follower group=1; c leader term=2 group=2; d follower group=2", "accepted", "groups"),
+    ("a leader term=2 partition=minority; b leader term=2 partition=majority", "rejected", "two leaders"),
+    ("a - term=1; a leader group=x; b - term=1; b leader group=y; b leader group=x", "rejected", "group x: term 1"),
+    ("a leader ts=1 group=x; b leader ts=2 group=y; b leader ts=3 group=x", "rejected", "group x"),
+    ("a leader ts=1 group=x; a follower ts=2; b leader ts=5 group=x; b leader ts=5 group=y", "rejected", "group x"),
+    ("a leader ts=1 group=x; a resigned ts=2; b leader ts=5 group=x; b leader ts=5 group=y", "accepted", "2 groups"),
+]
+
+
+@pytest.mark.parametrize(("lines", "outcome", "words"), CASES)
+def test_terms_and_groups_give_the_expected_result(finding, lines, outcome, words):
+    result = finding(lines)
+    assert (result.outcome, words in result.reason) == (outcome, True), result.reason
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        ("a leader ts=1; a leader ts=2; b leader ts=5", "accepted"),
+        ("a leader ts=1; a leader ts=2; b leader ts=5; a follower ts=9", "accepted"),
+        ("a leader ts=1; a resigned ts=2; b leader ts=5; a - ts=9", "accepted"),
+        ("a leader ts=1; b leader ts=5; b leader ts=6; a leader ts=9", "rejected"),
+        ("a leader ts=1; b leader ts=5; a leader ts=9", "rejected"),
+        ("a leader ts=1; b leader ts=5; a resigned ts=9", "rejected"),
+        ("a leader ts=1; b leader ts=5; a - ts=9", "rejected"),
+        ("a leader ts=1; b leader ts=5", "unknown"),
+        ("a leader ts=1; b leader ts=5; a follower ts=9", "unknown"),
+        ("a leader ts=1; b - ts=5", "unknown"),
+    ],
+)
+def test_a_crash_is_assumed_only_when_a_repeated_role_stops(finding, lines, outcome):
+    result = finding(lines, crashes=True)
+    assert result.outcome == outcome, result.reason
+    assert ("assumed to have crashed" in result.reason) == (outcome == "accepted")
+
+
+def test_a_silent_leader_keeps_its_role_unless_crashes_are_declared(finding):
+    assert finding("a leader ts=1; a leader ts=2; b leader ts=5").outcome == "rejected"
+
+
+def test_groups_are_equal_whether_or_not_they_are_quoted():
+    text = '{"node":"a","role":"leader","term":1,"group":7}\n{"node":"b","role":"leader","term":1,"group":"7"}\n'
+    assert single_leader.check(one(text)).outcome == "rejected"
+
+
+@given(
+    st.lists(
+        st.tuples(
+            st.sampled_from("abc"),
+            st.sampled_from(["leader", "follower", "-"]),
+            st.integers(1, 3),
+            st.sampled_from("xy"),
+        ),
+        min_size=1,
+        max_size=6,
+    )
+)
+def test_rejections_agree_with_a_comparison_of_all_pairs(events):
+    def conflict(first, second):
+        (node, role, term, group), (other_node, other_role, other_term, other_group) = first, second
+        two_leaders = role == other_role == "leader" and term == other_term
+        return group == other_group and (other_term < term if node == other_node else two_leaders)
+
+    expected = any(conflict(event, later) for at, event in enumerate(events) for later in events[at + 1 :])
+    lines = ";".join(f"{node} {role} term={term} group={group}" for node, role, term, group in events)
+    assert (single_leader.check(one(trace_text(lines))).outcome == "rejected") == expected
