@@ -42,7 +42,7 @@ def read_trace(
         path: a plain or compressed file, a directory, or several of these.
         merge: whether several files are one run; detected by default.
         format: the name of the format; detected by default.
-        mapping: the text of a mapping file.
+        mapping: the text of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines between executions in a ShiViz log.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
@@ -203,7 +203,7 @@ def verify(
         order: overrides the header's order of the lines: `total`, `causal` or `per-node`.
         merge: whether several files are one run; detected by default. Recorders are one run by default.
         format: the name of the file format; detected by default.
-        mapping: the text of a mapping file.
+        mapping: the text of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines between executions in a ShiViz log.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.

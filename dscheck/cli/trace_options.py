@@ -8,7 +8,9 @@ from typing import Any
 import click
 
 from dscheck.cli.console import os_error_text
+from dscheck.spelling import closest
 from dscheck.traces.event import ORDERS
+from dscheck.traces.formats.named_mappings import mapping_names
 from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
@@ -22,7 +24,10 @@ READING_OPTIONS = (
         "--mapping",
         metavar="FILE",
         type=click.Path(path_type=Path),
-        help="Mapping file that translates the fields of a log, with rules such as `node = event.nid`.",
+        help=(
+            "Mapping file that translates the fields of a log, with rules such as `node = event.nid`; or one of "
+            f"{', '.join(mapping_names())}."
+        ),
     ),
     click.option(
         "--pattern",
@@ -66,9 +71,12 @@ def reading_from(given: Mapping[str, Any]) -> ReadOptions:
     text = None
     if mapping is not None:
         try:
-            text = mapping.read_text("utf-8-sig")
+            is_named = str(mapping) in mapping_names() and not mapping.is_file()
+            text = str(mapping) if is_named else mapping.read_text("utf-8-sig")
         except OSError as error:
-            raise click.UsageError(f"cannot read {mapping}: {os_error_text(error)}") from error
+            near = closest(str(mapping), mapping_names())
+            suggestion = f"; did you mean `{near}`?" if near else ""
+            raise click.UsageError(f"cannot read {mapping}: {os_error_text(error)}{suggestion}") from error
         except UnicodeDecodeError as error:
             raise click.UsageError(f"{mapping} is not UTF-8 text") from error
     return ReadOptions(

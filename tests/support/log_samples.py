@@ -180,6 +180,8 @@ SAMPLES: dict[str, tuple[str, dict[str, str]]] = {
     "itf": (ITF, {}),
     "csv": (CSV, {}),
     "log": ('up\na-1 | 10:00:01 INFO raft: role=leader term=2 msg="a b"\nb-1 | {"state": "follower"}\n', {}),
+    "journald": ("__REALTIME_TIMESTAMP=1741946400000000\n_HOSTNAME=a\nMESSAGE=role=leader term=2\n\n", {}),
+    "cloudwatch": ('{"events": [{"logStreamName": "a", "timestamp": 1741946400000, "message": "role=leader"}]}', {}),
     "text": (TEXT, {"pattern": TEXT_PATTERN}),
     "ndjson": (NDJSON, {"mapping": NDJSON_MAPPING}),
 }

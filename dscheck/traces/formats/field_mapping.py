@@ -17,7 +17,7 @@ from typing import Any, Literal
 from dscheck.record import mutable, record
 from dscheck.spelling import closest, hint
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place, TraceHeader
+from dscheck.traces.event import GROUP_SYNONYMS, Place, TraceHeader
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed
 from dscheck.traces.formats.header_fields import (
     HEADER_NAMES,
@@ -30,6 +30,7 @@ from dscheck.traces.formats.header_fields import (
 )
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.log_pattern import put
+from dscheck.traces.formats.named_mappings import mapping_names, named_mapping_text
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
@@ -100,16 +101,20 @@ _SETTINGS = {
     "unmatched": ("skip", "refuse"),
     "sort": ("time",),
     "messages": ("in-order",),
+    "detect": (),
+    "carry": ("node",),
     "time_zone": (),
     "year": (),
     "time_unit": (),
 }
 _TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
 _TIME_FIELDS = ("ts", "call", "return")
-_FIELDS_OF_GROUPS = ("role", "term", "lock", "hold", "f", "key", "value")
+_FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
+_NAME = re.compile(r"[\w-]+")
+_HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 
 Term = Callable[[Mapping[str, Any], str], Any]
@@ -179,6 +184,8 @@ class FieldMapping:
     unmatched: Literal["skip", "refuse"] | None = None
     sort: str | None = None
     messages: str | None = None
+    detect: str | None = None
+    carry: str | None = None
     file: str = "mapping"
     fields: frozenset[str] = frozenset()
     times: TimeDefaults = NO_DEFAULTS
@@ -206,6 +213,12 @@ class FieldMapping:
     def keeps(self, of: Mapping[str, Any]) -> bool:
         """Return whether the `keep` rule accepts a record."""
         return self.keep is None or self.keep.value(of, "") not in (ABSENT, False, None)
+
+    def knows(self, of: Mapping[str, Any]) -> bool:
+        """Return whether the mapping gives a record a role, or skips it with an explicit `false`."""
+        if not self.keeps(of):
+            return self.keep is not None and self.keep.value(of, "") is False
+        return any(rule.name == "role" and rule.value(of, "") is not ABSENT for rule in self.rules)
 
     def record(
         self, of: Mapping[str, Any], place: Place, *, of_texts: bool, defaults: dict[str, Any]
@@ -253,10 +266,14 @@ class FieldMapping:
 
     def unfitted(self, names: Collection[str]) -> tuple[str, ...]:
         """Return notes on unused rules and fields. `names` are the keys seen in the records."""
+        if self.detect is not None:  # no log has every message of a system
+            return ()
         rules = (*self.rules, *self.header_rules, *((self.keep,) if self.keep else ()))
         notes = unused_line_notes(self.file, [rule.lines for rule in rules], names)
-        if not self.is_partial and "role" in self.fields and "term" in names and "term" not in self.fields:
-            notes = (*notes, f"{self.file} ignores the field `term` of the log; add `term = term` to use it.")
+        for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
+            key = next((key for key in keys if key in names), None)
+            if not self.is_partial and "role" in self.fields and key and name not in self.fields:
+                notes = (*notes, f"{self.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
         return notes
 
     @property
@@ -271,7 +288,12 @@ def as_text(value: Any) -> str:
 
 
 def mapping_of(options: ReadOptions) -> FieldMapping:
-    """Parse the mapping file in the options, or return an empty mapping."""
+    """Parse the mapping file in the options, which may give the name of a shipped one, or return an empty mapping."""
+    if options.mapping is not None and _NAME.fullmatch(options.mapping):
+        if options.mapping not in mapping_names():
+            known = hint(options.mapping, mapping_names(), f"the named mappings are {', '.join(mapping_names())}")
+            raise TraceError(Place(options.mapping_file, 0), f"no mapping is called `{options.mapping}`", known)
+        return parse_mapping(named_mapping_text(options.mapping), f"the mapping `{options.mapping}`")
     return parse_mapping(options.mapping, options.mapping_file) if options.mapping is not None else FieldMapping()
 
 
@@ -429,6 +451,13 @@ def _path(text: str, place: Place) -> Term:
     return look_up
 
 
+def _substituted(found: re.Match[str], written: str) -> Any:
+    """Return the value of a translation with the groups of its match. `hex(…)` reads a hexadecimal number."""
+    text = found.expand(written)
+    number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
+    return constant(text) if number is None else int(number[1], 16)
+
+
 def _translation(text: str, place: Place) -> Callable[[str, Any], Any]:
     """Parse a line of the form `PATTERN -> VALUE`."""
     pattern, arrow, written = text.rpartition("->")
@@ -449,7 +478,7 @@ def _translation(text: str, place: Place) -> Callable[[str, Any], Any]:
     def translated(of: str, original: Any) -> Any:
         if regular:
             found = expression.search(of)
-            return ABSENT if found is None else original if written == "=" else constant(found.expand(written))
+            return ABSENT if found is None else original if written == "=" else _substituted(found, written)
         if expression.fullmatch(of) is None:
             return ABSENT
         return original if written == "=" else value

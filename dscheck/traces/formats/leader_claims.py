@@ -37,8 +37,13 @@ def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     return match[0] if match else ""
 
 
+def mentions_leader(role: str) -> bool:
+    """Return whether the name of a role may denote a leader."""
+    return _MENTIONS_LEADER.search(role) is not None
+
+
 def _has_leader_role(native: Mapping[str, Any]) -> bool:
-    return _MENTIONS_LEADER.search(str(native.get("role", ""))) is not None
+    return mentions_leader(str(native.get("role", "")))
 
 
 def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:

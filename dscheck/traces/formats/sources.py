@@ -62,7 +62,7 @@ class LineBlock:
 
 
 class Source:
-    """The text of one trace file. It can be consumed once, by `lines`, `line_blocks` or `text`.
+    """The text of one trace file. It can be consumed once, by `lines`, `line_blocks`, `text` or `content`.
 
     Attributes:
         name: the path as given; `-` for standard input.
@@ -90,7 +90,7 @@ class Source:
             beginning = beginning.replace(b"\r", b"\n")
             all_blocks = (block.replace(b"\r", b"\n") for block in all_blocks)
         head = max(_HEAD, beginning.find(b"\n", 0, _MAX_HEAD) + 1)
-        self.head = _plain(beginning[:head].decode("utf-8", "replace"))
+        self.head = plain_text(beginning[:head].decode("utf-8", "replace"))
         self._blocks = all_blocks
 
     def lines(self, errors: str = "strict") -> Iterator[tuple[int, str]]:
@@ -134,11 +134,15 @@ class Source:
     def _normalized(self, data: bytes, lines_before: int, errors: str) -> bytes:
         if data.isascii() and b"\r" not in data and b"\x1b" not in data:
             return data
-        return _plain(self._decoded(data, lines_before, errors)).encode()
+        return plain_text(self._decoded(data, lines_before, errors)).encode()
 
     def text(self) -> str:
         """Return the whole text with normalized line endings."""
-        return _plain(self._decoded(b"".join(self._blocks), 0))
+        return plain_text(self._decoded(b"".join(self._blocks), 0))
+
+    def content(self) -> bytes:
+        """Return the whole input as it is, for a format with binary parts."""
+        return b"".join(self._blocks)
 
     def _decoded(self, block: bytes, lines_before: int, errors: str = "strict") -> str:
         try:
@@ -188,7 +192,7 @@ def _count_lines(data: bytes) -> int:
     return int(np.count_nonzero(np.frombuffer(data, np.uint8) == ord("\n")))  # several times as fast
 
 
-def _plain(text: str) -> str:
+def plain_text(text: str) -> str:
     """Normalize line endings, and remove colour codes and byte-order marks, including those of concatenated files."""
     if "\r" in text:
         text = text.replace("\r\n", "\n")

@@ -19,8 +19,10 @@ from typing import Any, Literal
 from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import EventKind, Place, Trace
+from dscheck.traces.formats.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.span_states import STATE_FIELDS, Moment, SpanStates
 from dscheck.traces.packed_events import EventList
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
@@ -28,6 +30,7 @@ _ID = re.compile(r"[0-9a-fA-F]+")
 _IN_BASE64 = re.compile(r"[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==")  # 8 or 16 bytes
 _SPAN_ID = re.compile(r'"(?:spanId|span_id|spanID)"\s*:')
 _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
+_HOST_ATTRIBUTES = ("k8s.pod.name", "host.name", "hostname", "process.pid")
 
 
 @record
@@ -39,6 +42,7 @@ class Span:
         causes: the keys of its parent and its links, which may have sent it a message.
         end: None if the span is not known to have ended.
         events: the timestamp (if known), name and attributes of each span event.
+        host: the pod, host or process of a service without an instance id.
     """
 
     key: str
@@ -55,6 +59,7 @@ class Span:
     attributes: Mapping[str, Any] = field(default_factory=dict)
     status: Any = None
     events: tuple[tuple[int | None, str, Mapping[str, Any]], ...] = ()
+    host: str = ""
 
 
 def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
@@ -96,10 +101,16 @@ def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -
             node = f"{node}/{about['service.instance.id']}"
         for scope in objects_in(resource_spans, whole, "scopeSpans", "instrumentationLibrarySpans", "scope_spans"):
             for span in objects_in(scope, whole, "spans"):
-                yield _span(span, node, Place(file, lines.get(id(span), 1)))
+                yield _span(span, node, host_of(about), Place(file, lines.get(id(span), 1)))
 
 
-def _span(span: Mapping[str, Any], node: str, place: Place) -> Span:
+def host_of(resource: Mapping[str, Any]) -> str:
+    """Return what distinguishes the replicas of a service that has no instance id."""
+    names = () if "service.instance.id" in resource else _HOST_ATTRIBUTES
+    return ":".join(dict.fromkeys(str(resource[name]) for name in names if name in resource))
+
+
+def _span(span: Mapping[str, Any], node: str, host: str, place: Place) -> Span:
     trace_id = identifier(span, place, "traceId", "trace_id", optional=True)
     span_id = identifier(span, place, "spanId", "span_id", optional=True)
     parent = identifier(span, place, "parentSpanId", "parent_span_id", optional=True)
@@ -132,6 +143,7 @@ def _span(span: Mapping[str, Any], node: str, place: Place) -> Span:
         attributes=_attributes(span, place),
         status=span.get("status") or None,
         events=happened,
+        host=host,
     )
 
 
@@ -212,15 +224,24 @@ def trace_of_spans(
     """
     if not spans:
         raise no_event(file, "no span was found")
+    mapping = mapping_of(options)
+    if mapping.rules and maps_attributes(mapping):
+        spans = [_with_mapped_attributes(span, mapping) for span in spans]
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
+    states = SpanStates(spans)
+    if states.fields:
+        spans = _with_replicas_as_nodes(spans)
+        states = SpanStates(spans)
     builder = EventBuilder()
     events = EventList(options.unread)
     messages, late = _messages(spans)
-    for _, moment, place in sorted(_span_events(spans, messages), key=lambda each: each[0]):
+    for _, moment, place in sorted(_span_events(spans, messages, states.fields), key=lambda each: each[0]):
         events.append(builder.event(moment, place))
     header = replace(header_of(events.events(), "per-node", options), unit=unit)
-    notes: tuple[str, ...] = ("The events of each service are in the order of its own clock.",)
+    notes: tuple[str, ...] = ("The events of each service are in the order of its own clock.", *states.notes())
+    if maps_attributes(mapping):
+        notes = (*notes, *mapping.unfitted({"name", *(key for span in spans for key in span.attributes)}))
     if repeated:
         was = (
             "1 span was delivered twice and counts"
@@ -232,7 +253,31 @@ def trace_of_spans(
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
         notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
-    return Trace(file, name, why, header, events.events(), notes, spans=read)
+    return Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=tuple(states.doubts))
+
+
+def maps_attributes(mapping: FieldMapping) -> bool:
+    """Return whether a mapping only names the attributes that hold locks and roles."""
+    return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and mapping.keep is None
+
+
+def _with_mapped_attributes(span: Span, mapping: FieldMapping) -> Span:
+    """Add the fields that a mapping computes from the name and the attributes of a span, and of its events."""
+
+    def mapped(name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
+        return {**attributes, **mapping.record({"name": name, **attributes}, span.place, of_texts=False, defaults={})}
+
+    events = tuple((time, name, mapped(name, attributes)) for time, name, attributes in span.events)
+    return replace(span, attributes=mapped(span.name, span.attributes), events=events)
+
+
+def _with_replicas_as_nodes(spans: list[Span]) -> list[Span]:
+    """Give each replica of a service its own node, since one node cannot conflict with itself."""
+    replicas = Counter(node for node, _ in {(span.node, span.host) for span in spans})
+    return [
+        replace(span, node=f"{span.node}/{span.host}") if span.host and replicas[span.node] > 1 else span
+        for span in spans
+    ]
 
 
 def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
@@ -269,14 +314,14 @@ def _depths(spans: list[Span]) -> dict[str, int]:
 
 
 def _span_events(
-    spans: list[Span], messages: "_Messages"
+    spans: list[Span], messages: "_Messages", states: Mapping[Moment, Mapping[str, Any]]
 ) -> Iterator[tuple[tuple[int, int, int], dict[str, Any], Place]]:
     """Yield the sort key, native record and location of each event.
 
     At equal timestamps, ends precede starts, and a parent starts before and ends after its children.
     """
     depths = _depths(spans)
-    for span in spans:
+    for position, span in enumerate(spans):
         depth = depths.get(span.key, 0)
         end = span.start if span.end is None else span.end
         begins = (span.start, 1, depth)
@@ -291,11 +336,13 @@ def _span_events(
             moment = {**record, "phase": phase, "ts": time, **about, **status}
             endpoints = messages.get((span.key, phase), [("internal", None, None)])
             batch = {"op": f"{span.key}/{phase}"} if len(endpoints) > 1 else {}
+            state = states.get((position, phase), {})
             for kind, message, peer in endpoints:
-                yield when, {**moment, "kind": kind, "msg": message, "peer": peer, **batch}, span.place
+                yield when, {**moment, "kind": kind, "msg": message, "peer": peer, **batch, **state}, span.place
+                state = {}
         last = span.start
-        for time, name, attributes in span.events:
-            more = {"attributes": attributes} if attributes else {}
+        for number, (time, name, attributes) in enumerate(span.events):
+            more = {**({"attributes": attributes} if attributes else {}), **states.get((position, number), {})}
             last = last if time is None else time
             when = (last, 0, -depth - 1) if span.start < last == span.end else (last, 1, depth + 1)
             yield when, {"node": span.node, "action": name, "ts": time, "phase": "event", **known, **more}, span.place

@@ -1,7 +1,7 @@
 """Registry of the trace readers, and format detection."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from pathlib import Path
 
@@ -11,12 +11,15 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Place, Trace
 from dscheck.traces.formats.field_mapping import mapping_of
 from dscheck.traces.formats.json_text import starts_array_of_objects
+from dscheck.traces.formats.log_envelopes import LineReader
 from dscheck.traces.formats.log_pattern import compiled
 from dscheck.traces.formats.readers import (
+    cloudwatch,
     csv_table,
     itf,
     jaeger,
     jepsen,
+    journald,
     json_lines,
     otlp,
     service_log,
@@ -25,12 +28,27 @@ from dscheck.traces.formats.readers import (
 )
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
 from dscheck.traces.formats.sources import Source, open_source, source_of
+from dscheck.traces.formats.spans import maps_attributes
+from dscheck.traces.formats.system_logs import covers, recognized_mappings
 from dscheck.traces.formats.time_bases import with_declared_time_bases
 from dscheck.traces.long_runs import collector_paused
 from dscheck.traces.packed_events import nodes_in, packed
 
+
+def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:
+    """Return the reader for the export of a log collector, whose messages form a service log or a text log."""
+
+    def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
+        has_pattern = options.pattern or mapping_of(options).pattern
+        return (text_log.read if has_pattern else service_log.read)(source, options, why, name, lines)
+
+    return Reader(name, about, read, looks_like)
+
+
 # Detection tries the readers in this order.
 READERS: tuple[Reader, ...] = (
+    _export_reader(journald.NAME, "exports of the systemd journal", journald.lines, journald.looks_like),
+    _export_reader(cloudwatch.NAME, "exports of Amazon CloudWatch Logs", cloudwatch.lines, cloudwatch.looks_like),
     Reader(json_lines.NAME, "JSON Lines, dscheck-trace/1", json_lines.read, json_lines.looks_like),
     Reader(itf.NAME, "runs of Apalache and Quint, ADR-015", itf.read, itf.looks_like),
     Reader(otlp.NAME, "OpenTelemetry spans in JSON", otlp.read, otlp.looks_like),
@@ -44,6 +62,7 @@ READERS: tuple[Reader, ...] = (
     Reader(service_log.JSON, "any NDJSON, with a mapping file", service_log.read_json),
     Reader(text_log.NAME, "any text log, with a regular expression", text_log.read),
 )
+_EXPORT_KEYS = {journald.NAME: journald.KEYS, cloudwatch.NAME: cloudwatch.KEYS}
 _CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
 _MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')
@@ -99,6 +118,16 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
     if mapping.format is not None:
         return _BY_NAME[mapping.format], f"{mapping.format}, as {mapping.file} says"
     pattern = options.pattern or mapping.pattern
+    wrappers = [otlp.NAME, jaeger.NAME] if maps_attributes(mapping) and pattern is None else []
+    for name, keys in _EXPORT_KEYS.items():
+        # Other rules and patterns describe the records of the export, rather than the messages in them.
+        if mapping.detect is not None or (pattern is None and not any(map(keys.fullmatch, mapping.source_keys))):
+            wrappers.append(name)
+    for name in wrappers if mapping.rules else ():
+        if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
+            return _BY_NAME[name], f"{name}, since {evidence}"
+    if mapping.detect is not None:
+        return _BY_NAME[text_log.NAME], f"text, as {mapping.file} says"
     if pattern is not None:
         groups = compiled(pattern, Place(source.name, 0), ()).groupindex
         if {"host", "clock", "event"} <= groups.keys():
@@ -121,12 +150,30 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         TraceError: the source cannot be read. The error includes the reason for the chosen format.
     """
     reader, why = choose(source, name, options)
+    note = ""
+    is_log = reader.name in _EXPORT_KEYS or (name is None and reader.name == service_log.NAME)
+    if is_log and options.mapping is None and options.pattern is None:
+        options, note = _with_recognized_mapping(source, options)
+        reader, why = (reader, why) if options.mapping is None else choose(source, name, options)
     try:
         with collector_paused(), gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
-        return tuple(with_declared_time_bases(trace, source.name) for trace in traces)
+        traces = [with_declared_time_bases(trace, source.name) for trace in traces]
     except TraceError as error:
-        raise TraceError(error.place, error.message, error.help, why) from None
+        raise TraceError(error.place, error.message, "\n".join(filter(None, (note, error.help))), why) from None
+    return tuple(replace(trace, notes=(note, *trace.notes)) if note else trace for trace in traces)
+
+
+def _with_recognized_mapping(source: Source, options: ReadOptions) -> tuple[ReadOptions, str]:
+    """Select the named mapping of a log, unless that would lose events. Return the options and a note."""
+    names = recognized_mappings(source.head)
+    if len(names) == 1 and covers(names[0], source.head):
+        return replace(options, mapping=names[0]), f"Recognized a log of {names[0]}, and used --mapping {names[0]}."
+    choices = " or ".join(f"--mapping {name}" for name in names)
+    return (
+        options,
+        f"The log seems to mix several programs. To check the elections in it, pass {choices}." if names else "",
+    )
 
 
 def read_traces(paths: Iterable[str], name: str | None = None, options: ReadOptions = NO_OPTIONS) -> tuple[Trace, ...]:

@@ -14,7 +14,7 @@ from dscheck.traces.event import Place, Trace
 from dscheck.traces.formats.json_text import JsonCursor
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.spans import Span, identifier, kind_of_span, objects_in, span_lines, trace_of_spans
+from dscheck.traces.formats.spans import Span, host_of, identifier, kind_of_span, objects_in, span_lines, trace_of_spans
 
 NAME = "jaeger"
 _FIRST = re.compile(  # members with a number or null may precede `data`
@@ -88,6 +88,7 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         place=place,
         attributes={name: value for name, value in tags.items() if name != _KIND},
         events=tuple(_logged(entry, place) for entry in objects_in(span, place, "logs")),
+        host=host_of(about),
     )
 
 

@@ -23,10 +23,11 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.leader_claims import LeaderClaims, leader_claim
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
 from dscheck.traces.formats.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
-from dscheck.traces.formats.log_lines import FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
 from dscheck.traces.formats.node_detection import HOST_KEYS, node_key
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
+from dscheck.traces.formats.system_logs import LINE, is_overlooked
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
 from dscheck.traces.formats.whole_operations import Endpoint, in_real_time, is_operation, split_operation
@@ -45,6 +46,31 @@ class _Entry(NamedTuple):
     place: Place
     logged: Mapping[str, Any]
     native: dict[str, Any]
+
+
+def _with_carried_nodes(entries: list[_Entry]) -> Iterator[_Entry]:
+    """Give an entry without a node the one that its container or file named last, or else names first.
+
+    A container or file that never names a node is one itself. If it alternates between nodes, nothing is carried.
+    """
+    named: dict[str, list[Any]] = {}
+    for entry in entries:
+        nodes = named.setdefault(_writer(entry), [])
+        if "node" in entry.native and nodes[-1:] != [entry.native["node"]]:
+            nodes.append(entry.native["node"])
+    current = {
+        writer: nodes[0] if nodes else writer
+        for writer, nodes in named.items()
+        if len(set(map(str, nodes))) == len(nodes)
+    }
+    for entry in entries:
+        if (writer := _writer(entry)) in current:
+            current[writer] = entry.native.setdefault("node", current[writer])
+        yield entry
+
+
+def _writer(entry: _Entry) -> str:
+    return str(entry.logged.get(CONTAINER) or entry.logged[FILE])
 
 
 class MappedReader:
@@ -171,6 +197,8 @@ class MappedReader:
             defaults = self._default_fields(logged) if uses_defaults else {}
             logged[FILE] = file_node
             self._sample.add(logged)
+            if mapping.detect is not None and is_overlooked(mapping, text := str(logged.get(LINE, ""))):
+                self.skipped.doubt(line, f"looks like an event that {mapping.file} does not know: {shortened(text)}")
             if not mapping.keeps(logged):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
@@ -210,6 +238,8 @@ class MappedReader:
         """Give every entry a node, and skip those for which there is none."""
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
+        elif self.mapping.carry:
+            entries = _with_carried_nodes(list(entries))
         for entry in entries:
             self._assign_claims()
             if entry.native.get("node") is not None:

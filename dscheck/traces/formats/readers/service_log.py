@@ -8,8 +8,9 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.key_values import DamagedLine
+from dscheck.traces.formats.log_envelopes import LineReader, plain_lines
 from dscheck.traces.formats.log_fields import add_known_spellings, is_from_logger, lift_nested_fields, native_record
-from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, parse_line, split_prefix
+from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, parse_line
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -40,13 +41,15 @@ def has_logger_records(head: str) -> bool:
     return False
 
 
-def read(source: Source, options: ReadOptions, why: str, format_name: str = NAME) -> tuple[Trace, ...]:
+def read(
+    source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader = plain_lines
+) -> tuple[Trace, ...]:
     """Read the single execution in a service log."""
     reader = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
-    if starts_array_of_objects(source.head):
+    if lines is plain_lines and starts_array_of_objects(source.head):
         records = objects_in_array(source.text(), source.name)
     else:
-        records = _records(source, reader)
+        records = _records(source, lines, reader)
     return (reader.trace(records, format_name, why),)
 
 
@@ -55,13 +58,12 @@ def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ..
     return read(source, options, why, JSON)
 
 
-def _records(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
+def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
     mapped_keys = reader.mapping.source_keys
     damaged: tuple[int, str] | None = None
-    for number, line in source.lines(errors="backslashreplace"):
-        prefix, text = split_prefix(line)
+    for number, prefix, text in lines(source, skipped):
         if not text or text.isspace():
             continue
         if damaged is not None:

@@ -5,17 +5,21 @@ from collections.abc import Iterator
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Place, Trace
+from dscheck.traces.formats.log_envelopes import LineReader, LoggedLine, plain_lines
 from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
 from dscheck.traces.formats.log_pattern import compiled, text_fields
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 
 NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
 
 
-def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
+def read(
+    source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader | None = None
+) -> tuple[Trace, ...]:
     """Read the single execution in a text log. By default, each group is the field of the same name."""
     reader = MappedReader(source.name, options, text_fields)
     pattern = options.pattern or reader.mapping.pattern
@@ -27,7 +31,14 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         )
     expression = compiled(pattern, Place(source.name if options.pattern else reader.mapping.file, 0), ())
     reader.mapping = reader.mapping.with_groups(expression.groupindex)
-    return (reader.trace(_records(source, expression, reader), NAME, why),)
+    lines = lines or (_whole_lines if reader.mapping.detect is None else plain_lines)
+    return (reader.trace(_records(source, lines, expression, reader), format_name, why),)
+
+
+def _whole_lines(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
+    """Yield the lines with their container prefix, which a user's expression describes too."""
+    for number, line in source.lines(errors="backslashreplace"):
+        yield number, split_prefix(line)[0], line
 
 
 def _full_match(expression: re.Pattern[str], line: str) -> re.Match[str] | None:
@@ -40,16 +51,17 @@ def _describes_part_of_line(expression: re.Pattern[str], head: str) -> bool:
     return not any(_full_match(expression, line) for line in lines) and any(map(expression.search, lines))
 
 
-def _records(source: Source, expression: re.Pattern[str], reader: MappedReader) -> Iterator[tuple[int, TextRecord]]:
+def _records(
+    source: Source, lines: LineReader, expression: re.Pattern[str], reader: MappedReader
+) -> Iterator[tuple[int, TextRecord]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
     is_specific = not {"role", "hold", "kind"}.isdisjoint({*expression.groupindex, *reader.mapping.fields})
-    for number, line in source.lines(errors="backslashreplace"):
+    for number, prefix, line in lines(source, skipped):
         if not line or line.isspace():
             continue
-        prefix, text = split_prefix(line)
-        if stack_traces.includes(text, prefix.get(CONTAINER)):
+        if stack_traces.includes(split_prefix(line)[1], prefix.get(CONTAINER)):
             skipped.add(number)
         elif match := expression.search(line) if searches else _full_match(expression, line):
             yield number, TextRecord({**match.groupdict(), **prefix})

@@ -1,0 +1,132 @@
+"""Reader for the exports of Amazon CloudWatch Logs. The `message` of each event is read like a line of a service log.
+
+It reads the responses of FilterLogEvents, GetLogEvents and GetQueryResults
+(https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/), the records that a subscription delivers, and
+bare events as JSON or CSV, which the console downloads.
+"""
+
+import csv
+import io
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.event import Place
+from dscheck.traces.formats.json_text import JsonCursor, object_or_none
+from dscheck.traces.formats.log_envelopes import LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.log_lines import CONTAINER, TIME
+from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.sources import Source
+
+NAME = "cloudwatch"
+# The fields of an event, and of Logs Insights.
+KEYS = re.compile(r"@?(?:timestamp|message|logStream|logStreamName|ingestionTime)|eventId|id|@ptr|@log")
+
+_JSON_START = re.compile(r'\s*(?:\[\s*)*\{(?!\s*"format")')  # excludes the header of a native trace
+_JSON = re.compile(
+    r'(?<!\\)"(?:ingestionTime"\s*:\s*\d|logEvents"\s*:\s*\[|(?:logStreamName|@logStream|@ptr)"\s*:|field"\s*:\s*"@message")'
+    r'|\A\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"'
+)
+_CSV = re.compile(r"(?:timestamp,message(?:,logStreamName)?|@timestamp(?:,@\w+)*,@message(?:,@\w+)*)\n")
+_REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
+_EVENT_LISTS = ("events", "logEvents", "results")
+
+_Events = Iterator[tuple[int, dict[str, Any]]]
+
+
+def looks_like(head: str, _: str) -> str | None:
+    """Return the evidence that a file was exported from CloudWatch Logs, or None."""
+    is_json = _JSON_START.match(head) and _JSON.search(head) and all(key.search(head) for key in _REQUIRED)
+    return "its records have the fields of CloudWatch log events" if is_json or _CSV.match(head) else None
+
+
+def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
+    """Yield the lines of the messages in order of time, with their log stream. A repeated event counts once."""
+    is_json = source.head.lstrip().startswith(("{", "["))
+    messages: dict[object, LoggedLine] = {}
+    for line, event in _json_events(source, skipped) if is_json else _csv_events(source):
+        identity = event.get("eventId") or event.get("@ptr") or (event.get("id") if "logStream" in event else None)
+        messages.setdefault(str(identity) if identity else len(messages), _message(event, Place(source.name, line)))
+    ordered = list(messages.values())
+    if ordered and ordered[0][1][TIME] > ordered[-1][1][TIME]:
+        ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
+    for message in sorted(ordered, key=lambda each: each[1][TIME]):
+        yield from message_lines(*message)
+
+
+def _message(event: dict[str, Any], place: Place) -> LoggedLine:
+    """Return the message of an event. Its envelope has the stream, the time and the fields that a query extracted."""
+    message = event.get("@message", event.get("message"))
+    time = event.get("@timestamp", event.get("timestamp"))
+    if message is None or time is None:
+        remedy = "export both; in Logs Insights, use `fields @timestamp, @message, @logStream`"
+        raise TraceError(place, "the log event lacks its `message` or its `timestamp`", remedy)
+    is_date = isinstance(time, str) and not time.isdecimal()  # Logs Insights writes UTC without saying so
+    date = re.sub(r"\A(\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time) if is_date else None
+    envelope = {name: value for name, value in event.items() if not KEYS.fullmatch(name) and not name.startswith("@")}
+    envelope[TIME] = date or date_of_unix_time(time, "milliseconds", place)
+    if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
+        envelope[CONTAINER] = str(stream)
+    text = message if isinstance(message, str) else json.dumps(message)
+    forwarded = object_or_none(text) if '"log"' in text else None  # Fluent Bit wraps the lines of containers
+    if forwarded is not None and isinstance(forwarded.get("log"), str) and forwarded.keys() & {"stream", "source"}:
+        text = forwarded["log"]
+    return place.line, envelope, text
+
+
+def _json_events(source: Source, skipped: SkippedLines) -> _Events:
+    """Yield the events of a sequence of responses, arrays or events."""
+    cursor = JsonCursor(source.text(), source.name)
+    response: dict[str, Any] = {}
+    while not cursor.at_end():
+        line = cursor.line
+        if cursor.at("["):
+            yield from _listed_events(cursor)
+            continue
+        response = {}
+        events: list[tuple[int, dict[str, Any]]] | None = None
+        for name in cursor.members():
+            if name in _EVENT_LISTS and cursor.at("["):
+                events = list(_listed_events(cursor))
+            else:
+                response[name] = cursor.value()
+        if events is None:
+            yield line, response
+        elif response.get("messageType") != "CONTROL_MESSAGE":
+            yield from ((at, {"logStream": response.get("logStream"), **event}) for at, event in events)
+            _check_query(response, len(events), skipped)
+    if response.get("nextToken") or response.get("NextToken"):
+        skipped.doubt(0, "ends with a `nextToken`, so further events were not exported")
+
+
+def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -> None:
+    """Report a query of Logs Insights that did not finish, or that reached its limit."""
+    statistics = response.get("statistics")
+    matched = statistics.get("recordsMatched") if isinstance(statistics, dict) else None
+    if response.get("status", "Complete") != "Complete":
+        skipped.doubt(0, f"holds a query whose status is {shortened(str(response['status']))}")
+    elif isinstance(matched, int | float) and matched > events:
+        skipped.doubt(0, f"holds only {events:,} of the {matched:,.0f} events that the query matched")
+
+
+def _listed_events(cursor: JsonCursor) -> _Events:
+    for line, element in cursor.elements():
+        if isinstance(element, list) and all(isinstance(cell, dict) for cell in element):
+            yield line, {str(cell.get("field")): cell.get("value") for cell in element}
+        elif isinstance(element, dict):
+            yield line, element
+        else:
+            raise TraceError(Place(cursor.file, line), f"expected a log event, found {shortened(str(element))}")
+
+
+def _csv_events(source: Source) -> _Events:
+    rows = csv.reader(io.StringIO(source.text()), strict=True)
+    try:
+        names = next(rows, [])
+        for row in filter(None, rows):
+            yield rows.line_num, dict(zip(names, row, strict=True))
+    except (csv.Error, ValueError):
+        message = "the row does not have the columns of the header"
+        raise TraceError(Place(source.name, rows.line_num), message, "download the events again, or as JSON") from None

@@ -1,0 +1,125 @@
+"""Reader for the output of `journalctl -o json`, `json-pretty`, `json-seq` and `export`.
+
+The formats are specified at https://systemd.io/JOURNAL_EXPORT_FORMATS/, and the fields in systemd.journal-fields(7).
+The `MESSAGE` of each entry is read like a line of a service log.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.event import Place
+from dscheck.traces.formats.json_text import JsonCursor, object_or_none
+from dscheck.traces.formats.log_envelopes import LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.log_lines import CONTAINER, TIME
+from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.sources import Source
+
+NAME = "journald"
+KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields
+
+_JSON = re.compile(r'\s*\{(?!\s*"format")(?s:.*?)(?<!\\)"__(?:CURSOR|REALTIME_TIMESTAMP)" ?: ?"')
+_EXPORT = re.compile(r"__(?:CURSOR|REALTIME_TIMESTAMP)=")
+_STANDARD_FIELD = re.compile(
+    r"_|SYSLOG_|CODE_|CONTAINER_|(?:MESSAGE|MESSAGE_ID|PRIORITY|ERRNO|TID|DOCUMENTATION|(?:USER_)?(?:UNIT|INVOCATION_ID))\Z"
+)
+_RECORD_SEPARATOR = "\x1e"
+_SIZE_BYTES = 8
+
+_Entries = Iterator[tuple[int, dict[str, Any]]]
+
+
+def looks_like(head: str, _: str) -> str | None:
+    """Return the evidence that a file holds journal entries, or None."""
+    return "its entries have the address fields of the journal" if _JSON.match(head) or _EXPORT.match(head) else None
+
+
+def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
+    """Yield the lines of the messages, with their writer, time and custom fields."""
+    start = source.head.lstrip()
+    if start.startswith("{\n"):
+        entries = _indented_entries(source)
+    elif start.startswith("{"):
+        entries = _json_entries(source, skipped)
+    else:
+        entries = _exported_entries(source)
+    for line, entry in entries:
+        fields = {name: _values(value) for name, value in entry.items()}
+        messages = fields.get("MESSAGE", [])
+        if None in messages:
+            skipped.add_possible_event(line, "has a message that journalctl omits without --all")
+            continue
+        custom = {name.lower(): values for name, values in fields.items() if not _STANDARD_FIELD.match(name)}
+        if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
+            skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
+        first = {name: values[0] for name, values in fields.items() if values and values[0]}
+        envelope = {name: values[0] for name, values in custom.items() if values} | _origin(first, source.name, line)
+        yield from message_lines(line, envelope, "\n".join(filter(None, messages)))
+
+
+def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:
+    """Return the writer and the time of an entry. The host alone would confuse two nodes that share it."""
+    unit = entry.get("_SYSTEMD_USER_UNIT") or entry.get("_SYSTEMD_UNIT", "")
+    service = unit.removesuffix(".service") if unit.endswith(".service") else entry.get("SYSLOG_IDENTIFIER")
+    writer = "/".join(filter(None, (entry.get("_HOSTNAME"), entry.get("CONTAINER_NAME") or service)))
+    origin: dict[str, Any] = {CONTAINER: writer} if writer else {}
+    if time := entry.get("_SOURCE_REALTIME_TIMESTAMP") or entry.get("__REALTIME_TIMESTAMP"):
+        origin[TIME] = date_of_unix_time(time, "microseconds", Place(file, line))
+    return origin
+
+
+def _values(value: Any) -> list[str | None]:
+    """Return the values of a field. An array holds the bytes of one value, or several values; null is omitted data."""
+    if not isinstance(value, list):
+        return [None if value is None else str(value)]
+    if all(type(item) is int and 0 <= item < 256 for item in value):
+        return [bytes(value).decode("utf-8", "backslashreplace")]
+    return [text for item in value for text in _values(item)]
+
+
+def _json_entries(source: Source, skipped: SkippedLines) -> _Entries:
+    for number, line in source.lines(errors="backslashreplace"):
+        text = line.removeprefix(_RECORD_SEPARATOR)
+        if (entry := object_or_none(text)) is not None:
+            yield number, entry
+        elif text.strip():
+            skipped.add_damaged(number, text)
+
+
+def _indented_entries(source: Source) -> _Entries:
+    cursor = JsonCursor(source.text(), source.name)
+    while not cursor.at_end():
+        line = cursor.line
+        if not cursor.at("{"):
+            raise cursor.wrong("expected a journal entry")
+        yield line, cursor.value()
+
+
+def _exported_entries(source: Source) -> _Entries:
+    """Parse the export format, in which a value with control characters follows its name and its size."""
+    data = source.content()
+    entry: dict[str, Any] = {}
+    position = 0
+    line = first_line = 1
+    while position < len(data):
+        end = data.find(b"\n", position)
+        name, equals, value = data[position:end].partition(b"=")
+        if name and not equals and end >= 0:
+            start = end + 1 + _SIZE_BYTES
+            end = start + int.from_bytes(data[end + 1 : start], "little")
+            value = data[start:end]
+        if end < 0 or data[end : end + 1] != b"\n":
+            remedy = "export the journal again, with `journalctl -o export` or `journalctl -o json --all`"
+            raise TraceError(Place(source.name, line), "this is not a complete field of a journal export", remedy)
+        line += data.count(b"\n", position, end + 1)
+        position = end + 1
+        if name:
+            entry.setdefault(name.decode("utf-8", "replace"), []).append(value.decode("utf-8", "backslashreplace"))
+            continue
+        if entry:
+            yield first_line, entry
+        entry = {}
+        first_line = line
+    if entry:
+        yield first_line, entry

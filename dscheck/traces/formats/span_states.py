@@ -1,0 +1,253 @@
+"""Reads locks and roles from the attributes of spans and span events.
+
+OpenTelemetry has no convention for them, so attributes are recognized by the names of the native fields. A span is an
+interval, and its name decides which moment counts: a lock is held only after `acquire` has returned, and no longer once
+`release` has begun. Any other span with a lock is the critical section itself.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.event import GROUP_SYNONYMS, RESIGNED
+from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.leader_claims import leader_claim, mentions_leader
+from dscheck.traces.formats.log_fields import is_role, is_term
+
+if TYPE_CHECKING:
+    from dscheck.traces.formats.spans import Span
+
+STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
+
+_LOCK = r"(?:\w+[._])*(?:lock|mutex)"
+_ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
+# Where several attributes give one field, the first expression wins.
+_ATTRIBUTES = (
+    *((field, re.compile(field)) for field in sorted(STATE_FIELDS)),
+    ("lock", re.compile(rf"{_LOCK}(?:[._](?:name|key|resource|path))?")),
+    ("lock", re.compile(rf"{_LOCK}[._]id")),
+    ("hold", re.compile(rf"{_LOCK}[._](?:hold|held|acquired)")),
+    ("role", re.compile(rf"{_ELECTION}role|raft[._]state|{_ELECTION}(?:is_)?leader")),
+    ("term", re.compile(rf"{_ELECTION}(?:term|epoch)")),
+    ("group", re.compile(rf"{_ELECTION}group")),
+    *((name, re.compile(_ELECTION + name.replace("_", "[._]"))) for name in GROUP_SYNONYMS),
+)
+_WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
+_ACQUIRES = frozenset({"acquire", "acquired", "obtain", "obtained", "trylock", "try", "locked", "granted"})
+_RELEASES = frozenset({"release", "released", "unlock", "unlocked"})
+_ONLY_MENTIONS = frozenset({"wait", "waiting", "renew", "renewed", "extend", "refresh", "acquiring", "failed"})
+_HOLDS = frozenset({"hold", "held", "holding", "with", "critical", "section"})
+_CHANGES_ROLE = frozenset(
+    {"acquire", "become", "became", "campaign", "change", "changed", "elect", "elected", "election", "promote", "won"}
+)
+_ERROR_CODES = (2, "STATUS_CODE_ERROR")
+
+Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or the position of one of its events
+
+
+class _Record(NamedTuple):
+    """A span or span event that mentions a lock or a role. `first` and `last` are equal for a span event."""
+
+    span: "Span"
+    first: Moment
+    last: Moment
+    words: frozenset[str]
+    fields: dict[str, Any]
+
+
+class SpanStates:
+    """The lock and role fields of the events that spans yield.
+
+    Attributes:
+        fields: the native fields to add at each moment.
+        doubts: sentences about spans that have more than one reading.
+    """
+
+    def __init__(self, spans: Sequence["Span"]) -> None:
+        self.fields: dict[Moment, dict[str, Any]] = {}
+        self.doubts: list[str] = []
+        self._sources: dict[str, str] = {}
+        self._assumptions: dict[str, None] = {}
+        records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
+        self._read_locks([record for record in records if "lock" in record.fields], spans)
+        if any("role" in record.fields for record in records):
+            self._read_roles(records)
+
+    def notes(self) -> tuple[str, ...]:
+        """Return the attributes that were read, and how."""
+        used = {name for fields in self.fields.values() for name in fields}
+        read = ", ".join(f"`{key}` as `{field}`" for key, field in self._sources.items() if field in used)
+        return (*([f"Read the attributes {read}."] if read else []), *self._assumptions)
+
+    def _records(self, position: int, span: "Span") -> Iterator[_Record]:
+        own = self._fields(span.name, span.attributes)
+        shared = {name: value for name, value in own.items() if name in ("lock", "group", *GROUP_SYNONYMS)}
+        if own:
+            yield _Record(span, (position, "start"), (position, "end"), _words(span.name), own)
+        for number, (_, name, attributes) in enumerate(span.events):
+            fields = self._fields(name, attributes)
+            words = _words(name)
+            if fields or (shared and words & (_ACQUIRES | _RELEASES)):
+                yield _Record(span, (position, number), (position, number), words, shared | fields)
+
+    def _fields(self, name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
+        fields: dict[str, Any] = {}
+        for _, field, key in sorted(filter(None, map(_meaning, attributes))):
+            if field not in fields and (value := _value(field, key, attributes[key])) is not None:
+                fields[field] = value
+                self._sources[key] = field
+        if "role" not in fields and _announces_leader(name):
+            fields["role"] = "leader"
+            self._assumptions[f"{shortened(name)} is read as a leader's role."] = None
+        return fields
+
+    def _set(self, moment: Moment, **fields: Any) -> None:
+        self.fields.setdefault(moment, {}).update(fields)
+
+    def _read_locks(self, records: Sequence[_Record], spans: Sequence["Span"]) -> None:
+        released = {record.fields["lock"] for record in records if _releases(record)}
+        # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
+        spanned = {_use(record) for record in records if record.first != record.last and record.words & _HOLDS}
+        sections = []
+        explicit = set()
+        for record in records:
+            lock = record.fields["lock"]
+            self._set(record.first, lock=lock)
+            if _releases(record):
+                self._set(record.first, hold=False)
+                explicit.add(_use(record))
+            elif _acquires(record, is_released=lock in released):
+                succeeds = record.fields.get("hold", record.first == record.last or not _failed(record.span))
+                if succeeds and (lock in released or _use(record) not in spanned or record.words & _HOLDS):
+                    self._set(record.last, lock=lock, hold=True)
+                    explicit.add(_use(record))
+            elif record.first != record.last and record.words.isdisjoint(_ONLY_MENTIONS):
+                sections.append(record)
+        # Where a node records its acquires or releases, its other spans only say which lock they run under.
+        self._read_sections([record for record in sections if _use(record) not in explicit], spans)
+        holders = Counter(lock for _, lock in set(map(_use, records)))
+        key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
+        if key is not None and max(holders.values(), default=0) == 1:
+            self.doubts.append(
+                f"No two nodes share a value of `{key}`, so it may identify an acquisition rather than a lock. Name "
+                "the attribute in a mapping file: `lock = NAME`."
+            )
+
+    def _read_sections(self, records: Sequence[_Record], spans: Sequence["Span"]) -> None:
+        """Make each span a critical section, unless it is nested in another one of its node and lock."""
+        parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if records else {}
+        sections = {(record.span.key, record.span.node, record.fields["lock"]) for record in records}
+        ambiguous = None
+        for record in records:
+            lock = record.fields["lock"]
+            if any((key, record.span.node, lock) in sections for key in _ancestors(record.span.key, parents)):
+                continue
+            self._set(record.first, hold=True)
+            self._set(record.last, lock=lock, hold=False)
+            self._assumptions["A span with a lock holds it from its start to its end."] = None
+            if "lock" in record.words and record.words.isdisjoint(_HOLDS) and "hold" not in record.fields:
+                ambiguous = ambiguous or record.span
+        if ambiguous is not None:
+            self.doubts.append(
+                f"The span {shortened(ambiguous.name)} ({ambiguous.place}) may hold its lock or only acquire it. "
+                "Record the releases too or, if the span is the critical section, pass a mapping with `hold = true`."
+            )
+
+    def _read_roles(self, records: Sequence[_Record]) -> None:
+        roles = [record.fields["role"] for record in records if "role" in record.fields]
+        records_other_roles = not all(map(mentions_leader, roles))
+        tenures: dict[tuple[str, str], list[_Record]] = {}
+        for record in records:
+            group = {name: value for name, value in record.fields.items() if name in ("group", *GROUP_SYNONYMS)}
+            state = {name: value for name, value in record.fields.items() if name in ("role", "term")}
+            is_change = not record.words.isdisjoint(_CHANGES_ROLE)
+            if state:
+                self._set(record.last if is_change and record.span.end is not None else record.first, **state, **group)
+            if "role" in state and not (is_change or records_other_roles or record.first == record.last):
+                tenures.setdefault((record.span.node, str(group)), []).append(record._replace(fields=group))
+        for of_node in tenures.values():
+            self._assumptions["A span with a leader's role leads from its start to its end."] = None
+            for record in _last_of_overlapping(of_node):
+                self._set(record.last, role=RESIGNED, **record.fields)
+
+
+@lru_cache(maxsize=4096)
+def _meaning(key: str) -> tuple[int, str, str] | None:
+    """Return the priority of an attribute, its field and its key."""
+    return next(((rank, field, key) for rank, (field, names) in enumerate(_ATTRIBUTES) if names.fullmatch(key)), None)
+
+
+def _value(field: str, key: str, value: Any) -> Any:
+    """Return the value of a field, or None if the attribute evidently means something else."""
+    truth = {"true": True, "false": False}.get(str(value).lower())
+    if not isinstance(value, str | int):
+        return None
+    if field == "hold":
+        return truth
+    if key.endswith("leader"):
+        return None if truth is None else "leader" if truth else "follower"
+    if field == "role":
+        return value if is_role(value) or mentions_leader(str(value)) or value == RESIGNED else None
+    if field == "term":
+        return typed("term", str(value)) if is_term(value) else None
+    return str(value) if truth is None else None
+
+
+@lru_cache(maxsize=4096)
+def _words(name: str) -> frozenset[str]:
+    return frozenset(word.lower() for word in _WORD.findall(name))
+
+
+@lru_cache(maxsize=4096)
+def _announces_leader(name: str) -> bool:
+    return bool(leader_claim({"name": " ".join(_WORD.findall(name))}, {}))
+
+
+def _use(record: _Record) -> tuple[str, str]:
+    return record.span.node, record.fields["lock"]
+
+
+def _releases(record: _Record) -> bool:
+    """A false `hold` is a release, except on an attempt to acquire."""
+    if not record.words.isdisjoint(_RELEASES):
+        return True
+    return record.fields.get("hold") is False and record.words.isdisjoint(_ACQUIRES | _ONLY_MENTIONS | {"lock"})
+
+
+def _acquires(record: _Record, *, is_released: bool) -> bool:
+    if not record.words.isdisjoint(_ONLY_MENTIONS):
+        return record.fields.get("hold") is True and not record.words.isdisjoint(("wait", "waiting", "acquiring"))
+    if not record.words.isdisjoint(_ACQUIRES) or record.fields.get("hold") is False:
+        return True
+    if record.first == record.last:
+        return "hold" in record.fields
+    return is_released and record.words.isdisjoint(_HOLDS) and ("hold" in record.fields or "lock" in record.words)
+
+
+def _failed(span: "Span") -> bool:
+    """Whether a span has the error status of OTLP, or the tag that Jaeger uses for it."""
+    code = span.status.get("code") if isinstance(span.status, dict) else None
+    return code in _ERROR_CODES or span.attributes.get("error") is True
+
+
+def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
+    seen = {key}
+    while (key := parents.get(key, key)) not in seen:
+        seen.add(key)
+        yield key
+
+
+def _last_of_overlapping(records: Sequence[_Record]) -> Iterator[_Record]:
+    """Yield the span that ends last in each set of overlapping spans. One without an end covers all later ones."""
+    latest, *others = sorted(records, key=lambda record: record.span.start)
+    for record in others:
+        if latest.span.end is None:
+            return
+        if record.span.start > latest.span.end:
+            yield latest
+        if record.span.end is None or record.span.end >= latest.span.end:
+            latest = record
+    yield latest

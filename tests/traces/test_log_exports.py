@@ -1,0 +1,143 @@
+"""The exports of journald and CloudWatch Logs."""
+
+import csv
+import io
+import json
+
+import pytest
+
+from dscheck.traces.checks import single_leader
+from tests.support.log_reading import one, refused
+
+START = 1741946400_000  # 2025-03-14T10:00:00Z, in milliseconds
+MESSAGES = [
+    ("a", 'level=info msg="role changed" role=leader term=2'),
+    ("b", "starting\n\x1b[32mINFO\x1b[0m role=follower term=2"),
+    ("b", '{"level":"info","msg":"elected","role":"leader","term":2}'),
+]
+ENTRIES = [
+    {"__CURSOR": f"s={at}", "__REALTIME_TIMESTAMP": f"{START + at}000", "_HOSTNAME": host, "MESSAGE": message}
+    for at, (host, message) in enumerate(MESSAGES)
+]
+JSON_ENTRIES = [
+    entry | {"MESSAGE": list(entry["MESSAGE"].encode())} if "\n" in entry["MESSAGE"] else entry for entry in ENTRIES
+]
+EVENTS = [
+    {"logStreamName": stream, "timestamp": START + at, "message": message, "ingestionTime": START, "eventId": str(at)}
+    for at, (stream, message) in enumerate(MESSAGES)
+]
+ROWS = [
+    {"@timestamp": f"2025-03-14 10:00:00.00{at}", "@message": message, "@logStream": stream}
+    for at, (stream, message) in enumerate(MESSAGES)
+][::-1]
+RESULTS = [[{"field": name, "value": value} for name, value in row.items()] for row in ROWS]
+
+
+def lines(records, prefix="", **options):
+    return "".join(f"{prefix}{json.dumps(record, **options)}\n" for record in records)
+
+
+def exported(entries):
+    def field(name, data):
+        return name + (b"\n" + len(data).to_bytes(8, "little") if b"\n" in data else b"=") + data + b"\n"
+
+    return b"".join(b"".join(field(*map(str.encode, pair)) for pair in entry.items()) + b"\n" for entry in entries)
+
+
+def table(rows, names):
+    text = io.StringIO()
+    writer = csv.DictWriter(text, names, extrasaction="ignore")
+    writer.writeheader()
+    writer.writerows(rows)
+    return text.getvalue()
+
+
+def subscription(event):
+    logged = {"id": event["eventId"], "timestamp": event["timestamp"], "message": event["message"]}
+    return json.dumps({"messageType": "DATA_MESSAGE", "logStream": event["logStreamName"], "logEvents": [logged]})
+
+
+EXPORTS = {
+    "journald json": lines(JSON_ENTRIES),
+    "journald json-seq": lines(JSON_ENTRIES, "\x1e"),
+    "journald json-pretty": lines(JSON_ENTRIES, indent="\t", separators=(",", " : ")),
+    "journald export": exported(ENTRIES),
+    "cloudwatch filter-log-events": json.dumps({"events": EVENTS, "searchedLogStreams": []}, indent=4),
+    "cloudwatch overlapping pages": lines([{"events": EVENTS[:2], "nextToken": "x"}, {"events": EVENTS[1:]}]),
+    "cloudwatch array": json.dumps(EVENTS),
+    "cloudwatch lines": lines(EVENTS),
+    "cloudwatch subscription": "".join(map(subscription, EVENTS)),
+    "cloudwatch get-query-results": json.dumps({"results": RESULTS, "status": "Complete"}),
+    "cloudwatch insights json": json.dumps(ROWS, indent=4),
+    "cloudwatch insights csv": table(ROWS, ["@timestamp", "@message", "@logStream"]),
+    "cloudwatch csv": table(EVENTS, ["timestamp", "message", "logStreamName"]),
+    "cloudwatch fluent bit": lines(
+        event | {"message": json.dumps({"stream": "stdout", "log": event["message"]})} for event in EVENTS
+    ),
+}
+
+
+@pytest.mark.parametrize("name", EXPORTS)
+def test_every_export_gives_the_same_events(name):
+    trace = one(EXPORTS[name])
+    assert (trace.format, trace.unparsed) == (name.split()[0], ())
+    assert [(event.node, event.role, event.term, event.time // 10**6 - START) for event in trace.events] == [
+        ("a", "leader", 2, 0),
+        ("b", "follower", 2, 1),
+        ("b", "leader", 2, 2),
+    ]
+    assert single_leader.check(trace).outcome == "rejected"
+
+
+def test_services_of_one_host_are_different_nodes():
+    entries = [ENTRIES[0] | {"_SYSTEMD_UNIT": f"db@{number}.service"} for number in (1, 2)]
+    assert one(lines(entries)).header.nodes == ("a/db@1", "a/db@2")
+
+
+def test_custom_journal_fields_are_read():
+    (event,) = one(lines([ENTRIES[0] | {"MESSAGE": "elected", "NODE": "n1", "ROLE": "leader", "TERM": "7"}])).events
+    assert (event.node, event.role, event.term) == ("n1", "leader", 7)
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (lines([ENTRIES[0], ENTRIES[1] | {"MESSAGE": None}]), "--all"),
+        (lines([ENTRIES[0] | {"ROLE": ["follower", "leader"]}]), "several values of 'ROLE'"),
+        (lines(ENTRIES[:1]) + '{"__CURSOR":"s\n' + lines(ENTRIES[1:]), "damaged"),
+        (json.dumps({"events": EVENTS, "nextToken": "x"}), "nextToken"),
+        (json.dumps({"results": RESULTS, "status": "Running"}), "Running"),
+        (json.dumps({"results": RESULTS, "statistics": {"recordsMatched": 9.0}}), "only 3 of the 9"),
+    ],
+)
+def test_an_incomplete_export_cannot_be_accepted(text, words):
+    assert words in one(text).unparsed[0]
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (exported(ENTRIES[:2])[:-9], "not a complete field"),
+        (lines([ENTRIES[0] | {"__REALTIME_TIMESTAMP": "soon"}]), "'soon'"),
+        (json.dumps({"events": [EVENTS[0], {"message": "x"}]}), "lacks"),
+        (json.dumps({"events": [EVENTS[0], 7]}), "expected a log event"),
+        ("timestamp,message\n1,a,b\n", "columns"),
+    ],
+)
+def test_a_malformed_export_is_an_error_with_a_line(text, words):
+    error = refused(text)
+    assert words in error.message
+    assert error.place.line
+
+
+@pytest.mark.parametrize(
+    ("text", "mapping", "format_name"),
+    [
+        (lines(ENTRIES), "node = _HOSTNAME\nrole = MESSAGE\n  /role=(\\w+)/ -> \\1", "ndjson"),
+        (lines(EVENTS), "node = logStreamName\nrole = message\n  /role=(\\w+)/ -> \\1", "ndjson"),
+        (lines(ENTRIES), "node = @container\nrole = role", "journald"),
+    ],
+)
+def test_a_mapping_describes_the_export_if_it_uses_its_fields(text, mapping, format_name):
+    trace = one(text, mapping=mapping)
+    assert (trace.format, trace.events[0].node, trace.events[0].role) == (format_name, "a", "leader")
