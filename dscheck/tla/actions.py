@@ -6,6 +6,7 @@ from functools import partial
 from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax, types
 from dscheck.language.assumptions import assumption_name, owners_of
+from dscheck.language.syntax.traversal import walk
 from dscheck.tla import domains, effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard
@@ -41,9 +42,13 @@ def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax
         scope = scope.assuming(tla.member(name, members)).bind(parameter.name.name, value)
 
     names = [name for name, _ in binders]
-    entry = guarded(scope, context.is_active(role)).then(partial(require, condition=action.when))
-    entry = entry.then(lambda scope: Flow.of(effects.tick(scope, action.body)))
-    step = define_step(context, role, action.name.name, names, entry, action)
+
+    def define(stem: str, start: Scope) -> Step:
+        entry = guarded(start, context.is_active(role)).then(partial(require, condition=action.when))
+        entry = entry.then(lambda scope: Flow.of(effects.tick(scope, action.body)))
+        return define_step(context, role, stem, names, entry, action)
+
+    step = define(action.name.name, scope)
 
     def for_some_arguments(name: str) -> str:
         if not any(isinstance(instruction, Hazard) for instruction in choices):
@@ -58,6 +63,11 @@ def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax
     if step.torn:
         catalogue.faults.append(for_some_arguments(step.torn))
     progress = enabled(tla.conjunction(disjunct, "Progresses") if step.sends_kept else disjunct)
+    sends = (statement.message.name for statement in action.body if isinstance(statement, syntax.Send))
+    may_return = any(isinstance(node, syntax.Return) for node in walk(action))
+    if step.sends_kept and (may_return or set(sends).isdisjoint(context.features.kept)):
+        idle = define(f"{action.name.name}_idle", replace(scope, is_idle=True))  # It retransmits nothing.
+        progress = tla.disjunction(f"({progress})", f"({enabled(for_some_arguments(idle.name))})")
     catalogue.progress.append(progress)
     if action.fairness:
         catalogue.fair_actions.append(progress)
@@ -114,6 +124,9 @@ def add_timer(context: Context, catalogue: Catalogue, role: str, timer: str) -> 
     steps = [_add_timeout(context, catalogue, role, timeout) for timeout in timeouts]
     binders = context.self_binders(role)
     expires = tla.disjunction(*(step.either(*dict(binders)) for step in steps))
+    if epoch := context.epochs.get((role, timer)):
+        binders = [*binders, ("epoch", "BOOLEAN")]
+        expires = tla.conjunction(f"{epoch.own} = epoch", expires)
     catalogue.add_fairness(
         binders, expires, strong=False, is_deterministic=len(steps) == 1 and steps[0].is_deterministic
     )

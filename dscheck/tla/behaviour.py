@@ -3,7 +3,7 @@
 from dscheck.language import syntax
 from dscheck.tla import actions, clocks, document, domains, faults, handlers, network
 from dscheck.tla import formulas as tla
-from dscheck.tla.context import Context
+from dscheck.tla.context import Context, Variable
 from dscheck.tla.initial import define_init
 from dscheck.tla.quorums import QuorumHandler
 from dscheck.tla.steps import Catalogue, enabled
@@ -67,12 +67,22 @@ def _define_quiescence(context: Context, catalogue: Catalogue) -> None:
     _define_progress(context, catalogue)
 
 
+def _ghosts(context: Context) -> list[Variable]:
+    declared = {"": context.spec.shared} | {role: info.variables for role, info in context.spec.processes.items()}
+    return [variable for (role, name), variable in context.slots.items() if declared[role][name].kind == "ghost"]
+
+
 def _define_progress(context: Context, catalogue: Catalogue) -> None:
     """Define `Progresses`: the step does more than send persistent messages again whose delivery changes nothing."""
     define = context.document.define
     features = context.features
-    lasting = context.tuple_without({"pendingMsgs", "pendingVotes", "losses", *["network"] * features.is_fifo})
+    ignored = {"pendingMsgs", "pendingVotes", "countedMsgs", "losses", "signatures", *["network"] * features.is_fifo}
+    ignored |= {variable.name for variable in (*_ghosts(context), *context.epochs.values())}
+    lasting = context.tuple_without(ignored)
     changes = [f"{lasting}' # {lasting}"]
+    if features.verified:
+        kinds = tla.set_of(map(tla.string, sorted(features.verified)))
+        changes.append(tla.exists("evt", r"signatures' \ signatures", tla.member("evt[2].type", kinds)))
     resent = [r"pendingMsgs' \ pendingMsgs"] if context.has("pendingMsgs") else []
     if features.is_fifo:
         resent.append(
@@ -86,9 +96,13 @@ def _define_progress(context: Context, catalogue: Catalogue) -> None:
     define("Resent", tla.union(resent))
     define("Changes", tla.disjunction(*changes))
     define("Reaction(again)", tla.bullets(tla.OR, catalogue.reactions))
+    reacts = r"ENABLED (Reaction(again) /\ When(Changes \/ \E msg \in Resent \ pool : Effective(msg, pool \cup {msg})))"
+    if catalogue.refills:
+        define("Refills(again)", tla.bullets(tla.OR, catalogue.refills))
+        reacts = rf"Refills(again) \/ {reacts}"
     define(
         "Effective(again, pool)",
-        r"ENABLED (Reaction(again) /\ When(Changes \/ \E msg \in Resent \ pool : Effective(msg, pool \cup {msg})))",
+        rf"Linked(again) /\ ({reacts})" if context.has("cutLinks") else reacts,
         "Receiving a message again changes something, directly or through a message outside `pool` that is sent again.",
         recursive=True,
     )

@@ -77,6 +77,7 @@ class Context:
         names: the TLA+ names of the spec's constants, types, processes and functions.
         variables: all variables by TLA+ name, in the order in which an action assigns them.
         slots: the spec's variables by process set (empty if shared) and name.
+        epochs: for each timer that a step may stop and start again, a Boolean that such a step flips.
         ids: the IDs of each process set.
         payloads: the fields of each kind of message.
         limits: the constant and the value for each budget of the check.
@@ -92,6 +93,7 @@ class Context:
         self.variables: dict[str, Variable] = {}
         self.slots: dict[tuple[str, str], Variable] = {}
         self.timers: dict[tuple[str, str], Variable] = {}
+        self.epochs: dict[tuple[str, str], Variable] = {}
         self.clocks: dict[str, Variable] = {}
         self.relays: dict[tuple[str, str], Variable] = {}  # by the relaying process set, and that of the vectors
         self.ids: dict[str, domains.Range] = {}

@@ -10,6 +10,7 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Variable
 from dscheck.tla.document import comment, identifier
 from dscheck.tla.expressions import domain_of, record_domain, text_of
+from dscheck.tla.features import contents
 from dscheck.tla.iteration import static_type
 from dscheck.tla.scope import Scope
 
@@ -132,6 +133,11 @@ def _spec_variables(context: Context) -> Iterator[Variable]:
                 name, group, context.remarks(declaration), tla.FALSE, domains.BOOLEAN, ids
             )
             yield context.timers[role, timer]
+            if context.features.has_liveness and _may_restart(context, role, timer):
+                remark = "flips when the timer is stopped, which interrupts the fairness of its timeout"
+                name = document.derive(f"{timer}Epoch")
+                context.epochs[role, timer] = Variable(name, group, remark, tla.FALSE, domains.BOOLEAN, ids)
+                yield context.epochs[role, timer]
         if role in context.features.clocks:
             stamp = domains.Timestamp(context.members(role) if process.clock == "vector" else "")
             zero = context.table("idx", stamp.ids, "0") if stamp.ids else "0"
@@ -146,6 +152,18 @@ def _spec_variables(context: Context) -> Iterator[Variable]:
                 document.derive(f"{role}ClockOf{owner}"), group, f"the latest vector of {owner}", zero, stamp, ids
             )
             yield context.relays[role, owner]
+
+
+def _may_restart(context: Context, role: str, timer: str) -> bool:
+    """Return whether one step of a process contains both a `stop` and a `start` of the timer."""
+    process = context.spec.processes[role]
+    statements = {syntax.StopTimer, syntax.StartTimer}
+    for step in (*process.actions.values(), *process.handlers, *process.timeouts):
+        parts = contents(step, context.spec.tables)
+        found = (part for part in parts if isinstance(part, syntax.StopTimer | syntax.StartTimer))
+        if {type(part) for part in found if part.timer.name == timer} == statements:
+            return True
+    return False
 
 
 def define_type_invariant(context: Context) -> None:

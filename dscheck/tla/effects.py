@@ -205,7 +205,8 @@ def purge(scope: Scope, prime: str = "'") -> Scope:
     for variable in ("keptMsgs", "pendingMsgs"):
         scope = retain(scope, variable, f"~(Undeliverable(msg2){prime})")
     scope = retain(scope, "pendingVotes", f"~(Gone(msg2.vote.to){prime})")
-    scope = retain(scope, "heldMsgs", f"~(Gone(msg2.to){prime})")
+    for variable in ("heldMsgs", "countedMsgs"):
+        scope = retain(scope, variable, f"~(Gone(msg2.to){prime})")
     return retain(scope, "heardMsgs", f"~(Gone(msg2.to){prime})")
 
 

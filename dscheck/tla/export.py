@@ -234,6 +234,8 @@ def _omissions(context: Context, plan: Plan) -> Iterator[Omission]:
 def _other_encoding(context: Context) -> str:
     if context.has("pendingVotes") or (context.has("pendingMsgs") and context.features.has_liveness):
         return "the two record pending deliveries of persistent messages differently"
+    if context.epochs:
+        return "the export also stores whether a timer has been stopped an odd number of times"
     if any(isinstance(node, syntax.Linearizable) for node in context.features.properties):
         return "dscheck also stores the possible linearizations"
     if context.features.events:

@@ -16,7 +16,7 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard, Operator, Variable
 from dscheck.tla.document import identifier
 from dscheck.tla.domains import Domain
-from dscheck.tla.features import contents
+from dscheck.tla.features import contents, signed_kinds
 from dscheck.tla.iteration import Iteration, ascending, element_type, is_integer, iterate, members_of, static_type
 from dscheck.tla.scope import Scope, Value, fails, failure_kinds, is_fixed
 
@@ -666,8 +666,13 @@ def _signed(scope: Scope, meaning: meanings.BuiltinMeaning, claim: syntax.Expres
     role, process = _process(scope, signer)
     # A handler checks the signatures that existed when its message arrived.
     signatures = "signatures'" if scope.primed else "signatures"
-    was_sent = tla.member(tla.tuple_of([context.address(role, process), body]), signatures)
-    return was_sent if meaning.name == "said" else tla.disjunction(_is_byzantine(scope, role, process), was_sent)
+    signature = tla.tuple_of([context.address(role, process), body])
+    was_sent = tla.member(signature, signatures)
+    if meaning.name == "said" or (scope.forged is not None and not scope.is_forging):
+        return was_sent
+    if scope.forged is not None and meaning.message in context.features.said:
+        return tla.disjunction(was_sent, tla.member(signature, scope.forged))
+    return tla.disjunction(_is_byzantine(scope, role, process), was_sent)
 
 
 def arguments_of(scope: Scope, expansion: meanings.Expansion, nodes: Sequence[syntax.Expression]) -> dict[str, Value]:
@@ -683,8 +688,9 @@ def _call_function(
 ) -> Value:
     context = scope.context
     arguments = arguments_of(scope, expansion, nodes)
-    if not any(function is declaration for declaration in context.spec.spec.declarations):
-        # A function of a process depends on `self` and on the earlier writes of the step.
+    is_global = any(function is declaration for declaration in context.spec.spec.declarations)
+    if not is_global or (scope.forged is not None and signed_kinds(function.body, expansion.tables)):
+        # A function of a process depends on `self` and on the earlier writes of the step, and `signed` on the guard.
         bound = frozenset(scope.names_in_use())
         return translate(replace(scope, tables=expansion.tables, locals=arguments, bound=bound), function.body)
     key = (id(expansion), scope.in_assumption)

@@ -43,8 +43,7 @@ def _define_recovery(context: Context, role: str) -> str:
     address = context.address(role)
     scope = effects.remove_from(Scope.top(context, role), "downSet", f"{{{address}}}")
     scope = effects.retain(scope, "pendingVotes", f"msg2.vote.to # {address}")
-    if context.features.is_fifo:
-        scope = effects.retain(scope, "heardMsgs", f"msg2.to # {address}")
+    scope = effects.retain(scope, "heardMsgs" if context.features.is_fifo else "countedMsgs", f"msg2.to # {address}")
     if context.settings.recover[role] is not None:
         scope = scope.write("recoveries", f"[recoveries EXCEPT ![{tla.string(role)}] = @ + 1]")
     choices = []

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dscheck.language import checked as meanings
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
+from dscheck.language.certificates import verified_kinds
 from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.settings import Configuration
@@ -38,6 +39,12 @@ def contents(root: object, tables: Tables) -> Iterator[object]:
                 pending.append((meaning.declaration.body, meaning.tables))
 
 
+def signed_kinds(root: object, tables: Tables) -> set[str]:
+    """Return the kinds of messages that `signed` refers to under `root`."""
+    calls = (part for part in contents(root, tables) if isinstance(part, meanings.BuiltinMeaning))
+    return {call.message for call in calls if call.name == "signed"}
+
+
 class Features:
     """What the spec uses under the settings of one check.
 
@@ -50,7 +57,8 @@ class Features:
         votes: the routes that a quorum handler counts.
         handled: the routes that a plain handler receives.
         signed: the kinds of messages that `signed` or `said` refers to.
-        said: the kinds of messages that `said` refers to.
+        verified: the kinds of messages whose signatures a guard tests.
+        said: the kinds of messages whose Byzantine instances are recorded, for `said` or for later guards.
         events: the event labels that a property compares.
         clocks: the kind of clock of each process set whose clock is part of the state.
         tracks_pending: whether the first delivery of a persistent message must be distinguished from later ones.
@@ -66,7 +74,11 @@ class Features:
             for node in spec.assumes
             if settings.assumptions is None or assumption_name(node) in settings.assumptions
         ]
-        self.has_liveness = any(isinstance(node, syntax.Progress | syntax.Eventually) for node in self.properties)
+        self.has_liveness = any(
+            isinstance(node, syntax.Progress)
+            or (isinstance(node, syntax.Eventually) and node.form != "always reachable")
+            for node in self.properties
+        )
         self.may_deadlock = settings.deadlock and (spec.final is None or spec.final.condition != syntax.Name("true"))
         self.crashing = [role for role in spec.processes if settings.may_crash(role)]
         self.is_fifo = settings.order == "fifo"
@@ -91,6 +103,9 @@ class Features:
         has_late_timer = not settings.early and any(isinstance(node, syntax.Timer) and node.after for node in used)
         observes_silence = has_late_timer or bool(words & {"quiet", "silence"})
         self.tracks_pending = self.has_liveness or self.may_deadlock or observes_silence or bool(self.assumptions)
+        self.verified = verified_kinds(spec)
+        if self.tracks_pending:
+            self.said |= self.verified
 
     def _clocks(self) -> dict[str, str]:
         processes = self._spec.processes.values()

@@ -13,7 +13,7 @@ from dscheck.tla.features import Route
 from dscheck.tla.flow import Flow, Guard, Let
 from dscheck.tla.scope import Scope, Value
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, Repetition, Step, define_step, fair
+from dscheck.tla.steps import Catalogue, Repetition, Step, define_handler_step, fair, or_discharged
 
 
 @record
@@ -62,10 +62,13 @@ def define_handler(context: Context, role: str, node: syntax.Handler) -> Handler
         scope = scope.bind(parameter, Value(name, value.domain))
 
     may_stay = features.is_fifo and kind in features.kept and bool(routes)
-    entry = Flow.of(scope, Guard(matches), *definitions, Guard(context.is_active(role)))
-    entry = entry.then(partial(require, condition=node.when))
-    entry = entry.then(lambda scope: Flow.of(_learn(_consume(scope, kind, routes), routes)))
-    step = define_step(context, role, f"on_{kind}", ["msg", "stays"] if may_stay else ["msg"], entry, node)
+
+    def entry(start: Scope) -> Flow:
+        flow = Flow.of(start, Guard(matches), *definitions, Guard(context.is_active(role)))
+        flow = flow.then(partial(require, condition=node.when))
+        return flow.then(lambda scope: Flow.of(_learn(_consume(scope, kind, routes), routes)))
+
+    step = define_handler_step(scope, f"on_{kind}", ["msg", "stays"] if may_stay else ["msg"], entry, node)
     return Handler(node, role, routes, step, may_stay)
 
 
@@ -120,18 +123,25 @@ def add_delivery(context: Context, catalogue: Catalogue, handlers: list[Handler]
         define("DeliverTorn(msg)", tla.bullets(tla.AND, [linked, tla.bullets(tla.OR, torn)]))
         catalogue.faults.append(tla.exists("msg", incoming, "DeliverTorn(msg)"))
         taken = tla.disjunction(taken, "DeliverTorn(msg)")
-    if staying := [handler.step.either("msg", tla.TRUE) for handler in handlers if handler.may_stay]:
+    forged = tla.FALSE
+    if forging := [handler.step.forged(*handler.arguments) for handler in handlers if handler.step.forging]:
+        forged = "DeliverForged(msg)"
+        remark = "A handler accepts a message with the help of Byzantine signatures."
+        define(forged, tla.bullets(tla.AND, [linked, tla.bullets(tla.OR, forging)]), remark)
+        catalogue.faults.append(tla.exists("msg", incoming, forged))
+    if staying := [handler.step.any_variant("msg", tla.TRUE) for handler in handlers if handler.may_stay]:
         remark = "A persistent message is handled and remains at the head of its queue."
         define("Redeliver(msg)", tla.bullets(tla.AND, [linked, tla.bullets(tla.OR, staying)]), remark)
         catalogue.faults.append(tla.exists("msg", incoming, "Redeliver(msg)"))
     if context.has("pendingMsgs"):
         repeated = partial(tla.exists, "msg", r"keptMsgs \ pendingMsgs")
-        catalogue.repeats.append(Repetition(repeated(taken), repeated(tla.conjunction(taken, "Repeated({msg})"))))
+        again = tla.disjunction(taken, forged)
+        catalogue.repeats.append(Repetition(repeated(again), repeated(tla.conjunction(again, "Repeated({msg})"))))
     for handler in handlers:
         if handler.node.message.name in features.kept:
             catalogue.reactions.append(tla.call(handler.step.name, "again", *[tla.TRUE] * handler.may_stay))
     if features.has_liveness:
-        _add_fairness(context, catalogue, handlers, taken)
+        _add_fairness(context, catalogue, handlers, or_discharged(taken, forged))
 
 
 def _define_unhandled(context: Context) -> list[str]:
@@ -163,7 +173,7 @@ def _add_forgeries(context: Context, catalogue: Catalogue, handlers: list[Handle
         if context.has("byzantine") and (sender is None or sender in context.settings.byzantine):
             bodies = network.bodies(context, handler.node.message.name)
             messages = f"[from: byzantine, to: {context.addresses(handler.role)}, body: {bodies}]"
-            received = tla.conjunction(network.linked(context), handler.step.either(*handler.arguments))
+            received = tla.conjunction(network.linked(context), handler.step.any_variant(*handler.arguments))
             forgeries.append(tla.exists("msg", messages, received))
     if forgeries:
         remark = "A handler receives an arbitrary message from a Byzantine process."

@@ -74,6 +74,7 @@ def variables(context: Context) -> Iterator[Variable]:
     keeps = not features.is_fifo and any(route.kind in features.kept for route in features.handled)
     has_votes = bool(features.votes)
     may_cut = bool(settings.cut and link_roles(context))
+    may_miss = may_cut or any(map(settings.may_recover, features.crashing))
     for is_needed, name, remark in (
         (keeps, "keptMsgs", "persistent messages, which may be delivered any number of times"),
         (keeps and features.tracks_pending, "pendingMsgs", "those of them not delivered since they were last sent"),
@@ -83,6 +84,11 @@ def variables(context: Context) -> Iterator[Variable]:
             has_votes and features.tracks_pending,
             "pendingVotes",
             "per quorum handler, those not used since they were last sent",
+        ),
+        (
+            has_votes and features.tracks_pending and may_miss and not features.is_fifo,
+            "countedMsgs",
+            "those that a quorum has used since the last crash of their receiver",
         ),
         (bool(features.signed), "signatures", "the <<sender, body>> pairs that `signed` and `said` look up"),
     ):

@@ -1,7 +1,8 @@
 """Quorum handlers.
 
-The action of a quorum handler takes the pool of messages that it may count. It is a protocol step if the pool holds
-only messages that must still arrive, and a fault if it needs older messages or Byzantine ones.
+The action of a quorum handler takes the pool of messages that it may count, and the votes of which it must use one.
+It is a protocol step if the whole pool is certain to arrive and one vote is new. It is a fault if it needs a message
+to come again, or a Byzantine one.
 """
 
 from dataclasses import replace
@@ -15,7 +16,7 @@ from dscheck.tla.expressions import text_of
 from dscheck.tla.flow import Choice, Flow, Guard, Instruction, Let
 from dscheck.tla.scope import Scope, Value
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, Repetition, Step, define_step, enabled
+from dscheck.tla.steps import Catalogue, Repetition, Step, define_handler_step, enabled, or_discharged
 
 
 class QuorumHandler:
@@ -59,60 +60,74 @@ class QuorumHandler:
         binders = self._binders
         own = self._own
         address = context.address(self._role)
-        entry = guarded(Scope.top(context, self._role), context.is_active(self._role)).then(self._gather)
-        entry = entry.then(partial(require, condition=self._node.when))
-        step = define_step(context, self._role, f"on_quorum_{self._kind}", [*own, "pool"], entry, self._node)
+
+        def entry(start: Scope) -> Flow:
+            flow = guarded(start, context.is_active(self._role)).then(self._gather)
+            return flow.then(partial(require, condition=self._node.when))
+
+        parameters = [*own, "pool", "newVotes"]
+        step = define_handler_step(
+            Scope.top(context, self._role), f"on_quorum_{self._kind}", parameters, entry, self._node
+        )
 
         heard = self._heard
         is_mine = tla.conjunction(f"msg.to = {address}", self._counts("msg"))
         context.document.define(heard, tla.subset("msg", "heardMsgs" if context.has("heardMsgs") else "{}", is_mine))
-        pending = self._add_obligations(catalogue, step) if context.has("pendingVotes") else heard
-        catalogue.add_delivery(effects.for_some(binders, tla.call(step.name, *own, pending)))
+        pools = self._add_obligations(catalogue, step) if context.has("pendingVotes") else (heard, heard)
+        catalogue.add_delivery(effects.for_some(binders, tla.call(step.name, *own, *pools)))
         if step.torn:
-            catalogue.faults.append(effects.for_some(binders, tla.call(step.torn, *own, pending)))
+            catalogue.faults.append(effects.for_some(binders, tla.call(step.torn, *own, *pools)))
+        if step.forging:
+            catalogue.faults.append(effects.for_some(binders, step.forged(*own, *pools)))
         if self._sender in context.settings.byzantine:
             senders = tla.subset("addr", "byzantine", context.has_role("addr", self._sender))
             forged = f"[from: {senders}, to: {{{address}}}, body: {network.bodies(context, self._kind)}]"
-            with_forgeries = effects.for_some(binders, step.either(*own, tla.union([heard, forged])))
+            with_forgeries = effects.for_some(binders, step.any_variant(*own, tla.union([heard, forged]), forged))
             catalogue.faults.append(tla.conjunction(f"{senders} # {{}}", with_forgeries))
 
-    def _add_obligations(self, catalogue: Catalogue, step: Step) -> str:
-        """Add fairness and the repeated runs of the handler. Returns the pool of pending messages."""
+    def _add_obligations(self, catalogue: Catalogue, step: Step) -> tuple[str, str]:
+        """Add fairness and the repeated runs of the handler. Returns the certain votes and the new ones."""
         context = self._context
         own = self._own
+        heard = self._heard
         pending = tla.call(context.document.derive(f"{self._role}_pending_{self._kind}"), *own)
         is_pending = tla.member(self._tagged("msg"), "pendingVotes")
         may_arrive = tla.TRUE if context.features.is_fifo else network.linked(context)
-        context.document.define(pending, tla.subset("msg", self._heard, tla.conjunction(is_pending, may_arrive)))
+        context.document.define(pending, tla.subset("msg", heard, tla.conjunction(is_pending, may_arrive)))
+        certain = heard
+        if context.has("countedMsgs"):
+            certain = tla.call(context.document.derive(f"{self._role}_certain_{self._kind}"), *own)
+            context.document.define(certain, rf"({heard} \cap countedMsgs) \cup {pending}")
+            is_missing = tla.conjunction(context.is_active(self._role), rf"again \in {heard} \ countedMsgs")
+            catalogue.refills.append(effects.for_some(self._binders, is_missing))
 
         def agreeing(pool: str, key: str) -> str:
             return tla.subset("msg", pool, f"{self._key('msg')} = {key}")
 
         keys = tla.image("msg", tla.subset("msg2", "Messages", self._counts("msg2")), self._key("msg"))
+        arguments = (*own, agreeing(certain, "agreed"), pending)
         catalogue.add_fairness(
             [*self._binders, ("agreed", keys)],
-            step.either(*own, agreeing(pending, "agreed")),
+            or_discharged(step.either(*arguments), step.forged(*arguments)),
             strong=self._node.fairness == "strong fair",
             is_deterministic=self._kind not in effects.kinds_sent(context, self._node.body),
         )
-        again = step.either(*own, self._heard)
+        repeated = step.any_variant(*own, heard, heard)
         pools = [
-            ("agreed", tla.image("msg", self._heard, self._key("msg"))),
-            ("pool", f"SUBSET {agreeing(self._heard, 'agreed')}"),
+            ("agreed", tla.image("msg", heard, self._key("msg"))),
+            ("pool", f"SUBSET {agreeing(heard, 'agreed')}"),
+            ("again", "pool"),
         ]
-        reused = rf"{tla.image('msg', 'pool', self._tagged('msg'))} \ pendingVotes"
-        tracked = tla.conjunction(
-            f"({enabled(again)})",
-            effects.for_some(pools, tla.conjunction(step.either(*own, "pool"), f"Repeated({reused})")),
-        )
+        redelivered = rf"{{again}} \cup (pool \ {certain})"
+        reused = rf"{tla.image('msg', redelivered, self._tagged('msg'))} \ pendingVotes"
+        once_more = tla.conjunction(step.any_variant(*own, "pool", "{again}"), f"Repeated({reused})")
+        tracked = tla.conjunction(f"({enabled(repeated)})", effects.for_some(pools, once_more))
         catalogue.repeats.append(
-            Repetition(effects.for_some(self._binders, again), effects.for_some(self._binders, tracked))
+            Repetition(effects.for_some(self._binders, repeated), effects.for_some(self._binders, tracked))
         )
-        reaction = tla.conjunction(
-            tla.member("again", self._heard), tla.call(step.name, *own, agreeing(self._heard, self._key("again")))
-        )
+        reaction = tla.conjunction(tla.member("again", heard), tla.call(step.name, *own, certain, "{again}"))
         catalogue.reactions.append(effects.for_some(self._binders, reaction))
-        return pending
+        return certain, pending
 
     def _gather(self, scope: Scope) -> Flow:
         """Choose the shared fields and, where it matters, the senders and one message of each."""
@@ -133,7 +148,7 @@ class QuorumHandler:
         instructions.append(Guard(tla.compare(f"Cardinality({senders})", ">=", threshold)))
         records_forgeries = self._kind in context.features.said and self._sender in context.settings.byzantine
         quorum = scope.fresh(node.sender.name if node.sender else "Q", threshold)
-        chooses_senders = bool(node.sender or node.varying or records_forgeries)
+        chooses_senders = bool(node.sender or node.varying or records_forgeries or context.has("countedMsgs"))
         if chooses_senders:
             instructions += [
                 Choice(quorum, f"SUBSET {senders}"),
@@ -145,9 +160,8 @@ class QuorumHandler:
         if chooses_senders:
             options = tla.subset("msg", "msgs", f"{sender} = src")
             instructions.append(Choice("msgOf", f"Selections({quorum}, LAMBDA src : {options})"))
-            if context.has("pendingVotes") and self._sender in context.settings.byzantine:
-                # Otherwise a pool with forged messages could repeat an honest quorum for ever.
-                instructions.append(Guard(r"Range(msgOf) \subseteq heardMsgs => pool \subseteq heardMsgs"))
+        votes = "Range(msgOf)" if chooses_senders else "msgs"
+        instructions.append(Guard(rf"{votes} \cap newVotes # {{}}"))
         for parameter, (field, domain) in self._fields:
             name = scope.fresh(parameter.name)
             if parameter in node.varying:
@@ -162,4 +176,5 @@ class QuorumHandler:
         scope = effects.remove_from(
             scope, "pendingVotes", tla.image("msg", "Range(msgOf)" if chooses_senders else used, self._tagged("msg"))
         )
+        scope = effects.add_to(scope, "countedMsgs", rf"({votes} \cap heardMsgs)")
         return Flow.of(scope, *instructions)

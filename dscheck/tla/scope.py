@@ -70,6 +70,9 @@ class Scope:
         in_assumption: whether reading a variable of a crashed process waives an assumption about a timer.
         is_initial: whether this is part of the initial predicate.
         is_torn: whether the process crashes during this step, so that each of its messages may or may not leave.
+        is_forging: whether the guards of this step may use new signatures of Byzantine processes.
+        forged: inside a guard, the set of those signatures. Elsewhere a Byzantine process has signed everything.
+        is_idle: whether only the paths that send no persistent message are translated.
     """
 
     context: Context
@@ -84,6 +87,9 @@ class Scope:
     in_assumption: bool = False
     is_initial: bool = False
     is_torn: bool = False
+    is_forging: bool = False
+    forged: str | None = None
+    is_idle: bool = False
 
     @staticmethod
     def top(context: Context, role: str = "") -> "Scope":

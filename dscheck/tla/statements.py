@@ -11,15 +11,15 @@ from typing import assert_never
 
 from dscheck.language import checked as meanings
 from dscheck.language import syntax, types
-from dscheck.tla import domains, expressions
+from dscheck.tla import domains, expressions, network
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard, Variable
 from dscheck.tla.expressions import stored, text_of, translate
-from dscheck.tla.features import contents
+from dscheck.tla.features import contents, signed_kinds
 from dscheck.tla.flow import Choice, Flow, Fork, Guard, Instruction, Leaf, Let, as_outcomes
 from dscheck.tla.iteration import iterate, members_of
 from dscheck.tla.network import may_drop
-from dscheck.tla.scope import OUTBOX, Scope, Value
+from dscheck.tla.scope import OUTBOX, Scope, Value, fails
 
 MAX_INLINE_LENGTH = 60  # a longer value gets a name, since it may be used many times
 
@@ -110,10 +110,15 @@ class Body:
                 value = translate(scope, expression)
                 text, definitions = self._shortened(scope, name.name, value.text)
                 return Flow.of(scope.bind(name.name, Value(text, value.domain)), *definitions)
+            case syntax.Send(message) if scope.is_idle and message.name in self.context.features.kept:
+                return Flow((), None)
             case syntax.Send():
                 return self._send(scope, node)
             case syntax.StartTimer(timer) | syntax.StopTimer(timer):
                 running = tla.TRUE if isinstance(node, syntax.StartTimer) else tla.FALSE
+                epoch = self.context.epochs.get((scope.role, timer.name))
+                if epoch and running == tla.FALSE and not scope.is_initial:
+                    scope = scope.write(epoch.own, tla.negation(epoch.own))
                 return Flow.of(scope.write(self.context.timers[scope.role, timer.name].own, running))
             case syntax.EmitEvent(label):
                 return self._event(scope, label.name)
@@ -330,6 +335,8 @@ def guarded(scope: Scope, condition: str) -> Flow:
 
 def require(scope: Scope, condition: syntax.Expression | None) -> Flow:
     """Translate a `when` or `require`, one conjunct after the other."""
+    if scope.forged is None and scope.context.has("byzantine") and signed_kinds(condition, scope.tables):
+        return _require_signatures(scope, condition).then(lambda end: Flow.of(replace(end, forged=None)))
     conjuncts = []
     while isinstance(condition, syntax.Binary) and condition.operator == "and":
         conjuncts.append(condition.right)
@@ -338,6 +345,24 @@ def require(scope: Scope, condition: syntax.Expression | None) -> Flow:
     for conjunct in reversed(conjuncts):
         flow = flow.then(partial(require, condition=conjunct))
     return flow
+
+
+def _require_signatures(scope: Scope, condition: syntax.Expression | None) -> Flow:
+    """Translate a guard that tests signatures. A forging step records a minimal set of those that it needs."""
+    context = scope.context
+    kinds = sorted(signed_kinds(condition, scope.tables) & context.features.said)
+    if not scope.is_forging or not kinds:
+        return require(replace(scope, forged="{}"), condition)
+    forged = scope.fresh("forgeries")
+    inner = replace(scope.assuming(), forged=forged, bound=scope.bound | {forged})
+    one = inner.fresh("forgery")
+    without_one = replace(inner.assuming(), forged=rf"({forged} \ {{{one}}})", bound=inner.bound | {one})
+    suffices = text_of(without_one, condition)
+    is_minimal = tla.forall(one, forged, tla.disjunction(fails(without_one.hazards), tla.negation(suffices)))
+    bodies = tla.group(tla.union(network.bodies(context, kind) for kind in kinds))
+    flow = Flow((*scope.hazards, Choice(forged, rf"SUBSET ((byzantine \X {bodies}) \ signatures)")), Leaf(inner))
+    flow = flow.then(partial(require, condition=condition)).then(partial(guarded, condition=is_minimal))
+    return flow.then(lambda end: Flow.of(end.write("signatures", tla.union([end.read("signatures"), forged]))))
 
 
 def deliverable(scope: Scope) -> str:

@@ -1,7 +1,7 @@
 """The definition of a step from its guard and body, and the catalogue of steps from which `Next` is assembled."""
 
 from collections.abc import Callable, Sequence
-from dataclasses import field
+from dataclasses import field, replace
 from functools import partial
 
 from dscheck.language import syntax
@@ -9,8 +9,9 @@ from dscheck.record import mutable, record
 from dscheck.tla import effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context
-from dscheck.tla.features import contents
+from dscheck.tla.features import contents, signed_kinds
 from dscheck.tla.flow import Flow
+from dscheck.tla.scope import Scope
 from dscheck.tla.statements import Body
 
 Binders = Sequence[tuple[str, str]]
@@ -24,16 +25,26 @@ class Step:
         torn: the name of the variant that crashes in mid-step; empty if there is none.
         is_deterministic: whether it has at most one successor for given arguments.
         sends_kept: whether it may send a persistent message.
+        forging: the variant of a handler whose guards may use new Byzantine signatures. It is a fault.
     """
 
     name: str
     torn: str
     is_deterministic: bool
     sends_kept: bool
+    forging: "Step | None" = None
 
     def either(self, *arguments: str) -> str:
         """Return the disjunction of the action and its torn variant."""
         return tla.disjunction(*(tla.call(name, *arguments) for name in (self.name, self.torn) if name))
+
+    def forged(self, *arguments: str) -> str:
+        """Return the forging variant, torn or not."""
+        return self.forging.either(*arguments) if self.forging else tla.FALSE
+
+    def any_variant(self, *arguments: str) -> str:
+        """Return the disjunction of all variants."""
+        return tla.disjunction(self.either(*arguments), self.forged(*arguments))
 
 
 @record
@@ -53,6 +64,7 @@ class Catalogue:
         faults: steps that are never subject to fairness and do not prevent a deadlock.
         repeats: repeated deliveries of persistent messages.
         reactions: the steps that receiving the persistent message `again` once more would allow.
+        refills: the conditions that receiving `again` would add it to a tally from which it is missing.
         progress: for each protocol step, the condition that it prevents a deadlock.
         fair_actions: the same for the fair actions only.
         deliveries: the protocol steps that prevent silence.
@@ -64,6 +76,7 @@ class Catalogue:
     faults: list[str] = field(default_factory=list)
     repeats: list[Repetition] = field(default_factory=list)
     reactions: list[str] = field(default_factory=list)
+    refills: list[str] = field(default_factory=list)
     progress: list[str] = field(default_factory=list)
     fair_actions: list[str] = field(default_factory=list)
     deliveries: list[str] = field(default_factory=list)
@@ -99,6 +112,23 @@ def fair(action: str, *, strong: bool, may_stutter: bool) -> str:
 def enabled(action: str) -> str:
     """Return `ENABLED action`."""
     return tla.FALSE if action == tla.FALSE else f"ENABLED {tla.group(action)}"
+
+
+def or_discharged(action: str, fault: str) -> str:
+    """Return the action of a fairness condition that `fault` satisfies too, but never enables."""
+    return action if fault == tla.FALSE else tla.disjunction(action, tla.conjunction(f"({enabled(action)})", fault))
+
+
+def define_handler_step(
+    scope: Scope, stem: str, parameters: Sequence[str], entry: Callable[[Scope], Flow], node: syntax.Handler
+) -> Step:
+    """Define the step of a handler, with a forging variant if it tests signatures and processes may be Byzantine."""
+    context = scope.context
+    step = define_step(context, scope.role, stem, parameters, entry(scope.assuming()), node)
+    if not context.has("byzantine") or not signed_kinds(node, scope.tables) & context.features.verified:
+        return step
+    forging = entry(replace(scope.assuming(), is_forging=True))
+    return replace(step, forging=define_step(context, scope.role, f"{stem}_forging", parameters, forging, node))
 
 
 def define_step(

@@ -181,28 +181,29 @@ safe_failures(own, votes) ==
         ELSE {}) : v \in FirstWhere({SortedBy(votes, SortKey)}, LAMBDA v : v = None
         \/ latest_fails(votes))} ELSE {"choice"}
 
-Proposer_on_quorum_Promise(self, pool) ==
+Proposer_on_quorum_Promise(self, pool, newVotes) ==
     IF QUORUM < 1 THEN Fail({"range"}) ELSE
     LET msgs == pool
     IN  /\ Cardinality({msg.from[2] : msg \in msgs}) >= QUORUM
         /\ \E Q \in SUBSET {msg.from[2] : msg \in msgs} :
              /\ Cardinality(Q) >= QUORUM
              /\ \E msgOf \in Selections(Q, LAMBDA src : {msg \in msgs : msg.from[2] = src}) :
-                  LET last1 == [src \in Q |-> msgOf[src].body.last]
-                  IN  /\ value[self] = None
-                      /\ IF safe_fails(self, {last1[a] :
-                             a \in {a \in DOMAIN last1 : last1[a] # None /\ ADOPT}})
-                             THEN Fail(safe_failures(self,
-                             {last1[a] : a \in {a \in DOMAIN last1 : last1[a] # None /\ ADOPT}})) ELSE
-                         LET value1 == safe(self,
-                             {last1[a] : a \in {a \in DOMAIN last1 : last1[a] # None /\ ADOPT}})
-                         IN  IF value1 # None /\ value1 \notin Proposer THEN Fail({"range"}) ELSE
-                             IF value1 = None THEN Fail({"absent"}) ELSE
-                             LET outbox1 == Multicast(<<"Proposer", self>>, {"Acceptor"} \X Acceptor,
-                                 Accept(value1))
-                             IN  /\ value' = [value EXCEPT ![self] = value1]
-                                 /\ keptMsgs' = keptMsgs \cup Kept(outbox1)
-                                 /\ UNCHANGED <<faultVars, AcceptorVars, heardMsgs, signatures, failure>>
+                  /\ Range(msgOf) \cap newVotes # {}
+                  /\ LET last1 == [src \in Q |-> msgOf[src].body.last]
+                     IN  /\ value[self] = None
+                         /\ IF safe_fails(self, {last1[a] :
+                                a \in {a \in DOMAIN last1 : last1[a] # None /\ ADOPT}})
+                                THEN Fail(safe_failures(self,
+                                {last1[a] : a \in {a \in DOMAIN last1 : last1[a] # None /\ ADOPT}})) ELSE
+                            LET value1 == safe(self,
+                                {last1[a] : a \in {a \in DOMAIN last1 : last1[a] # None /\ ADOPT}})
+                            IN  IF value1 # None /\ value1 \notin Proposer THEN Fail({"range"}) ELSE
+                                IF value1 = None THEN Fail({"absent"}) ELSE
+                                LET outbox1 == Multicast(<<"Proposer", self>>, {"Acceptor"} \X Acceptor,
+                                    Accept(value1))
+                                IN  /\ value' = [value EXCEPT ![self] = value1]
+                                    /\ keptMsgs' = keptMsgs \cup Kept(outbox1)
+                                    /\ UNCHANGED <<faultVars, AcceptorVars, heardMsgs, signatures, failure>>
 
 Proposer_heard_Promise(self) ==
     {msg \in heardMsgs : msg.to = <<"Proposer", self>> /\ msg.body.type = "Promise"
@@ -271,7 +272,8 @@ Acceptor_recover(self) ==
 
 ProtocolStep ==
     \/ \E self \in Proposer : Proposer_prepare(self)
-    \/ \E self \in Proposer : Proposer_on_quorum_Promise(self, Proposer_heard_Promise(self))
+    \/ \E self \in Proposer : Proposer_on_quorum_Promise(self, Proposer_heard_Promise(self),
+           Proposer_heard_Promise(self))
     \/ Delivery
 
 FaultStep ==
