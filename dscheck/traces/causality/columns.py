@@ -4,9 +4,10 @@ Each event is a row. Rows are sorted by node, then by sequence number, then by p
 form a matrix with one column per node.
 """
 
-from collections.abc import Sequence
-from functools import cached_property
+from collections.abc import Callable, Sequence
+from functools import cached_property, wraps
 from itertools import pairwise
+from typing import TypeVar
 
 from dscheck.host.memory import resident_bytes
 from dscheck.record import record
@@ -14,6 +15,8 @@ from dscheck.search.limits import default_memory_limit
 from dscheck.traces.arrays import Numbers, grouped_order, np
 from dscheck.traces.event import Event, Trace
 from dscheck.traces.packed_events import PackedEvents, marks_of
+
+_Derived = TypeVar("_Derived")
 
 _CLAMP = 1 << 62
 _ALWAYS_FITS = 1 << 28  # bytes
@@ -78,6 +81,20 @@ class Columns:
         return np.arange(1, len(self.index) + 1) - self.starts[self.node]
 
 
+def once_per_trace(compute: Callable[[Trace], _Derived]) -> Callable[[Trace], _Derived]:
+    """Decorate a function of a trace, so that all checks share its result. Nobody may modify that result."""
+
+    @wraps(compute)
+    def shared(trace: Trace) -> _Derived:
+        if compute not in trace.derived:
+            trace.derived[compute] = compute(trace)
+        result: _Derived = trace.derived[compute]
+        return result
+
+    return shared
+
+
+@once_per_trace
 def columns_of(trace: Trace) -> Columns:
     """Sort the events of a trace into rows."""
     events = trace.events

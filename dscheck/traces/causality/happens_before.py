@@ -14,11 +14,12 @@ from typing import Literal
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
-from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, require_memory
+from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import check_vectors
 from dscheck.traces.event import Trace
-from dscheck.traces.packed_events import marks_of, sequence_numbers
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.packed_events import kinds_of, marks_of, sequence_numbers
 
 _MAX_CYCLE_STARTS = 64  # starting points of the search for a shortest cycle
 
@@ -72,6 +73,24 @@ class HappensBefore:
         by_row = self.columns.rank() if self.matrix is None else self.matrix.sum(axis=1)
         return by_row[self.columns.row]
 
+    def relates_nodes(self) -> bool:
+        """Return whether any event depends on another node. If none does, communication was simply not recorded."""
+        return self.matrix is not None and bool(((self.matrix[self.columns.starts[1:] - 1] > 0).sum(axis=1) > 1).any())
+
+    def edges_between_nodes(self) -> tuple[Numbers, Numbers]:
+        """Return the rows of effects and causes for the entries that increase. With program order, they imply all."""
+        columns = self.columns
+        effects = [np.zeros(0, np.int64)]
+        causes = [np.zeros(0, np.int64)]
+        for node, start, end in columns.spans() if self.matrix is not None else ():
+            block = self.known[start:end]
+            grew = np.concatenate([block[:1] > 0, block[1:] > block[:-1]])
+            grew[:, node] = False
+            rows, nodes = np.nonzero(grew)
+            effects.append(start + rows)
+            causes.append(columns.starts[nodes] + block[rows, nodes] - 1)
+        return np.concatenate(effects), np.concatenate(causes)
+
     def greatest_in_past(self, values: Numbers) -> Numbers:
         """For each row, return the maximum of `values` over its causal past, including itself. Both are by row."""
         greatest = values.copy()
@@ -107,6 +126,7 @@ class NoOrder:
     cycle: tuple[int, ...] = ()
 
 
+@once_per_trace
 def happens_before(trace: Trace) -> HappensBefore | NoOrder:
     """Compute the transitive closure of program order, message ids and vector clocks, wherever each is recorded.
 
@@ -130,6 +150,31 @@ def order_of(trace: Trace, columns: Columns, edges: SendOf) -> HappensBefore | N
     return _joined(HappensBefore(columns, known, "vector clocks"), edges)
 
 
+@once_per_trace
+def has_unrecorded_causes(trace: Trace) -> Marks:
+    """Return a mask of the events whose causal past may be larger than `happens_before` says, even without gaps.
+
+    A vector clock gives the whole past. An event without one may follow a delivery whose send is unknown.
+    """
+    order = happens_before(trace)
+    if isinstance(order, NoOrder):
+        return np.ones(len(trace.events), bool)
+    columns = order.columns
+    stamped = marks_of(trace.events, "vector")
+    blind = may_receive(trace) if stamped.any() else kinds_of(trace.events, ("recv",))
+    blind[matched_messages(trace.events).send_of.deliveries] = False
+    inherited = order.greatest_in_past((blind & ~stamped)[columns.index].astype(np.int8))[columns.row]
+    return inherited.astype(bool) & ~stamped
+
+
+def may_receive(trace: Trace) -> Marks:
+    """Return a mask of the events that may merge a clock. If messages have ids, a delivery is marked as one."""
+    has_ids = (marks_of(trace.events, "msg") & kinds_of(trace.events, ("send", "recv"))).any()
+    if not has_ids or header_value(trace.header, "sends_only"):
+        return np.ones(len(trace.events), bool)
+    return ~kinds_of(trace.events, ("internal", "send"))
+
+
 def rebuilt(columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
     """Compute the transitive closure of program order and `edges`, which maps deliveries to sends by index."""
     if not edges:
@@ -146,20 +191,13 @@ def rebuilt(columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
 def _joined(by_clocks: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
     """Add the message edges that the order given by the clocks lacks."""
     columns = by_clocks.columns
-    known = by_clocks.known
     messages = np.column_stack([edges.deliveries, edges.sends])
     messages = messages[~by_clocks.before_all(messages[:, 1], messages[:, 0])]
     if not len(messages):
         return by_clocks
     receipts = columns.row[messages[:, 0]]
     sends = columns.row[messages[:, 1]]
-    before = np.zeros_like(known)
-    before[1:] = known[:-1]
-    before[columns.starts[:-1][np.diff(columns.starts) > 0]] = 0  # a node's first event has no predecessor
-    grew = known > before
-    grew[np.arange(len(known)), columns.node] = False
-    rows, nodes = np.nonzero(grew)
-    learned = columns.starts[nodes] + known[rows, nodes] - 1
+    rows, learned = by_clocks.edges_between_nodes()
     graph = _delivery_graph(columns, np.concatenate([rows, receipts]), np.concatenate([learned, sends]))
     if (stuck := graph.stuck()) is not None:
         cyclic = messages[stuck[stuck >= len(rows)] - len(rows)]

@@ -17,7 +17,7 @@ from itertools import pairwise
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
-from dscheck.traces.causality.columns import Columns, columns_of, require_memory
+from dscheck.traces.causality.columns import Columns, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.history_order import in_real_time, line_order_notes
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_declared_error, recorded_intervals
@@ -41,12 +41,14 @@ class KnownOrder:
             event is its index.
         assumes_clocks_agree: timestamps without a declared error count as exact.
         contradiction: a cause and an effect whose times are in the opposite order, by the largest amount.
+        recorded: the intervals before they were narrowed or widened.
     """
 
     causal: HappensBefore
     times: Intervals | None = None
     assumes_clocks_agree: bool = False
     contradiction: tuple[int, int] | None = None
+    recorded: Intervals | None = None
 
     @property
     def columns(self) -> Columns:
@@ -106,6 +108,7 @@ def is_declared_total(trace: Trace) -> bool:
     return trace.header.order == "total" and header_value(trace.header, "sort") is None
 
 
+@once_per_trace
 def known_order(trace: Trace) -> KnownOrder | NoOrder:
     """Return the order of the events, assuming that the clocks agree if no skew is declared.
 
@@ -119,9 +122,11 @@ def known_order(trace: Trace) -> KnownOrder | NoOrder:
     return replace(order, assumes_clocks_agree=bool(is_assumed))
 
 
+@once_per_trace
 def certain_order(trace: Trace) -> KnownOrder | NoOrder:
     """Return the part of `known_order` that holds without the assumption that the clocks agree."""
-    return _order_with(trace, has_declared_error(trace))
+    declared = has_declared_error(trace)
+    return known_order(trace) if (declared == marks_of(trace.events, "time")).all() else _order_with(trace, declared)
 
 
 def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
@@ -139,12 +144,12 @@ def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
     narrowed = recorded.narrowed(causal)
     late = np.flatnonzero(narrowed.earliest > recorded.latest)
     if not len(late):
-        return KnownOrder(causal, narrowed)
+        return KnownOrder(causal, narrowed, recorded=recorded)
     effect = late[(narrowed.earliest[late] / 2 - recorded.latest[late] / 2).argmax()]  # Floats cannot overflow.
     causes = columns.index[recorded.earliest == narrowed.earliest[effect]]
     cause = causes[causal.before_all(causes, np.full(len(causes), columns.index[effect]))][-1]
     times = recorded.reconciled(narrowed).narrowed(causal)
-    return KnownOrder(causal, times, contradiction=(int(cause), int(columns.index[effect])))
+    return KnownOrder(causal, times, contradiction=(int(cause), int(columns.index[effect])), recorded=recorded)
 
 
 def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:

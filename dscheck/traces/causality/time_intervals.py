@@ -7,7 +7,7 @@ from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, int64_array
 from dscheck.traces.causality.happens_before import HappensBefore
-from dscheck.traces.event import TimeBase, Trace
+from dscheck.traces.event import Trace
 from dscheck.traces.packed_events import marks_of, times_of
 
 FOREVER = (1 << 63) - 1  # the end of an unbounded interval; its negation is the start
@@ -39,10 +39,15 @@ def has_declared_error(trace: Trace) -> Marks:
     return timed if trace.header.skew is not None else timed & marks_of(trace.events, "time_error")
 
 
-def resolutions(trace: Trace, columns: Columns) -> Numbers:
-    """Return the resolution of each row's timestamp."""
-    by_node = [trace.time_bases.get(node, TimeBase()).resolution for node in columns.nodes]
-    return int64_array(by_node)[columns.node]
+def truncations(trace: Trace, columns: Columns) -> Numbers:
+    """Return for each row the resolution to which its timestamp is truncated, or 0 if it counts as exact.
+
+    Dates and whole seconds are truncated. Plain integers in a finer unit are exact.
+    """
+    otherwise = int(trace.header.unit == "s")
+    bases = trace.time_bases
+    by_node = [bases[node].resolution if node in bases else otherwise for node in columns.nodes]
+    return np.minimum(int64_array(by_node), _MAX_ERROR)[columns.node]
 
 
 def recorded_intervals(trace: Trace, columns: Columns, chosen: Marks, skew: int) -> Intervals:
@@ -56,7 +61,7 @@ def recorded_intervals(trace: Trace, columns: Columns, chosen: Marks, skew: int)
     with_error = np.flatnonzero(marks_of(trace.events, "time_error"))
     own_errors = int64_array([trace.events[at].time_error or 0 for at in with_error.tolist()])
     error[columns.row[with_error]] += np.minimum(own_errors, _MAX_ERROR)
-    ahead = error + np.minimum(resolutions(trace, columns), _MAX_ERROR) - 1
+    ahead = error + np.maximum(truncations(trace, columns) - 1, 0)
     bounded = chosen[columns.index] & (ahead < _MAX_ERROR)
     time = times_of(trace.events)[columns.index]
     return Intervals(

@@ -10,16 +10,15 @@ D. L. Mills: Internet time synchronization: the network time protocol. IEEE Tran
 from collections import Counter
 from typing import Any
 
-from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.messages import matched_messages
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import all_of, counted
-from dscheck.traces.exclusion.sections import leases_by_lock, lock_uses
+from dscheck.traces.exclusion.sections import leases_by_lock
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.packed_events import marks_of
 from dscheck.traces.real_time.bounds_on_time import ClockModel, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.traces.real_time.lease_overlap import find_lease_overlap
+from dscheck.traces.real_time.lease_overlap import find_lease_overlap, released_sections
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
 
 CHECK = "clock-bounds"
@@ -38,31 +37,31 @@ def check(trace: Trace) -> TraceFinding:
         missing = "the trace records no timestamps"
     elif model.skew is None and model.drift_ppm is None and not errors:
         missing = "the clocks have no known bounds; pass --skew or --drift-ppm, or record `ts_err`"
-    data: dict[str, Any] = {"offsets": offsets_of(trace, model.delay_min)[:100] if timed else []}
+    data: dict[str, Any] = {"offsets": offsets_of(trace, model.delay_min)[:100] if timed else [], "by_timestamps": True}
     if missing:
         missing += _describe_offsets(data["offsets"], header.unit)
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, missing, data=data)
-    leased = model.lease is not None
-    sections = (
-        [section for use in lock_uses(trace, columns_of(trace)).values() for section in use.sections] if leased else []
-    )
-    system = time_system(trace, model, sections)
+    leases = leases_by_lock(trace) if model.lease is not None else {}
+    system = time_system(trace, model, released_sections(trace, leases))
     solved = system.solved()
     counts = {"events": len(trace.events), "times": timed, "bounds": len(system.why)}
     if isinstance(solved, NegativeCycle):
         steps = steps_of(system, solved.bounds, cycle=True)
         proof = {"bounds": [describe_step(system, step, header.unit) for step in steps[:100]]}
         return rejected(CHECK, contradiction(system, steps, header.unit), counts, data | proof)
-    leases = leases_by_lock(trace) if leased else {}
-    shared = find_lease_overlap(trace, model, system, solved, leases)
+    shared = find_lease_overlap(trace, system, solved, leases) if leases else None
     if shared is not None:
-        return rejected(CHECK, shared, counts, data)
+        return TraceFinding(
+            CHECK, shared.outcome, shared.reason, shared.core, shared.core, shared.kind, counts, data=data
+        )
     reason = f"the timestamps satisfy {all_of(len(system.why), 'bound')} ({_describe_model(model, header.unit)})"
     if leases:
         reason += f"; no two nodes can have held {'the lock' if len(leases) == 1 else 'a lock'} simultaneously"
     reason += _describe_offsets(data["offsets"], header.unit)
     counts["rounds"] = solved.rounds
-    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=Evidence(timed))
+    return TraceFinding(
+        CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=Evidence(timed, (), system.omissions)
+    )
 
 
 def _describe_model(model: ClockModel, unit: str) -> str:

@@ -5,12 +5,16 @@ The maximum time between two events is a shortest path, whose edges are the proo
 """
 
 import re
+from dataclasses import replace
 from fractions import Fraction
 from typing import Any
 
+from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, known_order
+from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.packed_events import marks_of
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.proofs import clock_witness, describe_step, describe_steps, steps_of, witnesses
@@ -62,12 +66,16 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
     if steps:
         answer += f". By the bounds:{describe_steps(system, steps, unit)}"
     core = _core(trace, one, two, witnesses(system, steps, unit))
+    if kind == POSSIBLE and _is_impossible_if_clocks_agree(trace, one, two):
+        reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core[:2], core[:2], kind="clocks")
     data: dict[str, Any] = {
         "first": {"file": earlier.place.file, "line": earlier.place.line},
         "second": {"file": later.place.file, "line": later.place.line},
         "most_before": None if most is None else float(most),
         "least_before": None if least is None else float(-least),
         "bounds": [describe_step(system, step, unit) for step in steps[:100]],
+        "by_timestamps": bool(has_declared_error(trace).any()),
     }
     return TraceFinding(
         CHECK,
@@ -78,8 +86,22 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
         kind=kind,
         counts={"events": len(trace.events), "bounds": len(system.why)},
         data=data,
-        evidence=Evidence(len(trace.events)),
+        evidence=Evidence(len(trace.events), (), system.omissions),
     )
+
+
+def _is_impossible_if_clocks_agree(trace: Trace, one: int, two: int) -> bool:
+    """Whether the skew is undeclared, and a skew of 0 would rule out that event `one` preceded event `two`."""
+    model = clock_model(trace)
+    if (has_declared_error(trace) == marks_of(trace.events, "time")).all():
+        return False
+    system = time_system(trace, replace(model, skew=0))
+    solved = system.solved()
+    if not isinstance(solved, NegativeCycle):
+        return not RealTime(system, solved).could_precede(one, two)
+    # Some clocks disagree. With only a drift bound they are meant to; otherwise the uncontradicted ones count.
+    order = known_order(trace)
+    return model.drift_ppm is None and isinstance(order, KnownOrder) and order.before(two, one)
 
 
 def _by(least: Fraction, unit: str) -> str:

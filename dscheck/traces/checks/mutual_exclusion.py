@@ -7,21 +7,24 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.happens_before import HappensBefore, happens_before
+from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
+from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import counted, listed, placed, witness
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
 from dscheck.traces.exclusion.sections import LockUse, leases_by_lock, lock_uses
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.packed_events import marks_of
-from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
+from dscheck.traces.real_time.bounds_on_time import BoundKind, TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.traces.real_time.lease_overlap import find_lease_overlap
+from dscheck.traces.real_time.lease_overlap import find_lease_overlap, released_sections
+from dscheck.traces.real_time.proofs import contradiction, steps_of
 
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"
 NOT_HELD = "released but not held"
+OUTLASTS_LEASE = "held beyond its lease"
 
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
@@ -35,9 +38,9 @@ def check(trace: Trace) -> TraceFinding:
     lease = header_value(trace.header, "lease")
     locks = tuple(sorted({str(event.lock) for event in used}))
     evidence = Evidence(len(used), locks, tuple(_omissions(mentions, used)))
-    if lease is not None and all(event.time is not None for event in used):
-        return replace(_by_lease(trace, used, lease), evidence=evidence)
-    return replace(_by_order(trace, lease), evidence=evidence)
+    if lease is None or all(event.time is None for event in used):
+        return replace(_by_order(trace, lease), evidence=evidence)
+    return _by_lease(trace, lease, evidence)
 
 
 def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omission]:
@@ -55,12 +58,8 @@ def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omi
 
 def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     """Check that each critical section ends before the next one begins."""
-    order = happens_before(trace)
-    columns = order.columns if isinstance(order, HappensBefore) else columns_of(trace)
-    uses = lock_uses(trace, columns)
-    results = {
-        name: _first(trace, _misuse(trace, use), exclusion(trace, use.sections, order)) for name, use in uses.items()
-    }
+    uses = lock_uses(trace, columns_of(trace))
+    results = {name: _first(trace, _misuse(trace, use), exclusion(trace, use.sections)) for name, use in uses.items()}
     sections = [section for use in uses.values() for section in use.sections]
     unfinished = sum(section.end is None for section in sections)
     begun = sum(section.start is None for section in sections)
@@ -69,7 +68,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     reason = f"lock {worst}: {reported.reason}"
     if lease is not None and reported.outcome is TraceOutcome.REJECTED:
         reported = replace(reported, outcome=TraceOutcome.UNKNOWN)
-        reason += f". The lease of {lease} {trace.header.unit} may have expired, but some events have no timestamp"
+        reason += f". The lease of {lease} {trace.header.unit} may have expired, but its events have no timestamps"
     if reported.outcome is TraceOutcome.ACCEPTED and len(results) > 1:
         reason = f"each of {counted(len(results), 'lock')} was held by one node at a time; {reason}"
     if reported.outcome is TraceOutcome.ACCEPTED:
@@ -88,41 +87,67 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
             "begun before the trace": begun,
             "unfinished": unfinished,
         },
-        data={"locks": {name: result.kind for name, result in results.items() if result.kind != EXCLUDED}},
+        data={
+            "locks": {name: result.kind for name, result in results.items() if result.kind != EXCLUDED},
+            "by_timestamps": any(result.by_timestamps for result in results.values()),
+        },
     )
 
 
-def _by_lease(trace: Trace, used: Sequence[Event], lease: int) -> TraceFinding:
-    """Check that no two nodes can have held a lock simultaneously, given that it expires after the lease."""
-    unit = trace.header.unit
-    model = clock_model(trace)
+def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
+    """Check that each release comes within the lease, and that no two nodes can have held a lock simultaneously."""
+    header = trace.header
     agree = ""
-    if model.skew is None and model.drift_ppm is None and not any(event.time_error is not None for event in used):
-        model = replace(model, skew=0)
-        agree = ", if the clocks of the nodes agree"
-    system = time_system(trace, model)
-    solved = system.solved()
-    if isinstance(solved, NegativeCycle):
-        reason = "the leases cannot be checked, because the timestamps contradict the bounds on clocks and messages"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="contradiction")
+    is_undeclared = marks_of(trace.events, "time") & marks_of(trace.events, "holds") & ~has_declared_error(trace)
+    if header.drift_ppm is None and is_undeclared.any():
+        trace = replace(trace, header=replace(header, skew=0))
+        agree = IF_CLOCKS_AGREE
     locks = leases_by_lock(trace)
     sections = sum(map(len, locks.values()))
-    counts = {"locks": len(locks), "sections": sections}
-    shared = find_lease_overlap(trace, model, system, solved, locks)
-    if shared is not None:
-        return rejected(CHECK, replace(shared, reason=shared.reason + agree), counts)
-    reason = (
-        f"{counted(sections, 'section')} of {counted(len(locks), 'lock')}: no two nodes can have overlapped, because "
-        f"a lease expires after {lease} {unit}{agree}"
+    system = time_system(trace, clock_model(trace), released_sections(trace, locks))
+    solved = system.solved()
+    if isinstance(solved, NegativeCycle):
+        result = _contradicted(system, solved, header.unit)
+    else:
+        result = find_lease_overlap(trace, system, solved, locks) or Exclusion(
+            TraceOutcome.ACCEPTED,
+            "",
+            f"{counted(sections, 'section')} of {counted(len(locks), 'lock')}: no two nodes can have overlapped, "
+            f"because a lease expires after {lease} {header.unit}",
+        )
+    reason = result.reason
+    if agree and result.kind == "contradiction" and result.outcome is TraceOutcome.UNKNOWN:
+        reason += f", {agree}. {DECLARE_SKEW}"
+    elif agree and result.outcome is not TraceOutcome.UNKNOWN:
+        reason += f"\nThis holds {agree}." if "\n" in reason else f", {agree}"
+    return TraceFinding(
+        CHECK,
+        result.outcome,
+        reason,
+        result.core,
+        result.core,
+        result.kind,
+        {"locks": len(locks), "sections": sections},
+        data={"by_timestamps": True},
+        evidence=replace(evidence, omissions=(*evidence.omissions, *system.omissions)),
     )
-    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts)
+
+
+def _contradicted(system: TimeSystem, cycle: NegativeCycle, unit: str) -> Exclusion:
+    """Reject a section that outlasts its lease. Other contradictions are for the clock-bounds check to report."""
+    steps = steps_of(system, cycle.bounds, cycle=True)
+    if any(step.why is BoundKind.LEASE for step in steps):
+        fault = contradiction(system, steps, unit)
+        return Exclusion(TraceOutcome.REJECTED, OUTLASTS_LEASE, fault.reason, fault.core)
+    reason = "the leases cannot be checked, because the timestamps contradict the bounds on clocks and messages"
+    return Exclusion(TraceOutcome.UNKNOWN, "contradiction", reason)
 
 
 def _first(trace: Trace, misuse: Exclusion | None, excluded: Exclusion) -> Exclusion:
     """Choose the violation to report: a misuse, unless a totally ordered file shows an earlier overlap."""
     if misuse is None:
         return excluded
-    earlier = trace.header.order == "total" and 0 <= excluded.at < misuse.at
+    earlier = is_declared_total(trace) and 0 <= excluded.at < misuse.at
     return excluded if earlier else misuse
 
 

@@ -1,33 +1,50 @@
-"""Decides whether the critical sections of one lock or role overlap, using the best order that a trace provides.
+"""Decides whether the critical sections of one lock or role overlap, by the known order of the trace.
 
-It uses file order if that is total, and happens-before if communication is recorded. Otherwise it uses
-timestamps.
+If communication is recorded, happens-before must order the sections. Otherwise only the timing of this execution kept
+them apart. Without communication, a declared total order or the timestamps decide.
 """
 
 from collections.abc import Sequence
+from functools import cached_property
+from itertools import pairwise
+from math import inf
+from operator import itemgetter
 from typing import Literal
 
 from dscheck.record import record
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder
+from dscheck.traces.arrays import Numbers, np
+from dscheck.traces.causality.columns import once_per_trace
+from dscheck.traces.causality.happens_before import NoOrder, has_unrecorded_causes
+from dscheck.traces.causality.known_order import (
+    DECLARE_SKEW,
+    IF_CLOCKS_AGREE,
+    KnownOrder,
+    certain_order,
+    is_declared_total,
+    known_order,
+)
+from dscheck.traces.causality.time_intervals import FOREVER, Intervals, truncations
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, placed
 from dscheck.traces.exclusion.sections import (
     Overlap,
+    Period,
     Section,
+    crossing,
     describe_acquisition,
-    overlap_by_causes,
     overlap_in_file,
-    overlap_in_time,
     overlap_witnesses,
+    overlaps_by_causes,
 )
 from dscheck.traces.finding import TraceOutcome, Witness
-from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.time_formatting import format_timeline, format_timestamp
 
 EXCLUDED = "excluded"
 NOT_ORDERED = "not ordered"
 UNFINISHED = "unfinished section"
-_AGREED = ", if the clocks of the nodes agree within the declared skew"
+TOO_CLOSE = "The timestamps are too close to determine which came first"
+_RECORD_CAUSES = "Record the id of every message, or the vector clock of every event"
+_ORDER_TOTAL = "pass --order total if the lines of the file are in real-time order"
 
 Basis = Literal["the order of the file", "vector clocks", "messages", "recorded times", "any order of the events"]
 
@@ -41,6 +58,7 @@ class Exclusion:
         kind: `excluded`, `overlap seen`, `overlap possible`, `not ordered` or `unfinished section`.
         core: the events at which the two sections begin and end.
         at: the index of the offending event, or -1.
+        by_timestamps: the outcome rests on comparing the timestamps of different nodes.
     """
 
     outcome: TraceOutcome
@@ -48,78 +66,180 @@ class Exclusion:
     reason: str
     core: tuple[Witness, ...] = ()
     at: int = -1
+    by_timestamps: bool = False
 
 
-def exclusion(trace: Trace, sections: Sequence[Section], order: HappensBefore | NoOrder) -> Exclusion:
-    """Check the sections of one lock or role.
-
-    If communication is recorded, it must order the sections even in a totally ordered file. Otherwise only the
-    timing of this execution kept them apart.
-
-    Args:
-        trace: the trace that contains the sections.
-        sections: the sections of all nodes. Those of one node must not overlap.
-        order: the result of `happens_before(trace)`.
-    """
+def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
+    """Check the sections of all nodes for one lock or role. Those of one node must not overlap."""
     if len({section.node for section in sections}) < 2:
         return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, "only one node ever holds it")
     ended = [section for section in sections if section.end is not None]
     if trace.header.gaps and len(ended) < len(sections):
         # An unfinished section may only lack its release event. It must not hide an overlap between the others.
-        result = exclusion(trace, ended, order)
+        result = exclusion(trace, ended)
         if result.outcome is TraceOutcome.REJECTED:
             return result
-    total = trace.header.order == "total"
-    in_file: Basis = "the order of the file" if header_value(trace.header, "sort") is None else "recorded times"
-    if total:
-        overlap = overlap_in_file(sections)
-        if overlap is not None:
-            return _describe_overlap(trace, overlap, in_file)
-    if isinstance(order, HappensBefore) and _relates_nodes(order):
-        overlap = overlap_by_causes(sections, order)
-        basis: Basis = "vector clocks" if order.basis == "vector clocks" else "messages"
-        return _excluded(sections, basis) if overlap is None else _describe_overlap(trace, overlap, basis)
-    if isinstance(order, NoOrder) and not total:
-        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {order.reason}")
-    return _excluded(sections, in_file) if total else _by_time(trace, sections)
+    if is_declared_total(trace) and (overlap := overlap_in_file(sections)) is not None:
+        return _describe_overlap(trace, overlap, "the order of the file")
+    checker = _checker_of(trace)
+    if isinstance(checker, NoOrder):
+        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {checker.reason}")
+    if checker.relates_nodes:
+        return checker.by_causes(trace, sections)
+    if is_declared_total(trace):
+        return _excluded(trace, sections, "the order of the file")
+    return checker.by_time(trace, sections)
 
 
-def _relates_nodes(order: HappensBefore) -> bool:
-    """Whether any event depends on another node. If none does, the communication was simply not recorded."""
-    last_rows = order.columns.starts[1:] - 1
-    return bool(((order.known[last_rows] > 0).sum(axis=1) > 1).any())
+@once_per_trace
+def _checker_of(trace: Trace) -> "_Checker | NoOrder":
+    order = known_order(trace)
+    return order if isinstance(order, NoOrder) else _Checker(trace, order)
 
 
-def _by_time(trace: Trace, sections: Sequence[Section]) -> Exclusion:
-    ends = [index for each in sections for index in (each.start, each.end) if index is not None]
-    if any(trace.events[index].time is None for index in ends):
-        # Two sections that never end overlap in every order.
-        endless = overlap_in_file([section for section in sections if section.end is None])
-        if endless is not None:
-            return _describe_overlap(trace, endless, "any order of the events")
-        return Exclusion(
-            TraceOutcome.UNKNOWN,
-            NOT_ORDERED,
-            "nothing orders the events of different nodes. Record timestamps (`ts`) or messages, or pass --order total "
-            "if the lines of the file are in real-time order",
+class _Checker:
+    """Holds the columns that all locks of a trace share, so that the work for a lock grows only with its sections."""
+
+    def __init__(self, trace: Trace, order: KnownOrder) -> None:
+        self._order = order
+        self._row = order.columns.row
+        self.relates_nodes = order.causal.relates_nodes()
+        unbounded = np.full(len(self._row), FOREVER)
+        self._times = order.times or Intervals(-unbounded, unbounded)
+        self._truncations = truncations(trace, order.columns)
+
+    @cached_property
+    def _heights(self) -> Numbers:
+        return self._order.causal.heights()
+
+    @cached_property
+    def _steps_back(self) -> dict[str, int]:
+        """The largest amount by which a cause contradicts a timestamp of each node. Its clock is no better."""
+        order = self._order
+        steps: dict[str, int] = {}
+        if order.recorded is not None:
+            for row in np.flatnonzero(self._times.latest > order.recorded.latest).tolist():
+                node = order.columns.nodes[order.columns.node[row]]
+                steps[node] = max(steps.get(node, 0), int(self._times.latest[row]) - int(order.recorded.latest[row]))
+        return steps
+
+    def by_causes(self, trace: Trace, sections: Sequence[Section]) -> Exclusion:
+        """Check that happens-before orders the sections, and that the timestamps do not show an overlap."""
+        causal = self._order.causal
+        basis: Basis = "vector clocks" if causal.basis == "vector clocks" else "messages"
+        overlaps = [
+            (overlap, _why_incomplete(trace, overlap))
+            for overlap in overlaps_by_causes(sections, causal, self._heights)
+        ]
+        if not overlaps:
+            return self._against_timestamps(trace, sections, basis) or _excluded(trace, sections, basis)
+        overlap, doubt = min(overlaps, key=lambda pair: (bool(pair[1]), pair[0].kind != "overlap seen"))
+        certain = certain_order(trace) if doubt else None
+        if isinstance(certain, KnownOrder) and certain.times and (seen := self._seen(sections, certain.times)):
+            return _describe_overlap(trace, seen, "recorded times")
+        return _describe_overlap(trace, overlap, basis, doubt)
+
+    def _against_timestamps(self, trace: Trace, sections: Sequence[Section], basis: Basis) -> Exclusion | None:
+        """Return a result if the timestamps show an overlap of sections that happens-before orders."""
+        order = self._order
+        if order.contradiction is None or order.recorded is None or is_declared_total(trace):
+            return None
+        overlap = self._seen(sections, order.recorded)
+        if overlap is None:
+            return None
+        doubt = f"They overlap {IF_CLOCKS_AGREE}, but {basis} order them. {DECLARE_SKEW.rstrip('.')}"
+        return _describe_overlap(trace, overlap, "recorded times", doubt if order.assumes_clocks_agree else "")
+
+    def by_time(self, trace: Trace, sections: Sequence[Section]) -> Exclusion:
+        """Check the sections by their timestamps. An event without one lies between its neighbours."""
+        if (overlap := self._seen(sections, self._times)) is not None:
+            endless = overlap.first.end is None and overlap.second.end is None
+            timed = self._order.times is not None and not (endless and _lacks_timestamp(trace, overlap))
+            return _describe_overlap(trace, overlap, "recorded times" if timed else "any order of the events")
+        periods = [self._widest(section) for section in sections]
+        pair = crossing(periods) or self._unclear_touch(trace, periods)
+        if pair is None:
+            return _excluded(trace, sections, "recorded times")
+        overlap = Overlap("overlap possible", *pair)
+        if _lacks_timestamp(trace, overlap):
+            reason = "nothing orders the events of different nodes. Record timestamps (`ts`) or messages, or "
+            return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason + _ORDER_TOTAL)
+        unsteady = next((section.node for section in pair if section.node in self._steps_back), None)
+        doubt = f"{TOO_CLOSE}; {_ORDER_TOTAL}"
+        if unsteady is not None:
+            doubt = f"The timestamps of {unsteady} run backwards, so they do not determine which came first"
+        return _describe_overlap(trace, overlap, "recorded times", doubt)
+
+    def _seen(self, sections: Sequence[Section], times: Intervals) -> Overlap | None:
+        """Return two sections that overlap wherever in their intervals the events happened."""
+        pair = crossing([self._period(section, times.latest, times.earliest) for section in sections])
+        return None if pair is None else Overlap("overlap seen", *pair)
+
+    def _period(self, section: Section, begins: Numbers, ends: Numbers) -> Period:
+        return Period(
+            -inf if section.start is None else int(begins[self._row[section.start]]),
+            inf if section.end is None else int(ends[self._row[section.end]]),
+            section,
         )
-    overlap = overlap_in_time(sections, trace.events, trace.header.skew or 0)
-    return (
-        _excluded(sections, "recorded times")
-        if overlap is None
-        else _describe_overlap(trace, overlap, "recorded times")
-    )
+
+    def _widest(self, section: Section) -> Period:
+        """Return the period from the earliest start to the latest end, which a truncated timestamp extends."""
+        begins, ends, _ = self._period(section, self._times.earliest, self._times.latest)
+        is_truncated = section.end is not None and bool(self._truncations[self._row[section.end]])
+        margin = self._steps_back.get(section.node, 0)
+        return Period(begins - margin, ends + margin + is_truncated, section)
+
+    @staticmethod
+    def _unclear_touch(trace: Trace, periods: Sequence[Period]) -> tuple[Section, Section] | None:
+        """Find two sections that touch, and have no duration to tell their order, or whose lines are interleaved."""
+        for first, second in pairwise(sorted(periods, key=itemgetter(0, 1))):
+            pair = first.section, second.section
+            touch = first.ends == second.begins and pair[0].node != pair[1].node
+            if touch and (first.begins == second.ends or _lines_overlap(trace, *pair)):
+                return pair
+        return None
 
 
-def _excluded(sections: Sequence[Section], basis: Basis) -> Exclusion:
+def _lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
+    """Whether one file has the start of the second section between the two ends of the first."""
+    if first.start is None or first.end is None or second.start is None:
+        return False
+    before, within, after = (trace.events[at].place for at in (first.start, second.start, first.end))
+    return before.file == within.file == after.file and before.line < within.line < after.line
+
+
+def _lacks_timestamp(trace: Trace, overlap: Overlap) -> bool:
+    return any(at is not None and trace.events[at].time is None for at in _ends(overlap))
+
+
+def _why_incomplete(trace: Trace, overlap: Overlap) -> str:
+    """Return why something unrecorded may order two concurrent sections, or an empty string."""
+    if overlap.kind == "overlap seen":
+        return ""
+    unordered = "No recorded event orders the two sections, but"
+    if trace.header.gaps and any(at is not None and trace.events[at].vector is None for at in _ends(overlap)):
+        return f"{unordered} the trace has gaps, so one may be missing"
+    for one, other in ((overlap.first, overlap.second), (overlap.second, overlap.first)):
+        if one.end is not None and other.start is not None and has_unrecorded_causes(trace)[other.start]:
+            return f"{unordered} some causes of {trace.events[other.start].place} are unknown. {_RECORD_CAUSES}"
+    return ""
+
+
+def _assumption(trace: Trace, basis: Basis) -> str:
+    if basis != "recorded times":
+        return ""
+    return f", {IF_CLOCKS_AGREE}" + ("" if trace.header.skew is None else " within the declared skew")
+
+
+def _excluded(trace: Trace, sections: Sequence[Section], basis: Basis) -> Exclusion:
     nodes = len({section.node for section in sections})
-    assumption = _AGREED if basis == "recorded times" else ""
     among = f"{counted(len(sections), 'section')} of {counted(nodes, 'node')}"
-    reason = f"{among}, each ending before the next begins, by {basis}{assumption}"
-    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, reason)
+    reason = f"{among}, each ending before the next begins, by {basis}{_assumption(trace, basis)}"
+    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, reason, by_timestamps=basis == "recorded times")
 
 
-def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis) -> Exclusion:
+def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis, doubt: str = "") -> Exclusion:
+    """Describe an overlap as a rejection, or as unknown if there is a reason to doubt it."""
     first = overlap.first
     second = overlap.second
     held = _since(trace, first)
@@ -134,18 +254,14 @@ def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis) -> Exclusion
         ended = f"{'releases it only at' if lock else 'keeps the role until'} {trace.events[first.end].place}"
     else:
         ended = "never releases it in the trace" if lock else "keeps the role to the end of the trace"
+    if doubt:
+        return Exclusion(TraceOutcome.UNKNOWN, "overlap possible", f"{held} and {ended}; {other}. {doubt}", core)
     if overlap.kind == "overlap seen":
-        reason = f"{held} and {ended}; {other} meanwhile, by {basis}{_AGREED if basis == 'recorded times' else ''}"
-        reason += _timeline(trace, overlap) if basis == "recorded times" else ""
+        by_timestamps = basis == "recorded times"
+        reason = f"{held} and {ended}; {other} meanwhile, by {basis}{_assumption(trace, basis)}"
+        reason += _timeline(trace, overlap) if by_timestamps else ""
         at = -1 if second.start is None else second.start
-        return Exclusion(TraceOutcome.REJECTED, overlap.kind, reason, core, at)
-    unclear = ""
-    if basis == "recorded times":
-        unclear = "The timestamps are too close to determine which came first"
-    elif trace.header.gaps and any(at is not None and trace.events[at].vector is None for at in _ends(overlap)):
-        unclear = "No recorded event orders the two sections, but the trace has gaps, so one may be missing"
-    if unclear:
-        return Exclusion(TraceOutcome.UNKNOWN, overlap.kind, f"{held} and {ended}; {other}. {unclear}", core)
+        return Exclusion(TraceOutcome.REJECTED, overlap.kind, reason, core, at, by_timestamps)
     reason = (
         f"{held} and {ended}; {other}. No recorded event orders the two sections: by {basis} they are "
         f"concurrent, so both could {'hold it' if lock else 'lead'} simultaneously"

@@ -9,11 +9,14 @@ C. M. Chase, V. K. Garg: Detection of global predicates: techniques and their li
 11, 1998.
 """
 
-from collections.abc import Sequence
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
-from typing import Literal
+from operator import attrgetter
+from typing import Literal, NamedTuple
 
 from dscheck.record import record
+from dscheck.traces.arrays import Numbers
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event import Event, Trace
@@ -47,6 +50,14 @@ class Overlap:
     second: Section
 
 
+class Period(NamedTuple):
+    """A section with the times at which it is taken to begin and end. They are integers or infinite."""
+
+    begins: float
+    ends: float
+    section: Section
+
+
 def overlap_in_file(sections: Sequence[Section]) -> Overlap | None:
     """Return the first overlap in a totally ordered file."""
     latest: Section | None = None
@@ -59,43 +70,31 @@ def overlap_in_file(sections: Sequence[Section]) -> Overlap | None:
     return None
 
 
-def overlap_by_causes(sections: Sequence[Section], order: HappensBefore) -> Overlap | None:
-    """Return two sections that overlap in some consistent cut, preferring a definite overlap."""
-    heights = order.heights()
+def overlaps_by_causes(sections: Sequence[Section], order: HappensBefore, heights: Numbers) -> Iterator[Overlap]:
+    """Yield neighbouring sections that overlap in some consistent cut. `heights` is that of the order."""
     ranked = sorted(sections, key=lambda candidate: 0 if candidate.start is None else int(heights[candidate.start]))
-    possible: Overlap | None = None
     for first, second in pairwise(ranked):
-        if first.node == second.node or _ends_before(first, second, order):
-            continue
-        if _begins_before_end(first, second, order) and _begins_before_end(second, first, order):
-            return Overlap("overlap seen", first, second)
-        possible = possible or Overlap("overlap possible", first, second)
-    return possible
+        if first.node != second.node and not _ends_before(first, second, order):
+            seen = _begins_before_end(first, second, order) and _begins_before_end(second, first, order)
+            yield Overlap("overlap seen" if seen else "overlap possible", first, second)
 
 
-def overlap_in_time(sections: Sequence[Section], events: Sequence[Event], error: int) -> Overlap | None:
-    """Return an overlap by timestamps, each of which may be off by `error` plus its own error."""
+def crossing(periods: Sequence[Period]) -> tuple[Section, Section] | None:
+    """Return two sections of different nodes, of which each begins strictly before the other ends.
 
-    def span(index: int | None, missing: float = float("inf")) -> tuple[float, float]:
-        if index is None:
-            return missing, missing
-        event = events[index]
-        off = error + (event.time_error or 0)
-        return (event.time or 0) - off, (event.time or 0) + off
-
-    possible: Overlap | None = None
-    latest: Section | None = None  # the section that may end last, among those so far
-    for section in sorted(sections, key=lambda candidate: span(candidate.start, float("-inf"))):
-        if latest is not None and section.node != latest.node:
-            begins, ends = span(section.start, float("-inf")), span(latest.end)
-            begun = span(latest.start, float("-inf"))
-            if begins[1] < ends[0] and begun[1] < span(section.end)[0]:
-                return Overlap("overlap seen", latest, section)
-            if begins[0] < ends[1] and begun[0] < span(section.end)[1]:
-                possible = possible or Overlap("overlap possible", latest, section)
-        if latest is None or span(section.end)[1] > span(latest.end)[1]:
-            latest = section
-    return possible
+    A period may end before it begins, as when it runs from the latest possible start to the earliest possible end.
+    """
+    ranked = sorted(periods, key=attrgetter("begins"))
+    begins = [period.begins for period in ranked]
+    # For each prefix, the period that ends last, and the one that ends last among the other nodes.
+    last_ending: list[tuple[Period, ...]] = [()]
+    for at, period in enumerate(ranked):
+        for earlier in last_ending[bisect_left(begins, period.ends, hi=at)]:
+            if earlier.section.node != period.section.node and period.begins < earlier.ends:
+                return earlier.section, period.section
+        last, *others = sorted((*last_ending[at], period), key=attrgetter("ends"), reverse=True)
+        last_ending.append((last, *[other for other in others if other.section.node != last.section.node][:1]))
+    return None
 
 
 def overlap_witnesses(trace: Trace, overlap: Overlap) -> tuple[Witness, ...]:
@@ -181,14 +180,13 @@ def lock_uses(trace: Trace, columns: Columns) -> dict[str, LockUse]:
     In a trace with gaps, an unmatched acquire or release means that its partner is missing. The lock is then only
     known to be held at that one event.
     """
-    named = {event.lock for event in trace.events if event.lock is not None and event.holds is not None}
-    uses = {name: LockUse([], [], []) for name in sorted(named)}
+    taken = marks_of(trace.events, "lock") & marks_of(trace.events, "holds")
+    uses: dict[str, LockUse] = {}
     since: dict[tuple[str, str], int | None] = {}  # the open acquire of each lock and node; None after a release
-    for index in columns.index.tolist():
+    for index in columns.index[taken[columns.index]].tolist():
         event = trace.events[index]
-        if event.lock is None or event.holds is None:
-            continue
-        use = uses[event.lock]
+        assert event.lock is not None
+        use = uses.get(event.lock) or uses.setdefault(event.lock, LockUse([], [], []))
         holder = (event.lock, event.node)
         used = holder in since
         start = since.get(holder)
@@ -209,4 +207,4 @@ def lock_uses(trace: Trace, columns: Columns) -> dict[str, LockUse]:
     for (name, node), start in since.items():
         if start is not None:
             uses[name].sections.append(Section(node, start, None))
-    return uses
+    return dict(sorted(uses.items()))

@@ -12,9 +12,13 @@ from math import lcm
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import matched_messages
+from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.event import Trace
 from dscheck.traces.exclusion.sections import Section
+from dscheck.traces.finding import Omission
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.packed_events import kinds_of, marks_of
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
@@ -30,6 +34,7 @@ class BoundKind(Enum):
     NODE_ORDER = "program order"
     SIMULTANEOUS = "simultaneous deliveries"
     FILE_ORDER = "events happen in the order of the file"
+    CAUSE = "causes by vector clocks"
     DELAY_MIN = "minimum message delay"
     DELAY_MAX = "maximum message delay"
     LEASE = "lease duration"
@@ -72,6 +77,7 @@ class TimeSystem:
         origin: the timestamp that counts as 0.
         start: the solver's initial values: each timestamp, or just over its latest real time if its error is
             bounded.
+        omissions: the evidence that the constraints lack.
     """
 
     columns: Columns
@@ -80,19 +86,23 @@ class TimeSystem:
     scale: int
     origin: int
     start: tuple[int, ...]
+    omissions: tuple[Omission, ...] = ()
 
     def solved(self) -> Times | NegativeCycle:
         """Return real times that satisfy the constraints, or a contradictory cycle."""
         return solve(self.bounds, self.start)
 
 
-def time_system(trace: Trace, model: ClockModel, sections: Sequence[Section] = ()) -> TimeSystem:
+def time_system(
+    trace: Trace, model: ClockModel, sections: Sequence[Section] = (), *, exact: bool = False
+) -> TimeSystem:
     """Build the constraints on the real times of a trace's events.
 
     Args:
-        trace: events without a timestamp are constrained only by program order and messages.
+        trace: events without a timestamp are constrained only by causality.
         model: the assumptions about clocks and messages.
         sections: the critical sections whose length the lease bounds.
+        exact: take truncated timestamps as exact.
 
     Raises:
         ValueError: the drift is out of range.
@@ -106,11 +116,14 @@ def time_system(trace: Trace, model: ClockModel, sections: Sequence[Section] = (
         drift = Fraction(model.drift_ppm, 1_000_000)
         faster, slower = 1 / (1 + drift), 1 / (1 - drift)  # real time per clock tick
     scale = lcm(faster.denominator, slower.denominator)
-    clocks = _clocks(trace, model, int(slower * scale))
+    truncated = np.zeros(len(columns.row), np.int64) if exact else truncations(trace, columns)[columns.row]
+    clocks = _clocks(trace, model, truncated, int(slower * scale))
+    order = happens_before(trace) if marks_of(trace.events, "vector").any() else None
     parts = (
         _skew(clocks, scale),
         _nodes(columns, clocks, model, int(faster * scale), int(slower * scale)),
         _messages(trace, model, scale),
+        *([_causes(order)] if isinstance(order, HappensBefore) else []),
         _simultaneous(trace),
         _file_order(trace),
         _leases(sections, model, scale),
@@ -118,7 +131,11 @@ def time_system(trace: Trace, model: ClockModel, sections: Sequence[Section] = (
     source, target, most = ([value for part in parts for value in part[at].tolist()] for at in range(3))
     why = tuple([_BOUND_KINDS[number] for part in parts for number in part[3].tolist()])
     bounds = Bounds(len(trace.events) + 1, source, target, most)
-    return TimeSystem(columns, bounds, why, scale, clocks.origin, _start(columns, clocks, scale))
+    omissions: tuple[Omission, ...] = ()
+    if isinstance(order, NoOrder):
+        reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
+        omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them."),)
+    return TimeSystem(columns, bounds, why, scale, clocks.origin, _start(columns, clocks, scale), omissions)
 
 
 @record
@@ -130,15 +147,17 @@ class _Clocks:
     shown: Numbers  # the timestamp relative to the origin, or 0 if there is none
     off: Numbers  # its maximum distance from real time
     bounded: Marks  # whether that distance is known
+    truncated: Numbers  # how much more than the timestamp the clock may have shown
 
 
-def _clocks(trace: Trace, model: ClockModel, factor: int) -> _Clocks:
+def _clocks(trace: Trace, model: ClockModel, truncated: Numbers, factor: int) -> _Clocks:
     """Extract the timestamp columns, in a type that can be multiplied by `factor` without overflow."""
     times, errors = ([getattr(event, name) for event in trace.events] for name in ("time", "time_error"))
     known = [time for time in times if time is not None]
     origin = min(known, default=0)
     skew = model.skew or 0
     greatest = max(known, default=0) - origin + skew + max([error for error in errors if error is not None], default=0)
+    greatest += int(truncated.max(initial=0))
     number = np.int64 if 4 * (greatest + 1) * factor < 1 << 63 else np.object_
     timed = np.array([time is not None for time in times], bool)
     has_error = np.array([error is not None for error in errors], bool)
@@ -148,6 +167,7 @@ def _clocks(trace: Trace, model: ClockModel, factor: int) -> _Clocks:
         np.array([0 if time is None else time - origin for time in times], number),
         np.array([skew if error is None else skew + error for error in errors], number),
         timed & (has_error | (model.skew is not None)),
+        truncated.astype(number),
     )
 
 
@@ -170,7 +190,7 @@ def _skew(clocks: _Clocks, scale: int) -> _Part:
     off = clocks.off[at]
     return _part(
         np.concatenate([at, at]),
-        (zero, at, (shown + off) * scale, BoundKind.NOT_LATER),
+        (zero, at, (shown + off + clocks.truncated[at]) * scale, BoundKind.NOT_LATER),
         (at, zero, (off - shown) * scale, BoundKind.NOT_EARLIER),
     )
 
@@ -213,6 +233,18 @@ def _messages(trace: Trace, model: ClockModel, scale: int) -> _Part:
     return _part(np.concatenate([number, number[sure] + 1]), least, most)
 
 
+def _causes(order: HappensBefore) -> _Part:
+    """Place each event no earlier than the causes that its vector clock adds, unless its message implies that."""
+    columns = order.columns
+    effects, causes = (columns.index[rows] for rows in order.edges_between_nodes())
+    edges = matched_messages(columns.events).edges()
+    send_of = np.full(len(columns.index), -1)
+    send_of[edges.deliveries] = edges.sends
+    sends = send_of[effects]
+    new = np.flatnonzero((sends < 0) | ((causes != sends) & ~order.before_all(causes, sends)))
+    return _part(new, (effects[new], causes[new], np.zeros(len(new), np.int64), BoundKind.CAUSE))
+
+
 def _simultaneous(trace: Trace) -> _Part:
     """Make the deliveries that share a node and an operation id simultaneous."""
     first: dict[tuple[str, str | None], int] = {}
@@ -228,9 +260,7 @@ def _constant(value: int, count: int) -> Numbers:
 
 
 def _file_order(trace: Trace) -> _Part:
-    # A sorted file adds no information.
-    total = trace.header.order == "total" and header_value(trace.header, "sort") is None
-    at = np.arange(len(trace.events) - 1 if total else 0)
+    at = np.arange(len(trace.events) - 1 if is_declared_total(trace) else 0)
     return _part(at, (at + 1, at, np.zeros(len(at), np.int64), BoundKind.FILE_ORDER))
 
 
@@ -250,7 +280,7 @@ def _start(columns: Columns, clocks: _Clocks, scale: int) -> tuple[int, ...]:
     last = np.maximum.accumulate(np.where(clocks.timed[index], rows, -1))
     shown = np.where(last >= columns.starts[columns.node], clocks.shown[index[last]], 0)
     values = np.zeros(len(rows) + 1, clocks.shown.dtype)
-    values[index] = (shown + clocks.off[index]) * scale + clocks.bounded[index]
+    values[index] = (shown + clocks.off[index] + clocks.truncated[index]) * scale + clocks.bounded[index]
     return tuple(values.tolist())
 
 
@@ -276,27 +306,12 @@ class RealTime:
         most = self._distances.most(first, second)
         return most is None or most > 0
 
-    def could_both_hold(self, first: Section, second: Section, lease: int | None = None) -> bool:
-        """Whether two sections can have overlapped for a positive duration.
-
-        Each must begin before either ends. These differences can all be positive together if each can be by
-        itself.
-
-        Args:
-            first: a section. Without a start it began before the trace, and without an end it lasts forever.
-            second: another section.
-            lease: the time after which a section expires.
-        """
-        return all(self.lasts(section) for section in (first, second)) and (
-            self.could_begin_within(first, second, lease) and self.could_begin_within(second, first, lease)
-        )
-
-    def lasts(self, section: Section) -> bool:
-        """Whether a section can have had a positive duration."""
-        return section.start is None or section.end is None or self.could_precede(section.start, section.end)
-
     def could_begin_within(self, later: Section, section: Section, lease: int | None = None) -> bool:
-        """Whether `later` can have begun before `section` ended."""
+        """Whether `later` can have begun before `section` ended or expired.
+
+        Two sections can have overlapped if and only if this holds in both directions, because these differences can
+        all be positive together if each can be by itself.
+        """
         if later.start is None:
             return True
         if section.end is not None and not self.could_precede(later.start, section.end):

@@ -1,47 +1,145 @@
 """Decides whether two nodes can have held a lease simultaneously, given the bounds on clocks and messages.
 
-Sections that cannot overlap are totally ordered, so it suffices to compare neighbours, as in
-`dscheck.traces.exclusion.sections`.
+Sections that cannot overlap are totally ordered, so each is inserted into a chain by comparing it with its neighbours.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
+from functools import cached_property
+from math import inf
 
-from dscheck.traces.causality.happens_before import HappensBefore, happens_before
+from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, is_declared_total
 from dscheck.traces.event import Trace
+from dscheck.traces.exclusion.checker import NOT_ORDERED, TOO_CLOSE, UNFINISHED, Exclusion
 from dscheck.traces.exclusion.sections import Section, describe_acquisition
-from dscheck.traces.finding import Fault, Witness
-from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, TimeSystem
+from dscheck.traces.finding import TraceOutcome, Witness
+from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import Times
 from dscheck.traces.real_time.proofs import clock_witness, describe_steps, steps_of
 from dscheck.traces.time_formatting import format_duration, format_timeline
 
 
+def released_sections(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> list[Section]:
+    """Return the sections that end with a release, which must come within the lease. A renewal may come later."""
+    sections = (section for of_lock in locks.values() for section in of_lock)
+    return [section for section in sections if section.end is not None and not trace.events[section.end].holds]
+
+
 def find_lease_overlap(
-    trace: Trace, model: ClockModel, system: TimeSystem, times: Times, locks: Mapping[str, Sequence[Section]]
-) -> Fault | None:
-    """Return a violation if two nodes can have held a lock simultaneously.
+    trace: Trace, system: TimeSystem, times: Times, locks: Mapping[str, Sequence[Section]]
+) -> Exclusion | None:
+    """Return a rejection if two nodes can have held a lock simultaneously, or unknown if missing data allows that.
 
     Args:
-        trace: the trace that contains the sections.
-        model: the assumptions about clocks, including the lease.
+        trace: the trace that contains the sections. Its header has the bounds on clocks and the lease.
         system: the constraints of the trace.
         times: a solution of the constraints.
         locks: the sections of each lock, with those of each node in order.
     """
-    real = RealTime(system, times)
-    surely = _surely_before(trace, model)
+    leases = _Leases(trace, system, times, locks)
+    unknown: Exclusion | None = None
     for lock, sections in locks.items():
-        latest: Section | None = None
-        for section in sorted(sections, key=lambda candidate: _begins(candidate, times)):
-            if latest is None or section.node == latest.node:
-                latest = section
-            elif _kept_apart(latest, section, surely) or not real.could_both_hold(latest, section, model.lease):
-                latest = section if real.lasts(section) else latest
-            else:
-                reason = f"lock {lock}: {_describe_overlap(trace, model, real, latest, section)}"
-                return Fault("two could hold", reason, _witnesses(trace, latest, section))
-    return None
+        for first, second in leases.unordered_pairs(sections):
+            kind, doubt = leases.doubt(first, second)
+            if doubt and unknown is not None:
+                continue
+            core = _witnesses(trace, first, second)
+            if not doubt:
+                reason = f"lock {lock}: {_describe_overlap(trace, leases.model, leases.real, first, second)}"
+                return Exclusion(TraceOutcome.REJECTED, "two could hold", reason, core, by_timestamps=True)
+            reason = f"lock {lock}: the sections of {first.node} and {second.node} may overlap. {doubt}"
+            unknown = Exclusion(TraceOutcome.UNKNOWN, kind, reason, core)
+    return unknown
+
+
+class _Leases:
+    """Compares the sections of a trace. The known order settles most pairs, and shortest paths the others."""
+
+    def __init__(self, trace: Trace, system: TimeSystem, times: Times, locks: Mapping[str, Sequence[Section]]) -> None:
+        self._trace = trace
+        self._system = system
+        self._times = times
+        self._locks = locks
+        self._order = certain_order(trace)
+        self.model = clock_model(trace)
+
+    @cached_property
+    def real(self) -> RealTime:
+        """The possible real times."""
+        return RealTime(self._system, self._times)
+
+    @cached_property
+    def _real_if_exact(self) -> RealTime | None:
+        """The possible real times if no timestamp were truncated; None if there would be none."""
+        system = time_system(self._trace, self.model, released_sections(self._trace, self._locks), exact=True)
+        solved = system.solved()
+        return RealTime(system, solved) if isinstance(solved, Times) else None
+
+    def unordered_pairs(self, sections: Sequence[Section]) -> Iterator[tuple[Section, Section]]:
+        """Yield sections of different nodes of which neither is certainly over before the other begins."""
+        values = self._times.values
+        chain: list[Section] = []
+        for section in sorted(
+            sections,
+            key=lambda candidate: (
+                -inf if candidate.start is None else values[candidate.start],
+                inf if candidate.end is None else values[candidate.end],
+            ),
+        ):
+            at = len(chain)
+            while at and not self._is_over_before(chain[at - 1], section):
+                if not self._is_over_before(section, chain[at - 1]):
+                    yield chain[at - 1], section
+                    break
+                at -= 1
+            chain.insert(at, section)
+
+    def _is_over_before(self, first: Section, second: Section) -> bool:
+        if second.start is None:
+            return False
+        order = self._order
+        row = self._system.columns.row
+        if first.node == second.node:
+            return first.start is None or bool(row[first.start] < row[second.start])
+        if isinstance(order, KnownOrder) and first.end is not None and order.before(first.end, second.start):
+            return True
+        if self._are_one_instant(first, second):
+            return False
+        return self._expires_before(first, second) or not self.real.could_begin_within(second, first, self.model.lease)
+
+    def _expires_before(self, first: Section, second: Section) -> bool:
+        """A sufficient test by the timestamps alone."""
+        order = self._order
+        if not isinstance(order, KnownOrder) or order.times is None or is_declared_total(self._trace):
+            return False
+        if first.start is None or second.start is None:
+            return False
+        row = order.columns.row
+        expiry = int(order.times.latest[row[first.start]]) + (self.model.lease or 0)
+        return expiry < int(order.times.earliest[row[second.start]])
+
+    def _are_one_instant(self, first: Section, second: Section) -> bool:
+        """Whether both sections begin and end with the same timestamp, which orders nothing."""
+        ends = (first.start, first.end, second.start, second.end)
+        timestamps = {None if at is None else self._trace.events[at].time for at in ends}
+        return len(timestamps) == 1 and None not in timestamps
+
+    def doubt(self, first: Section, second: Section) -> tuple[str, str]:
+        """Return the kind and the reason of the doubt that two unordered sections violate the lease, if any."""
+        trace = self._trace
+        model = self.model
+        events = [trace.events[at] for at in (first.start, first.end, second.start, second.end) if at is not None]
+        if (untimed := next((event for event in events if event.time is None), None)) is not None:
+            return NOT_ORDERED, f"The lease may have expired, but {untimed.place} has no timestamp. Record `ts`."
+        if model.skew is None and model.drift_ppm is None and any(event.time_error is None for event in events):
+            return NOT_ORDERED, f"The error of their timestamps is unknown. {DECLARE_SKEW}"
+        if trace.header.gaps and (first.end is None or trace.events[first.end].holds):
+            return UNFINISHED, f"The trace has gaps, so the release by {first.node} may be missing."
+        real = self._real_if_exact
+        pairs = ((first, second), (second, first))
+        if real is None or not all(real.could_begin_within(*pair, model.lease) for pair in pairs):
+            return "overlap possible", f"{TOO_CLOSE}."
+        return "", ""
 
 
 def _witnesses(trace: Trace, first: Section, second: Section) -> tuple[Witness, ...]:
@@ -98,32 +196,3 @@ def _describe_overlap(trace: Trace, model: ClockModel, real: RealTime, first: Se
         f"{held}; {other}, which can have been {ahead} {trace.events[end].place}: both could hold "
         f"it simultaneously. One possible timeline:{format_timeline(times, unit)}\nBy the bounds:{proof}"
     )
-
-
-def _begins(section: Section, times: Times) -> tuple[int, int]:
-    return (0, 0) if section.start is None else (1, times.values[section.start])
-
-
-def _kept_apart(first: Section, second: Section, surely: Callable[[int, int], bool]) -> bool:
-    return first.end is not None and second.start is not None and surely(first.end, second.start)
-
-
-def _surely_before(trace: Trace, model: ClockModel) -> Callable[[int, int], bool]:
-    """Return a cheap sufficient test, by causality or timestamps, that one event is no later than another."""
-    order = happens_before(trace)
-    total = trace.header.order == "total"
-    skew = model.skew
-
-    def latest(at: int, way: int) -> int | None:
-        event = trace.events[at]
-        if event.time is None or (skew is None and event.time_error is None):
-            return None
-        return event.time + way * ((skew or 0) + (event.time_error or 0))
-
-    def surely(first: int, second: int) -> bool:
-        if (total and first <= second) or (isinstance(order, HappensBefore) and order.before(first, second)):
-            return True
-        most, least = latest(first, 1), latest(second, -1)
-        return most is not None and least is not None and most <= least
-
-    return surely

@@ -79,6 +79,7 @@ def describe_step(system: TimeSystem, step: Step, unit: str) -> str:
         ),
         BoundKind.NODE_ORDER: lambda a, b: f"{b.place} is before {a.place} on {a.node}",
         BoundKind.FILE_ORDER: lambda a, b: f"{b.place} is before {a.place} in the file, whose order is total",
+        BoundKind.CAUSE: lambda a, b: f"{placed(b)} happened before {placed(a)}, by the vector clocks",
         BoundKind.SIMULTANEOUS: lambda a, b: f"{described(a)} at the same moment as {placed(b)}",
         BoundKind.DELAY_MIN: lambda a, b: f"{placed(a)} {least}after it was sent ({b.place})",
         BoundKind.DELAY_MAX: lambda a, b: f"{placed(b)} at most {most} after it was sent ({a.place})",

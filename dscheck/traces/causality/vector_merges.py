@@ -1,0 +1,190 @@
+"""Checks that each vector clock is the merge of the previous one at its node and the one that it received, if any.
+
+An event without a clock still has bounds on it, which follow from the events before it. Its lower bound is what it
+certainly knows, and its upper bound is unlimited after a delivery whose send is unknown.
+"""
+
+from collections.abc import Iterator
+
+from dscheck.traces.arrays import Marks, Numbers, np
+from dscheck.traces.causality.columns import TableTooLarge, columns_of, require_memory
+from dscheck.traces.causality.happens_before import HappensBefore, happens_before, may_receive
+from dscheck.traces.causality.messages import Matching
+from dscheck.traces.causality.vector_rules import CYCLE, DANGLING, GAP, NOT_CLOSED, TOO_MUCH, VectorFault
+from dscheck.traces.event import Trace
+from dscheck.traces.packed_events import kinds_of, marks_of
+
+_UNKNOWN_SOURCE = -2  # what the event received is not recorded
+_NOTHING_RECEIVED = -1
+_UNLIMITED = 1 << 62
+_CHUNK = 1 << 13  # rows at a time: the working set stays in the processor's cache
+
+
+class Merges:
+    """The clocks of a trace with their sources. Rows are those of its `Columns`.
+
+    Raises:
+        TableTooLarge: the bounds do not fit in memory.
+    """
+
+    def __init__(self, trace: Trace, matching: Matching) -> None:
+        self._columns = columns = columns_of(trace)
+        self._gaps = trace.header.gaps
+        self._stamped = marks_of(trace.events, "vector")[columns.index]
+        self._source = np.where(may_receive(trace)[columns.index], _UNKNOWN_SOURCE, _NOTHING_RECEIVED)
+        self._source[columns.row[matching.send_of.deliveries]] = columns.row[matching.send_of.sends]
+        self._is_whole = bool(self._stamped.all())
+        self._lower = self._upper = columns.recorded_vectors
+        if not self._is_whole:
+            self._bound_missing_clocks(trace, matching)
+        self._choose_copies(matching)
+
+    def _bound_missing_clocks(self, trace: Trace, matching: Matching) -> None:
+        """Fill in the bounds of the anchors: the rows that have a clock or may receive one. The others follow."""
+        columns = self._columns
+        count = len(columns.index)
+        require_memory(2 * count, len(columns.nodes))
+        self._lower = np.zeros((count, len(columns.nodes)), np.int64)
+        self._lower[self._stamped] = columns.recorded_vectors
+        self._upper = self._lower.copy()
+        is_anchor = self._stamped | (self._source != _NOTHING_RECEIVED)
+        last = np.maximum.accumulate(np.where(is_anchor, np.arange(count), -1))
+        self._anchor = np.where(last >= columns.starts[columns.node], last, -1)
+        edges = matching.edges()
+        cause = np.full(count, -1)
+        cause[columns.row[edges.deliveries]] = columns.row[edges.sends]
+        missing = np.flatnonzero(is_anchor & ~self._stamped)
+        order = happens_before(trace)
+        if isinstance(order, HappensBefore):
+            missing = missing[np.argsort(order.heights()[columns.index[missing]], kind="stable")]
+        elif not order.cycle:
+            raise TableTooLarge(order.reason)
+        else:  # The cycle is reported later. Without an order, the sends of these deliveries count as unknown.
+            cause[:] = -1
+            self._source[missing] = _UNKNOWN_SOURCE
+        for row in missing.tolist():
+            self._bound_delivery(row, int(cause[row]))
+
+    def _bound_delivery(self, row: int, cause: int) -> None:
+        node = self._columns.node[row]
+        lower, upper = self._bounds_of(row - 1, node)
+        own = upper[node] + 1
+        if cause >= 0:
+            least, most = self._bounds_of(cause, self._columns.node[cause])
+            lower = np.maximum(lower, least)
+            upper = np.maximum(upper, most)
+        self._lower[row] = lower
+        self._upper[row] = _UNLIMITED if self._source[row] == _UNKNOWN_SOURCE else upper
+        self._upper[row, node] = own
+
+    def _bounds_of(self, row: int, node: int) -> tuple[Numbers, Numbers]:
+        """Compute `_bounds` for one row of a node, or for the row before its first."""
+        start = self._columns.starts[node]
+        anchor = self._anchor[row] if row >= start else -1
+        lower = self._lower[anchor] if anchor >= 0 else np.zeros_like(self._lower[0])
+        upper = (self._upper[anchor] if anchor >= 0 else lower).copy()
+        upper[node] += row - max(anchor, start - 1)
+        return lower, upper
+
+    def _bounds(self, rows: Numbers, exist: Marks) -> tuple[Numbers, Numbers]:
+        """Return the least and the greatest possible clocks of some rows. They are zero where `exist` is false."""
+        rows = np.where(exist, rows, 0)
+        if self._is_whole:
+            clocks = self._lower.take(rows, axis=0)
+            clocks *= exist[:, None]
+            return clocks, clocks
+        anchors = self._anchor[rows]
+        lower = self._lower.take(anchors, axis=0)
+        upper = self._upper.take(anchors, axis=0)
+        lower[(anchors < 0) | ~exist] = upper[(anchors < 0) | ~exist] = 0
+        node = self._columns.node[rows]
+        # Each event without a clock may or may not have advanced its own entry.
+        upper[np.arange(len(rows)), node] += exist * (rows - np.maximum(anchors, self._columns.starts[node] - 1))
+        return lower, upper
+
+    def _previous(self, rows: Numbers) -> tuple[Numbers, Numbers]:
+        return self._bounds(rows - 1, rows > self._columns.starts[self._columns.node[rows]])
+
+    def _choose_copies(self, matching: Matching) -> None:
+        """Give each delivery of a message with several sends the copy that explains its clock best."""
+        columns = self._columns
+        deliveries = [at for at in matching.ambiguous if self._stamped[columns.row[at]]]
+        if not deliveries:
+            return
+        message, peers, peer = columns.events.messages()
+        column = {name: at for at, name in enumerate(columns.nodes)}
+        peer_column = np.array([-1 if name is None else column.get(name, -2) for name in peers])[peer]
+        sends = np.flatnonzero(kinds_of(columns.events, ("send",)) & np.isin(message, message[deliveries]))
+        sends = sends[np.lexsort((columns.row[sends], message[sends]))]
+        ids = message[sends]
+        for at in deliveries:
+            row = columns.row[at]
+            copies = sends[ids.searchsorted(message[at]) : ids.searchsorted(message[at], "right")]
+            copies = columns.row[copies[(peer_column[copies] == -1) | (peer_column[copies] == columns.node[row])]]
+            copies = copies[columns.node[copies] == peer_column[at]] if peer_column[at] != -1 else copies
+            if len(copies):
+                self._source[row] = self._best_copy(row, copies)
+
+    def _best_copy(self, row: int, copies: Numbers) -> int:
+        """Return a send that explains the clock, or else the last one that the clock includes, or else the first."""
+        node = self._columns.node[row]
+        mine = self._lower[row].copy()
+        mine[node] -= 1
+        lower, upper = self._bounds(copies, np.ones(len(copies), bool))
+        upper = np.maximum(upper, self._previous(np.array([row]))[1])
+        upper[:, node] = mine[node]
+        is_included = (lower <= mine).all(axis=1)
+        candidates = (copies[is_included & (mine <= upper).all(axis=1)], copies[is_included][::-1], copies)
+        return int(next(found[0] for found in candidates if len(found)))
+
+    def count_deliveries(self) -> tuple[int, int]:
+        """Return the number of deliveries with a clock and a known send, and how many of them are checked exactly."""
+        rows = np.flatnonzero(self._stamped & (self._source >= 0))
+        is_first = rows == self._columns.starts[self._columns.node[rows]]
+        is_exact = self._stamped[self._source[rows]] & (is_first | self._stamped[rows - 1])
+        return len(rows), 0 if self._gaps else int(is_exact.sum())
+
+    def first_fault(self) -> VectorFault | None:
+        """Return the first error of the kind with the highest precedence. The clocks must be valid by themselves."""
+        rows = np.flatnonzero(self._stamped & ((self._source != _UNKNOWN_SOURCE) | (not self._is_whole)))
+        faults: dict[str, VectorFault] = {}
+        for first in range(0, len(rows), _CHUNK):
+            for fault in self._faults(rows[first : first + _CHUNK]):
+                faults.setdefault(fault.kind, fault)
+        return next((faults[kind] for kind in (GAP, DANGLING, CYCLE, NOT_CLOSED, TOO_MUCH) if kind in faults), None)
+
+    def _faults(self, rows: Numbers) -> Iterator[VectorFault]:
+        source = self._source[rows]
+        own = np.arange(len(rows)), self._columns.node[rows]
+        mine = self._lower.take(rows, axis=0)
+        least_before, most_before = self._previous(rows)
+        least_sent, most_sent = self._bounds(source, source >= 0)
+        least = np.maximum(least_before, least_sent)
+        most = least if self._is_whole else np.maximum(most_before, most_sent)
+
+        def faults(kind: str, wrong: Marks, expected: Numbers, others: Numbers) -> Iterator[VectorFault]:
+            if wrong.any():
+                at, column = divmod(int(wrong.argmax()), wrong.shape[1])
+                found, limit = int(mine[at, column]), int(expected[at, column])
+                yield VectorFault(kind, int(rows[at]), column, found, int(others[at]), limit)
+
+        if (cyclic := least[own] >= mine[own]).any():
+            at = int(cyclic.argmax())
+            row, node = int(rows[at]), int(own[1][at])
+            other = source[at] if least_sent[at, node] >= mine[at, node] else row - 1
+            yield VectorFault(CYCLE, row, node, int(least[at, node]), int(other), int(mine[at, node]) - 1)
+        if (lacks := mine < least).any():
+            is_sent = (least_sent == least)[own[0], lacks.argmax(axis=1)]
+            yield from faults(NOT_CLOSED, lacks, least, np.where(is_sent, source, rows - 1))
+        if self._gaps:
+            return
+        exceeds = mine > most
+        exceeds[own] = False
+        exceeds[source == _UNKNOWN_SOURCE] = False
+        yield from faults(TOO_MUCH, exceeds, most, source)
+        if not self._is_whole:
+            skips = np.zeros(mine.shape, bool)
+            skips[own] = mine[own] > most_before[own] + 1
+            yield from faults(GAP, skips, most_before + 1, np.where(most_before[own] > 0, rows - 1, -1))
+            sizes = np.broadcast_to(np.diff(self._columns.starts), mine.shape)
+            yield from faults(DANGLING, mine > sizes, sizes, np.full(len(rows), -1))
