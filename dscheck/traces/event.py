@@ -6,6 +6,7 @@ that says what this order means.
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import MISSING, field, fields
+from functools import cached_property
 from typing import Any, Literal, get_args
 
 from dscheck.record import record
@@ -229,3 +230,8 @@ class Trace:
     time_bases: Mapping[str, TimeBase] = field(default_factory=dict, compare=False)
     has_header: bool = field(default=False, compare=False)
     is_guessed: bool = field(default=False, compare=False)
+
+    @cached_property
+    def derived(self) -> dict[Any, Any]:
+        """What the checks have computed from this trace and share, such as its order. A copy starts without it."""
+        return {}

@@ -20,7 +20,6 @@ from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.event import GROUP_SYNONYMS, Event, Place, draft, finished
 from dscheck.traces.recorded_values import SCALAR_TYPES, exact_number
 
-PACKED_FROM = 50_000
 MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
 # Variables that the checks read even without a spec, and the event attributes that they stand for.
 CHECKED_VARIABLES = {"lock": "lock", "hold": "holds", "role": "role", "term": "term"}

@@ -63,7 +63,7 @@ def test_clocks_and_messages_that_contradict_each_other_leave_no_order() -> None
     events = [
         Event("a", 1, kind="recv", msg="m"),
         Event("a", 2, vector={"a": 2}),
-        Event("b", 1, vector={"a": 2, "b": 1}),
+        Event("b", 1, kind="recv", vector={"a": 2, "b": 1}),
         Event("b", 2, kind="send", msg="m"),
     ]
     trace = trace_of(events)

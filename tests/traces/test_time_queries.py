@@ -42,6 +42,9 @@ def test_an_event_could_precede_another_exactly_if_z3_finds_how(
     else:
         could = solver.check(times[one] < times[two]) == z3.sat
         must = could and solver.check(times[one] >= times[two]) == z3.unsat
+        if found.kind == "clocks":  # possible, but not if the clocks agree
+            assert (could, must, model.skew, found.outcome) == (True, False, None, UNKNOWN)
+            return
         assert found.kind == ("certain" if must else "possible" if could else "impossible"), found.reason
         assert (found.outcome is ACCEPTED) == could
         assert [each.place.line for each in found.core[:2]] == [one + 1, two + 1]
@@ -92,13 +95,18 @@ def test_two_could_hold_a_lease_exactly_if_z3_finds_how(given_: tuple[Trace, Clo
 
     def over(at: int, end: int | None, other: int) -> Any:
         within = times[other] < times[at] + model.lease
-        return within if end is None else z3.And(within, times[other] < times[end], times[at] < times[end])
+        return within if end is None else z3.And(within, times[other] < times[end])
 
     shared = any(
         solver.check(over(*one[1:], two[1]), over(*two[1:], one[1])) == z3.sat
         for one, two in combinations(sections, 2)
         if one[0] != two[0]
     )
+    if found.outcome is UNKNOWN:
+        events = [trace.events[each.place.line - 1] for each in found.core]
+        is_unbounded = found.kind == "not ordered" and any(None in (e.time, model.skew) for e in events)
+        assert (shared and is_unbounded) or len({event.time for event in events}) == 1, found.reason
+        return
     assert (found.outcome, found.kind) == ((REJECTED, "two could hold") if shared else (ACCEPTED, "")), found.reason
     if shared:
         assert "both could hold it simultaneously" in found.reason
@@ -146,10 +154,10 @@ def test_two_holders_are_told_with_the_bounds_that_allow_it() -> None:
     assert judged(uses(*[("a", False, 100), ("b", True, 110)]), skew=5, lease=200).outcome is ACCEPTED
 
 
-def test_a_section_of_a_moment_does_not_hide_what_lies_around_it() -> None:
+def test_section_without_duration_overlaps_a_lease_and_hides_no_other_overlap() -> None:
     moment = (("b", True, 50), ("b", False, 50))
-    assert judged(uses(("a", True, 0), *moment, ("a", False, 100)), skew=0, lease=200).outcome is ACCEPTED
-    around = uses(("a", True, 0), *moment, ("c", True, 60), ("a", False, 100), ("c", False, 110))
+    assert judged(uses(("a", True, 0), *moment, ("a", False, 100)), skew=0, lease=200).outcome is REJECTED
+    around = uses(("a", True, 50), *moment, ("c", True, 60), ("a", False, 100), ("c", False, 110))
     found = judged(around, skew=0, lease=200)
     assert found.kind == "two could hold"
     assert [each.place.line for each in found.core] == [4, 5, 1, 6]

@@ -14,7 +14,7 @@ from dscheck.record import record
 from dscheck.search.limits import default_memory_limit
 from dscheck.traces.arrays import Numbers, grouped_order, np
 from dscheck.traces.event import Event, Trace
-from dscheck.traces.packed_events import PackedEvents, marks_of
+from dscheck.traces.packed_events import PackedEvents, packed
 
 _Derived = TypeVar("_Derived")
 
@@ -57,7 +57,7 @@ class Columns:
     """
 
     nodes: tuple[str, ...]
-    events: Sequence[Event]
+    events: PackedEvents
     index: Numbers
     row: Numbers
     node: Numbers
@@ -70,7 +70,8 @@ class Columns:
     @cached_property
     def recorded_vectors(self) -> Numbers:
         """The vector clocks of the rows that have one."""
-        return vector_matrix(self, np.flatnonzero(marks_of(self.events, "vector")[self.index]))
+        stamped = self.index[self.events.marks("vector")[self.index]]
+        return self.events.vectors(stamped, {name: at for at, name in enumerate(self.nodes)})
 
     def spans(self) -> list[tuple[int, int, int]]:
         """Return the column, first row and end row of each node that has events."""
@@ -97,24 +98,13 @@ def once_per_trace(compute: Callable[[Trace], _Derived]) -> Callable[[Trace], _D
 @once_per_trace
 def columns_of(trace: Trace) -> Columns:
     """Sort the events of a trace into rows."""
-    events = trace.events
+    events = packed(trace.events)
     count = len(events)
-    names = dict.fromkeys(trace.header.nodes)
-    if isinstance(events, PackedEvents):
-        nodes, code = events.nodes()
-        names.update(dict.fromkeys(nodes))
-        names.update(dict.fromkeys(events.clock_names()))
-        number = {name: at for at, name in enumerate(names)}
-        node_of_event = np.array([number[name] for name in nodes], np.int64)[code]
-        seq = events.numbers("seq")
-    else:
-        names.update(dict.fromkeys([event.node for event in events]))
-        for event in events:
-            if event.vector is not None:
-                names.update(dict.fromkeys(event.vector))
-        number = {name: at for at, name in enumerate(names)}
-        node_of_event = np.array([number[event.node] for event in events], np.int64)
-        seq = int64_array([event.seq for event in events])
+    nodes, code = events.nodes()
+    names = dict.fromkeys((*trace.header.nodes, *nodes, *events.clock_names()))
+    number = {name: at for at, name in enumerate(names)}
+    node_of_event = np.array([number[name] for name in nodes], np.int64)[code]
+    seq = events.numbers("seq")
     index = grouped_order(node_of_event, len(names))
     node = node_of_event[index]
     seq_by_row = seq[index]
@@ -124,21 +114,6 @@ def columns_of(trace: Trace) -> Columns:
     row[index] = np.arange(count)
     starts = np.searchsorted(node, np.arange(len(names) + 1))
     return Columns(tuple(names), events, index, row, node, starts)
-
-
-def vector_matrix(columns: Columns, rows: Sequence[int] | Numbers) -> Numbers:
-    """Return the vector clocks of some rows as a matrix. Missing entries are 0."""
-    number = {name: at for at, name in enumerate(columns.nodes)}
-    if isinstance(columns.events, PackedEvents):
-        return columns.events.vectors(columns.index[rows], number)
-    clocks = [columns.event(int(row)).vector or {} for row in rows]
-    matrix = np.zeros((len(clocks), len(columns.nodes)), np.int64)
-    lengths = np.fromiter((len(clock) for clock in clocks), np.int64, len(clocks))
-    entries = int(lengths.sum())
-    at = np.fromiter((number[name] for clock in clocks for name in clock), np.int64, entries)
-    values = int64_array([value for clock in clocks for value in clock.values()])
-    matrix[np.repeat(np.arange(len(clocks)), lengths), at] = values
-    return matrix
 
 
 def int64_array(values: Sequence[int]) -> Numbers:

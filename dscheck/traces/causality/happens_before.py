@@ -16,7 +16,7 @@ from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import SendOf, matched_messages
-from dscheck.traces.causality.vector_rules import check_vectors
+from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
 from dscheck.traces.event import Trace
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.packed_events import kinds_of, marks_of, sequence_numbers
@@ -144,7 +144,7 @@ def order_of(trace: Trace, columns: Columns, edges: SendOf) -> HappensBefore | N
         require_memory(2 * len(columns.index), len(columns.nodes))
     except TableTooLarge as error:
         return NoOrder(str(error))
-    known = _known_from_vectors(columns, stamped, gaps=trace.header.gaps)
+    known = _known_from_vectors(trace, stamped)
     if known is None:
         return NoOrder("its vector clocks are invalid; see the `causality` check")
     return _joined(HappensBefore(columns, known, "vector clocks"), edges)
@@ -397,17 +397,29 @@ def _topological(*needs: list[int]) -> list[int]:
     return order
 
 
-def _known_from_vectors(columns: Columns, stamped: Marks, *, gaps: bool) -> Numbers | None:
+@once_per_trace
+def check_recorded_vectors(trace: Trace) -> VectorResult:
+    """Check the vector clocks by themselves. Its rows count only the events that have one; the others are gaps."""
+    columns = columns_of(trace)
+    stamped = marks_of(trace.events, "vector")[columns.index]
+    starts = np.searchsorted(np.flatnonzero(stamped), columns.starts)
+    return check_vectors(columns.recorded_vectors, starts, gaps=trace.header.gaps or not stamped.all())
+
+
+def _known_from_vectors(trace: Trace, stamped: Marks) -> Numbers | None:
     """Compute the clock matrix from the recorded vectors; return None if they are invalid.
 
     An event without a clock inherits that of the previous event at its node.
     """
+    columns = columns_of(trace)
+    gaps = trace.header.gaps
     rows = np.flatnonzero(stamped)
     vectors = columns.recorded_vectors
     starts = np.searchsorted(rows, columns.starts)
-    if stamped.all() and not gaps and check_vectors(vectors, starts).fault is None:
-        return vectors
-    if check_vectors(vectors, starts, gaps=True).fault is not None:
+    if check_recorded_vectors(trace).fault is None:
+        if stamped.all() and not gaps:
+            return vectors
+    elif check_vectors(vectors, starts, gaps=True).fault is not None:
         return None
     rank = columns.rank()
     known = np.zeros((len(rows) + 1, len(columns.nodes)), np.int64)  # row -1 is the zero clock

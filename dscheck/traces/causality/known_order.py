@@ -209,5 +209,5 @@ def in_causal_order(trace: Trace) -> Trace:
     order = known_order(trace)
     if isinstance(order, NoOrder):
         order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
-    events = tuple(trace.events[at] for at in order.linear_extension.tolist())
+    events = order.columns.events.reordered(order.linear_extension)
     return replace(trace, events=events, header=replace(trace.header, nodes=tuple(sorted(order.columns.nodes))))

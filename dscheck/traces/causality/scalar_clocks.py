@@ -8,137 +8,124 @@ L. Lamport: Time, clocks, and the ordering of events in a distributed system. CA
 S. Kulkarni, M. Demirbas, D. Madappa, B. Avva, M. Leone: Logical physical clocks. OPODIS 2014.
 """
 
-from collections.abc import Callable, Mapping
-from operator import attrgetter
-from typing import Any
+from collections.abc import Callable
 
-from dscheck.traces.causality.columns import Columns
+from dscheck.traces.arrays import Marks, Numbers, np
+from dscheck.traces.causality.columns import TableTooLarge, columns_of
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.messages import SendOf
+from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
-from dscheck.traces.event import Event
+from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.finding import Fault
-from dscheck.traces.packed_events import PackedEvents, marks_of
+from dscheck.traces.packed_events import ABSENT
 
 NOT_AFTER_SEND = "receipt not after its sending"
 NOT_AFTER_CAUSE = "effect not after its cause"
 AWAY_FROM_TIME = "too far from physical time"
 
 
-def lamport_fault(columns: Columns, send_of: SendOf) -> tuple[Fault | None, int]:
-    """Return the first error in the Lamport clocks, if any, and the number of clocks checked."""
-    events = columns.events
-    if isinstance(events, PackedEvents) and events.marks("lamport").all():
-        clocks = events.numbers("lamport")
-        by_row = clocks[columns.index]
-        in_program_order = (by_row[1:] > by_row[:-1]) | (columns.node[1:] != columns.node[:-1])
-        if in_program_order.all() and (clocks[send_of.deliveries] > clocks[send_of.sends]).all():
-            return None, len(events)
-    return _monotonicity_error(columns, send_of, "Lamport clock", "lamport", str)
-
-
-def hybrid_fault(columns: Columns, send_of: Mapping[int, int], skew: int | None) -> tuple[Fault | None, int]:
-    """Return the first error in the hybrid clocks, if any, and the number of clocks checked.
+def lamport_fault(trace: Trace, edges: SendOf) -> tuple[Fault | None, int]:
+    """Return the first error in the Lamport clocks, if any, and the number of clocks checked.
 
     Args:
-        send_of: maps the index of a delivery to that of an earlier send.
-        skew: the maximum offset of a clock from real time, if known. Two clocks differ by at most twice this.
+        edges: maps the index of a delivery to that of an earlier send.
+
+    Raises:
+        TableTooLarge: happens-before is needed, and does not fit in memory.
     """
-    fault, count = _monotonicity_error(
-        columns, send_of, "hybrid clock", "hybrid", lambda value: f"{value[0]}.{value[1]}"
-    )
-    if fault is not None or skew is None or not count:
-        return fault, count
-    bound = 2 * skew
-    for event in columns.events:
+    clocks = columns_of(trace).events.numbers("lamport")
+    count = int((clocks != ABSENT).sum())
+    violation = _first_violation(trace, edges, clocks) if count else None
+    return violation and _fault(trace, violation, "Lamport clock", lambda event: str(event.lamport)), count
+
+
+def hybrid_fault(trace: Trace, edges: SendOf) -> tuple[Fault | None, int]:
+    """Do the same for hybrid clocks. With a declared skew, compare them with the timestamps too."""
+    events = columns_of(trace).events
+    stamped = np.flatnonzero(events.marks("hybrid"))
+    if not len(stamped):
+        return None, 0
+    values = events.column("hybrid")
+    rank = {value: at for at, value in enumerate(sorted(set(values) - {None}))}
+    violation = _first_violation(trace, edges, np.array([rank.get(value, ABSENT) for value in values], np.int64))
+    if violation is None:
+        return _away_from_time(trace, stamped), len(stamped)
+    return _fault(trace, violation, "hybrid clock", lambda event: ".".join(map(str, event.hybrid or ()))), len(stamped)
+
+
+def _away_from_time(trace: Trace, stamped: Numbers) -> Fault | None:
+    if trace.header.skew is None:
+        return None
+    bound = 2 * trace.header.skew  # Each of two clocks may be off by the skew.
+    columns = columns_of(trace)
+    for at, truncated in zip(stamped.tolist(), truncations(trace, columns)[columns.row[stamped]].tolist(), strict=True):
+        event = columns.events[at]
         if event.hybrid is not None and event.time is not None:
             off = abs(event.hybrid[0] - event.time)
-            if off > bound + (event.time_error or 0):
+            if off > bound + (event.time_error or 0) + max(truncated - 1, 0):
                 reason = (
                     f"{placed(event)}: its hybrid clock says {event.hybrid[0]} at physical time "
                     f"{event.time}, {off} away; clocks that differ by at most {bound} cannot do that"
                 )
-                return Fault(AWAY_FROM_TIME, reason, (witness(event, f"{off} away from {event.time}"),)), count
-    return None, count
-
-
-def _monotonicity_error(
-    columns: Columns,
-    send_of: Mapping[int, int],
-    name: str,
-    attribute: str,
-    shown: Callable[[Any], str],
-) -> tuple[Fault | None, int]:
-    """Check that a clock increases in program order, and from each send to its delivery."""
-    value_of = attrgetter(attribute)
-    last: dict[str, tuple[Event, Any]] = {}
-    count = 0
-    unsent: Fault | None = None
-    for index in columns.index[marks_of(columns.events, attribute)[columns.index]].tolist():
-        event = columns.events[index]
-        value = value_of(event)
-        if value is None:
-            continue
-        count += 1
-        if event.node in last:
-            before, had = last[event.node]
-            if not had < value:
-                kind = BACKWARDS if value < had else DUPLICATE
-                return _fault(kind, event, shown(value), before, shown(had), name, "the event before it"), count
-        last[event.node] = event, value
-        if unsent is None and index in send_of:
-            send = columns.events[send_of[index]]
-            sent = value_of(send)
-            if sent is not None and not sent < value:
-                unsent = _fault(NOT_AFTER_SEND, event, shown(value), send, shown(sent), name, "its send")
-    if unsent is None and count:
-        marked = marks_of(columns.events, attribute)
-        if any(not (marked[receipt] and marked[send]) for receipt, send in send_of.items()):
-            pair = _not_after_cause(columns, send_of, value_of)
-            if pair is not None:
-                event, cause = (columns.events[index] for index in pair)
-                texts = [shown(value) for endpoint in (event, cause) if (value := value_of(endpoint)) is not None]
-                return _fault(NOT_AFTER_CAUSE, event, texts[0], cause, texts[1], name, "a cause of it"), count
-    return unsent, count
-
-
-def _not_after_cause(
-    columns: Columns, send_of: Mapping[int, int], value_of: Callable[[Event], Any]
-) -> tuple[int, int] | None:
-    """Return the indices of an event and an indirect cause whose clock is not smaller.
-
-    This is needed when some sends or deliveries have no clock. Events on or after a causal cycle are skipped.
-    """
-    greatest: dict[int, tuple[Any, int] | None] = {}  # the largest clock in each event's past, and its event
-    starts = columns.starts.tolist()
-    following = starts[:-1]
-    waiting: dict[int, list[int]] = {}  # the nodes that are blocked on each send
-    ready = list(range(len(following)))
-    while ready:
-        node = ready.pop()
-        while following[node] < starts[node + 1]:
-            row = following[node]
-            index = int(columns.index[row])
-            send = send_of.get(index)
-            if send is not None and send not in greatest:
-                waiting.setdefault(send, []).append(node)
-                break
-            before = greatest[int(columns.index[row - 1])] if row > starts[node] else None
-            got = None if send is None else greatest[send]
-            largest = got if before is None or (got is not None and before[0] < got[0]) else before
-            value = value_of(columns.events[index])
-            if value is not None and largest is not None and not largest[0] < value:
-                return index, largest[1]
-            greatest[index] = largest if value is None else (value, index)
-            following[node] += 1
-            ready += waiting.pop(index, ())
+                return Fault(AWAY_FROM_TIME, reason, (witness(event, f"{off} away from {event.time}"),))
     return None
 
 
-def _fault(kind: str, event: Event, value: str, cause: Event, had: str, name: str, relation: str) -> Fault:
+_Violation = tuple[str, int, int]  # its kind, and the indices of the effect and the cause
+_RELATIONS = {NOT_AFTER_SEND: "its send", NOT_AFTER_CAUSE: "a cause of it"}
+
+
+def _first_violation(trace: Trace, edges: SendOf, clocks: Numbers) -> _Violation | None:
+    """Check that clocks increase along happens-before. They are by index, and `ABSENT` where there is none."""
+    columns = columns_of(trace)
+    stamped = clocks != ABSENT
+    rows = np.flatnonzero(stamped[columns.index])
+    index = columns.index[rows]
+    falls = (np.diff(columns.node[rows]) == 0) & (clocks[index[1:]] <= clocks[index[:-1]])
+    if falls.any():
+        cause, effect = index[falls.argmax() :][:2].tolist()
+        return BACKWARDS if clocks[effect] < clocks[cause] else DUPLICATE, effect, cause
+    early = np.flatnonzero(stamped[edges.deliveries] & (clocks[edges.deliveries] <= clocks[edges.sends]))
+    if len(early):
+        first = early[columns.row[edges.deliveries[early]].argmin()]
+        return NOT_AFTER_SEND, int(edges.deliveries[first]), int(edges.sends[first])
+    if stamped[edges.deliveries].all() and stamped[edges.sends].all() and not columns.events.marks("vector").any():
+        return None  # Every causal path consists of the edges that were just checked.
+    order = happens_before(trace)
+    if not isinstance(order, NoOrder):
+        return _indirect_violation(order, clocks, stamped)
+    if not order.cycle:  # A cycle is reported later.
+        raise TableTooLarge(order.reason)
+    return None
+
+
+def _indirect_violation(order: HappensBefore, clocks: Numbers, stamped: Marks) -> _Violation | None:
+    """Find an event whose clock does not exceed all clocks in the past of one of its immediate causes."""
+    columns = order.columns
+    greatest = order.greatest_in_past(clocks[columns.index])
+    effects, causes = order.edges_between_nodes()
+    later = np.flatnonzero(np.diff(columns.node) == 0) + 1
+    effects = columns.index[np.concatenate([effects, later])]
+    exceeded = greatest[np.concatenate([causes, later - 1])]
+    wrong = np.flatnonzero(stamped[effects] & (clocks[effects] <= exceeded))
+    if not len(wrong):
+        return None
+    first = wrong[order.heights()[effects[wrong]].argmin()]
+    candidates = np.flatnonzero(clocks == exceeded[first])
+    cause = candidates[order.before_all(candidates, np.full(len(candidates), effects[first]))][0]
+    return NOT_AFTER_CAUSE, int(effects[first]), int(cause)
+
+
+def _fault(trace: Trace, violation: _Violation, name: str, shown: Callable[[Event], str]) -> Fault:
+    kind = violation[0]
+    event, cause = (trace.events[at] for at in violation[1:])
+    value = shown(event)
+    had = shown(cause)
     reason = (
-        f"{placed(event)}: its {name} is {value}, but {relation}, {cause.place}, has {had}; "
-        "an effect must have a greater clock than its cause"
+        f"{placed(event)}: its {name} is {value}, but {_RELATIONS.get(kind, 'the event before it')}, {cause.place}, "
+        f"has {had}; an effect must have a greater clock than its cause"
     )
     blamed = witness(event, f"{name} {value}, expected more than {had}")
     return Fault(kind, reason, (blamed, witness(cause, f"{name} {had}")))

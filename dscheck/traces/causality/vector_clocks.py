@@ -1,9 +1,13 @@
 """Validation of the vector clocks of a trace, with a small core of events for each error."""
 
+from dataclasses import replace
+
 from dscheck.record import record
 from dscheck.traces.arrays import Numbers, np
-from dscheck.traces.causality.columns import Columns, require_memory
+from dscheck.traces.causality.columns import Columns, columns_of, require_memory
+from dscheck.traces.causality.happens_before import check_recorded_vectors
 from dscheck.traces.causality.messages import Matching
+from dscheck.traces.causality.vector_merges import Merges
 from dscheck.traces.causality.vector_rules import (
     BACKWARDS,
     CYCLE,
@@ -11,82 +15,70 @@ from dscheck.traces.causality.vector_rules import (
     DUPLICATE,
     GAP,
     NOT_CLOSED,
-    NOTHING_RECEIVED,
     TOO_MUCH,
-    UNKNOWN_SOURCE,
     VectorFault,
     VectorResult,
-    check_vectors,
 )
-from dscheck.traces.event import Event
+from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import described, placed, witness
 from dscheck.traces.finding import Fault, Witness
-from dscheck.traces.packed_events import kinds_of, marks_of
+from dscheck.traces.packed_events import marks_of
 
 
 @record
 class _Clocks:
-    """The events that have vector clocks, renumbered as consecutive rows."""
+    """The vector clocks of a trace, by the rows of its columns."""
 
     columns: Columns
-    rows: Numbers  # their rows in `columns`
-    vectors: Numbers
-    starts: Numbers
-    gaps: bool
+    rows: Numbers  # those that have a clock
 
     def event(self, row: int) -> Event:
-        return self.columns.event(int(self.rows[row]))
+        return self.columns.event(row)
 
-    def entry(self, row: int, column: int) -> int:
-        return int(self.vectors[row, column])
+    def entry(self, row: int, column: int) -> int | None:
+        vector = self.event(row).vector
+        return None if vector is None else vector.get(self.columns.nodes[column], 0)
 
     def numbered(self, column: int, number: int) -> Event | None:
         """Return the event of a node whose own entry is `number`."""
-        own = self.vectors[int(self.starts[column]) : int(self.starts[column + 1]), column]
+        start, end = self.rows.searchsorted(self.columns.starts[column : column + 2])
+        own = self.columns.recorded_vectors[start:end, column]
         at = int(own.searchsorted(number))
-        return self.event(int(self.starts[column]) + at) if at < len(own) and own[at] == number else None
+        return self.event(int(self.rows[start + at])) if at < len(own) and own[at] == number else None
 
 
-def check_vector_clocks(columns: Columns, matching: Matching, *, gaps: bool) -> tuple[Fault | None, VectorResult, int]:
+@record
+class ClockResult:
+    """The result of checking the vector clocks of a trace.
+
+    Attributes:
+        matrix: the result for the clocks by themselves.
+        deliveries: the number of deliveries that were compared with their send.
+        exact: how many of them had to equal the merge of two recorded clocks. The others had only bounds.
+    """
+
+    fault: Fault | None
+    matrix: VectorResult
+    deliveries: int = 0
+    exact: int = 0
+
+
+def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     """Check all vector clocks of a trace.
-
-    Returns:
-        The error, if any; the result for the clock matrix; and the number of deliveries whose send is known.
 
     Raises:
         TableTooLarge: the clocks do not fit in memory.
     """
-    stamped = marks_of(columns.events, "vector")[columns.index]
-    rows = np.flatnonzero(stamped)
-    require_memory(len(rows), len(columns.nodes))
-    clocks = _Clocks(
-        columns,
-        rows,
-        columns.recorded_vectors,
-        np.searchsorted(rows, columns.starts),
-        gaps or not bool(stamped.all()),
-    )
-    source = _sources(clocks, matching)
-    judgement = check_vectors(clocks.vectors, clocks.starts, gaps=clocks.gaps, source=source)
-    sources = 0 if source is None else int((source >= 0).sum())
-    fault = None if judgement.fault is None else _explained(clocks, judgement.fault)
-    return fault, judgement, sources
-
-
-def _sources(clocks: _Clocks, matching: Matching) -> Numbers | None:
-    """Return the `source` argument of `check_vectors`, or None if no delivery has a known send."""
-    if not matching.send_of:
-        return None
-    columns = clocks.columns
-    row_of = np.full(len(columns.index), UNKNOWN_SOURCE)
-    row_of[clocks.rows] = np.arange(len(clocks.rows))
-    source = np.full(len(clocks.rows), UNKNOWN_SOURCE)
-    silent = kinds_of(columns.events, ("internal", "send"))
-    source[silent[columns.index[clocks.rows]]] = NOTHING_RECEIVED
-    receipts = row_of[columns.row[matching.send_of.deliveries]]
-    stamped = receipts >= 0
-    source[receipts[stamped]] = row_of[columns.row[matching.send_of.sends[stamped]]]
-    return source
+    columns = columns_of(trace)
+    clocks = _Clocks(columns, np.flatnonzero(marks_of(trace.events, "vector")[columns.index]))
+    require_memory(len(clocks.rows), len(columns.nodes))
+    matrix = check_recorded_vectors(trace)
+    if (fault := matrix.fault) is not None:
+        other = int(clocks.rows[fault.other]) if fault.other >= 0 else -1
+        return ClockResult(_explained(clocks, replace(fault, row=int(clocks.rows[fault.row]), other=other)), matrix)
+    merges = Merges(trace, matching)
+    fault = merges.first_fault()
+    return ClockResult(None if fault is None else _explained(clocks, fault), matrix, *merges.count_deliveries())
 
 
 def _explained(clocks: _Clocks, fault: VectorFault) -> Fault:
@@ -105,9 +97,9 @@ def _explained(clocks: _Clocks, fault: VectorFault) -> Fault:
 _Explanation = tuple[str, tuple[Witness, ...]]
 
 
-def _numbered(event: Event, number: int) -> str:
+def _numbered(event: Event, number: int | None) -> str:
     """Describe an event together with the number by which clocks refer to it."""
-    numbered = described(event) == f"{event.node} event {number}"
+    numbered = number is None or described(event) == f"{event.node} event {number}"
     return placed(event) + ("" if numbered else f", event {number} of {event.node}")
 
 
@@ -118,6 +110,9 @@ def _gap(clocks: _Clocks, fault: VectorFault, offender: Event, _: str) -> _Expla
         return first + why, (witness(offender, f"{offender.node}: {fault.found}, expected 1"),)
     before = clocks.event(fault.other)
     own = clocks.entry(fault.other, fault.column)
+    if own is None:
+        reason = f"{first}, but it can be at most {fault.expected}; events of {offender.node} before it are missing"
+        return reason, (witness(offender, f"{offender.node}: {fault.found}"), witness(before))
     lost = "; events between them are missing" if fault.kind == GAP else ""
     return (
         f"{first}, but the event of {offender.node} before it has {own}, so it must be {fault.expected}{lost}",
@@ -144,7 +139,9 @@ def _dangling(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) 
     has = f"{entry} has {fault.expected} events" if fault.expected else f"no event of {entry} is"
     core = [witness(offender, f"knows event {fault.found} of {entry}")]
     if fault.expected:
-        core.append(witness(clocks.event(int(clocks.starts[fault.column + 1]) - 1), f"the last event of {entry}"))
+        core.append(
+            witness(clocks.event(int(clocks.columns.starts[fault.column + 1]) - 1), f"the last event of {entry}")
+        )
     return f"{placed(offender)} knows event {fault.found} of {entry}, but {has} in the trace", tuple(core)
 
 
@@ -166,7 +163,7 @@ def _cycle(clocks: _Clocks, fault: VectorFault, offender: Event, _: str) -> _Exp
 
 
 def _not_closed(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
-    source = fault.other if fault.other >= 0 else fault.row - 1
+    source = fault.other
     through = clocks.event(source)
     column = clocks.columns.nodes.index(through.node)
     number = clocks.entry(source, column)
@@ -188,18 +185,20 @@ def _not_closed(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str
 
 def _too_much(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
     core = [witness(offender, f"{entry}: {fault.found}, expected {fault.expected}")]
-    had = 0
-    if fault.row > int(clocks.starts[clocks.columns.nodes.index(offender.node)]):
+    had: int | None = 0
+    if fault.row > int(clocks.columns.starts[clocks.columns.nodes.index(offender.node)]):
         had = clocks.entry(fault.row - 1, fault.column)
-        core.append(witness(clocks.event(fault.row - 1), f"{entry}: {had}"))
+        core.append(witness(clocks.event(fault.row - 1), "" if had is None else f"{entry}: {had}"))
+    bound = f"at most {fault.expected}"
+    knew = f"knew {bound if had is None else had} before"
+    sent: int | None = 0
     if fault.other >= 0:
         sending = clocks.event(fault.other)
         sent = clocks.entry(fault.other, fault.column)
-        core.append(witness(sending, f"{entry}: {sent}"))
-        why = f"it knew {had} before, and the message sent at {sending.place} carries {sent}"
+        core.append(witness(sending, "" if sent is None else f"{entry}: {sent}"))
+        why = f"it {knew}, and the message sent at {sending.place} carries {bound if sent is None else sent}"
     else:
-        why = f"it received nothing, and knew {had} before"
-    return (
-        f"{placed(offender)} knows too much: entry {entry} is {fault.found}, but {why}, so it must be {fault.expected}",
-        tuple(core),
-    )
+        why = f"it received nothing, and {knew}"
+    expected = bound if None in (had, sent) else fault.expected
+    reason = f"{placed(offender)} knows too much: entry {entry} is {fault.found}, but {why}, so it must be {expected}"
+    return reason, tuple(core)

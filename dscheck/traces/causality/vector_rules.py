@@ -2,8 +2,7 @@
 
 A clock describes the causal past of its event. The clocks are valid if and only if each node's own entry
 increases by one, no entry decreases, and every entry that increases refers to an existing event with a strictly
-smaller clock. Every past is then causally closed and acyclic. If the send of a delivery is known, the delivery's
-other entries must equal the maximum of the previous clock and the sender's.
+smaller clock. Every past is then causally closed and acyclic.
 
 C. Fidge: Timestamps in message-passing systems that preserve the partial ordering. ACSC 1988.
 
@@ -14,9 +13,6 @@ from collections.abc import Iterator
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Matrix, Numbers, np
-
-UNKNOWN_SOURCE = -2  # whether the event received something is not recorded
-NOTHING_RECEIVED = -1
 
 GAP = "gap"
 DUPLICATE = "duplicate"
@@ -66,16 +62,13 @@ class VectorResult:
     missing_count: int = 0
 
 
-def check_vectors(
-    vectors: Matrix, starts: Numbers, *, gaps: bool = False, source: Numbers | None = None
-) -> VectorResult:
+def check_vectors(vectors: Matrix, starts: Numbers, *, gaps: bool = False) -> VectorResult:
     """Check every clock of a trace.
 
     Args:
         vectors: one row per event and one column per node, sorted by node and program order.
         starts: node `h` has the rows from `starts[h]` up to `starts[h + 1]`.
         gaps: events may be missing, so own entries may skip numbers and references may dangle.
-        source: for each row, the row of its send, NOTHING_RECEIVED or UNKNOWN_SOURCE. None if all are unknown.
     """
     fault = _own_entries(vectors, starts, gaps=gaps)
     if fault is not None:
@@ -92,9 +85,6 @@ def check_vectors(
         missing += references.missing[: 100 - len(missing)]
         for error in references.faults:
             faults.setdefault(error.kind, error)
-        if source is not None:
-            for error in _receipts(vectors, first, node, block, before, source[first : first + len(block)], gaps=gaps):
-                faults.setdefault(error.kind, error)
     worst = next((faults[kind] for kind in _PRECEDENCE if kind in faults), None)
     return VectorResult(worst, learned, tuple(missing), missing_count)
 
@@ -229,38 +219,3 @@ def _references(
             VectorFault(NOT_CLOSED, first + int(at[bad]), where, int(mine[bad, where]), int(rows[bad]), least)
         )
     return _ReferenceResult(tuple(faults), len(cells), missing, missing_count)
-
-
-def _receipts(
-    vectors: Matrix, first: int, node: int, block: Matrix, before: Matrix, source: Numbers, *, gaps: bool
-) -> list[VectorFault]:
-    """Check that a delivery with a known send merges exactly the previous clock and the sender's."""
-    at = np.flatnonzero(source != UNKNOWN_SOURCE)
-    sending = source[at]
-    has_send = sending >= 0
-    sent = vectors.take(sending, axis=0)
-    previous = before.take(at, axis=0)
-    expected = np.where(has_send[:, None], np.maximum(previous, sent), previous)
-    mine = block.take(at, axis=0)
-    faults = []
-    cyclic = has_send & (sent[:, node] >= mine[:, node])
-    if cyclic.any():
-        bad = int(cyclic.argmax())
-        own = int(mine[bad, node])
-        found = int(vectors[sending[bad], node])
-        faults.append(VectorFault(CYCLE, first + int(at[bad]), node, found, int(sending[bad]), own - 1))
-    for kind, wrong in ((NOT_CLOSED, mine < expected), (TOO_MUCH, mine > expected)):
-        wrong[:, node] = False
-        if wrong.any() and not (gaps and kind == TOO_MUCH):
-            bad, where = divmod(int(np.flatnonzero(wrong)[0]), block.shape[1])
-            faults.append(
-                VectorFault(
-                    kind,
-                    first + int(at[bad]),
-                    where,
-                    int(mine[bad, where]),
-                    int(sending[bad]),
-                    int(expected[bad, where]),
-                )
-            )
-    return faults

@@ -7,6 +7,7 @@ that the file has the order that its header declares.
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from dscheck.search.watchdog import LimitReached
@@ -17,16 +18,17 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happ
 from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
-from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP
+from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
-from dscheck.traces.event import Trace
+from dscheck.traces.event import Event, Place, Trace
 from dscheck.traces.event_descriptions import counted, counted_with, placed, witness
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.packed_events import PACKED_FROM, PackedEvents, kinds_of, marks_of, nodes_in, sequence_numbers
+from dscheck.traces.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 
 CHECK = "causality"
 EFFECT_FIRST = "effect before cause"
 TOO_LARGE = "too large"
+_MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", "version", "dot", "context", "siblings")
 _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
@@ -34,12 +36,12 @@ _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
 def check(trace: Trace) -> TraceFinding:
     """Check all logical clocks of a trace. With `gaps` in the header, accept whatever missing events could explain."""
-    if isinstance(trace.events, PackedEvents) and _has_only_program_order(trace.events):
+    if _has_only_program_order(packed(trace.events)):
         nodes = {*trace.header.nodes, *nodes_in(trace.events)}
         counts = {"events": len(trace.events), "nodes": len(nodes)}
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
     finding = _check_clocks(trace)
-    if finding.outcome is TraceOutcome.REJECTED and len(trace.events) < PACKED_FROM:
+    if finding.outcome is TraceOutcome.REJECTED and len(trace.events) <= _MAX_EVENTS_FOR_CULPRIT:
         with suppress(LimitReached, MemoryError):
             return _with_culprit(trace, finding)
     return finding
@@ -55,18 +57,20 @@ def _has_only_program_order(events: PackedEvents) -> bool:
 def _with_culprit(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Blame the one core event, if any, whose clock can be removed to make all other clocks consistent."""
     places = [member.place for member in finding.core]
-    suspects = {event.place: at for at, event in enumerate(trace.events) if event.place in places}
     wrong = []
     for place in dict.fromkeys(places):
-        events = list(trace.events)
-        events[suspects[place]] = replace(events[suspects[place]], vector=None, lamport=None, hybrid=None)
-        if _check_clocks(replace(trace, events=tuple(events))).outcome is not TraceOutcome.REJECTED:
+        events = packed(trace.events).mapped(partial(_without_clocks_at, place))
+        if _check_clocks(replace(trace, events=events)).outcome is not TraceOutcome.REJECTED:
             wrong.append(place)
     if len(wrong) != 1 or wrong[0] == places[0]:
         return finding
     core = tuple(sorted(finding.core, key=lambda member: member.place != wrong[0]))
     reason = f"{finding.reason}. The clock at {wrong[0]} is the wrong one: all others are consistent without it"
     return replace(finding, reason=reason, events=core, core=core)
+
+
+def _without_clocks_at(place: Place, event: Event) -> Event:
+    return replace(event, vector=None, lamport=None, hybrid=None) if event.place == place else event
 
 
 def _check_clocks(trace: Trace) -> TraceFinding:
@@ -83,6 +87,9 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind=TOO_LARGE, counts=counts)
     if fault is not None and fault.kind == UNRECORDED:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, fault.reason, kind=UNRECORDED, counts=counts)
+    if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
+        reason = f"{fault.reason}. The trace records sends but no delivery. Record them, or declare `sends_only`"
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, fault.kind, counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)
     if not summary:
@@ -100,36 +107,35 @@ def _clock_fault(
     data: dict[str, Any],
 ) -> Fault | None:
     """Return the first invalid clock of any kind, and add what was verified to the counts and the summary."""
-    gaps = trace.header.gaps
     edges = matching.edges()
     vectors = int(marks_of(trace.events, "vector").sum())
     if vectors:
         counts["vector clocks"] = vectors
-        fault, judgement, sources = check_vector_clocks(columns, matching, gaps=gaps)
-        counts["learned entries"] = judgement.learned
-        counts["receipts with known sending"] = sources
-        if fault is not None:
-            return fault
+        result = check_vector_clocks(trace, matching)
+        counts["learned entries"] = result.matrix.learned
+        counts["receipts with known sending"] = result.deliveries
+        if result.fault is not None:
+            return result.fault
         which, are = ("one vector clock", "is") if vectors == 1 else (f"{vectors:,} vector clocks", "are")
         summary.append(
             f"the {which} of {counted(len(columns.nodes), 'node')} {are} consistent "
             "(every causal past is closed and acyclic)"
         )
-        if sources:
-            summary.append(f"{counted_with(sources, 'receive event', 'merges', 'merge')} exactly the sender's clock")
-        if judgement.missing_count:
-            summary.append(f"{counted(judgement.missing_count, 'reference')} to events that the trace does not have")
+        if result.exact:
+            summary.append(
+                f"{counted_with(result.exact, 'receive event', 'merges', 'merge')} exactly the sender's clock"
+            )
+        if bounded := result.deliveries - result.exact:
+            summary.append(f"{counted_with(bounded, 'receive event', 'includes', 'include')} what the sender knew")
+        if result.matrix.missing_count:
+            lacking = "that the trace does not have" if trace.header.gaps else "without a clock"
+            summary.append(f"{counted(result.matrix.missing_count, 'reference')} to events {lacking}")
             data["missing"] = [
-                {"node": columns.nodes[column], "event": number} for _, column, number in judgement.missing[:10]
+                {"node": columns.nodes[column], "event": number} for _, column, number in result.matrix.missing[:10]
             ]
     for name, verbs, right, (fault, count) in (
-        ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(columns, edges)),
-        (
-            "hybrid clocks",
-            ("grows", "grow"),
-            "along every causal edge",
-            hybrid_fault(columns, edges, trace.header.skew),
-        ),
+        ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, edges)),
+        ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, edges)),
         ("versions", ("dominates", "dominate"), "everything that was read", _versions(trace, columns, edges)),
     ):
         if count:

@@ -144,10 +144,10 @@ def _contradicted(system: TimeSystem, cycle: NegativeCycle, unit: str) -> Exclus
 
 
 def _first(trace: Trace, misuse: Exclusion | None, excluded: Exclusion) -> Exclusion:
-    """Choose the violation to report: a misuse, unless a totally ordered file shows an earlier overlap."""
+    """Choose the violation to report: a misuse, unless real time shows an earlier overlap."""
     if misuse is None:
         return excluded
-    earlier = is_declared_total(trace) and 0 <= excluded.at < misuse.at
+    earlier = (is_declared_total(trace) or excluded.by_timestamps) and 0 <= excluded.at < misuse.at
     return excluded if earlier else misuse
 
 

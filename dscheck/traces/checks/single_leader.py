@@ -8,7 +8,6 @@ from functools import cached_property
 from itertools import pairwise
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.checks.elections import Election, Leadership, Status, elections_in, statuses_in
 from dscheck.traces.checks.roles import is_leader, is_resignation
 from dscheck.traces.event import NOTHING, RESIGNED, Trace
@@ -67,7 +66,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         core=result.core,
         kind=result.kind,
         counts=counts | ({"groups": len(checker.groups)} if checker.by_group else {}),
-        data={"leaders": data[:_MAX_IN_DATA]},
+        data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps},
         evidence=Evidence(roles.total(), tuple(leads), omissions),
     )
 
@@ -111,10 +110,6 @@ class _Checker:
         self._checked = [election for election in self.elections if election is not self._ungrouped]
 
     @cached_property
-    def _order(self) -> HappensBefore | NoOrder:
-        return happens_before(self._trace)
-
-    @cached_property
     def _last_events(self) -> dict[str, int]:
         columns = columns_of(self._trace)
         rows = zip(columns.nodes, pairwise(columns.starts.tolist()), strict=True)
@@ -126,6 +121,8 @@ class _Checker:
         if not results:
             return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, self._summary(""))
         worst, election = min(results, key=lambda pair: (_WORST_FIRST.index(pair[0].outcome), pair[0].at))
+        if worst.outcome is TraceOutcome.ACCEPTED:
+            worst = replace(worst, by_timestamps=any(result.by_timestamps for result, _ in results))
         if self.by_group:
             worst = replace(worst, reason=f"{self._name(election)}: {worst.reason}")
         return replace(worst, reason=self._summary(worst.reason)) if worst.outcome is TraceOutcome.ACCEPTED else worst
@@ -164,7 +161,7 @@ class _Checker:
         leaderships = [leadership for leadership in election.leaderships if leadership.term is None]
         if len({leadership.node for leadership in leaderships}) < 2:
             return None
-        result = exclusion(self._trace, [self._section(leadership) for leadership in leaderships], self._order)
+        result = exclusion(self._trace, [self._section(leadership) for leadership in leaderships])
         if result.outcome is not TraceOutcome.ACCEPTED or not self._crashes:
             return result
         # Silence is evidence of a crash only if the node had been repeating its role.

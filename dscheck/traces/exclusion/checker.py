@@ -43,7 +43,7 @@ EXCLUDED = "excluded"
 NOT_ORDERED = "not ordered"
 UNFINISHED = "unfinished section"
 TOO_CLOSE = "The timestamps are too close to determine which came first"
-_RECORD_CAUSES = "Record the id of every message, or the vector clock of every event"
+RECORD_CAUSES = "Record the id of every message, or the vector clock of every event"
 _ORDER_TOTAL = "pass --order total if the lines of the file are in real-time order"
 
 Basis = Literal["the order of the file", "vector clocks", "messages", "recorded times", "any order of the events"]
@@ -221,7 +221,7 @@ def _why_incomplete(trace: Trace, overlap: Overlap) -> str:
         return f"{unordered} the trace has gaps, so one may be missing"
     for one, other in ((overlap.first, overlap.second), (overlap.second, overlap.first)):
         if one.end is not None and other.start is not None and has_unrecorded_causes(trace)[other.start]:
-            return f"{unordered} some causes of {trace.events[other.start].place} are unknown. {_RECORD_CAUSES}"
+            return f"{unordered} some causes of {trace.events[other.start].place} are unknown. {RECORD_CAUSES}"
     return ""
 
 

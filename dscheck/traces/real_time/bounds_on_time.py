@@ -306,12 +306,20 @@ class RealTime:
         most = self._distances.most(first, second)
         return most is None or most > 0
 
-    def could_begin_within(self, later: Section, section: Section, lease: int | None = None) -> bool:
-        """Whether `later` can have begun before `section` ended or expired.
+    def could_both_hold(self, first: Section, second: Section, lease: int | None = None) -> bool:
+        """Whether each of two sections can have begun before the other ended, even if one lasted only an instant.
 
-        Two sections can have overlapped if and only if this holds in both directions, because these differences can
-        all be positive together if each can be by itself.
+        These differences can all be positive together if each can be by itself.
+
+        Args:
+            first: a section. Without a start it began before the trace, and without an end it lasts forever.
+            second: another section.
+            lease: the time after which a section expires.
         """
+        return self.could_begin_within(first, second, lease) and self.could_begin_within(second, first, lease)
+
+    def could_begin_within(self, later: Section, section: Section, lease: int | None = None) -> bool:
+        """Whether `later` can have begun before `section` ended or expired."""
         if later.start is None:
             return True
         if section.end is not None and not self.could_precede(later.start, section.end):

@@ -8,9 +8,11 @@ from fractions import Fraction
 from functools import cached_property
 from math import inf
 
-from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, is_declared_total
+from dscheck.traces.causality.happens_before import has_unrecorded_causes
+from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
+from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
 from dscheck.traces.event import Trace
-from dscheck.traces.exclusion.checker import NOT_ORDERED, TOO_CLOSE, UNFINISHED, Exclusion
+from dscheck.traces.exclusion.checker import NOT_ORDERED, RECORD_CAUSES, TOO_CLOSE, UNFINISHED, Exclusion
 from dscheck.traces.exclusion.sections import Section, describe_acquisition
 from dscheck.traces.finding import TraceOutcome, Witness
 from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, TimeSystem, clock_model, time_system
@@ -61,6 +63,8 @@ class _Leases:
         self._times = times
         self._locks = locks
         self._order = certain_order(trace)
+        self._recorded = recorded_intervals(trace, system.columns, has_declared_error(trace), trace.header.skew or 0)
+        self._is_truncated = truncations(trace, system.columns) > 0
         self.model = clock_model(trace)
 
     @cached_property
@@ -71,6 +75,8 @@ class _Leases:
     @cached_property
     def _real_if_exact(self) -> RealTime | None:
         """The possible real times if no timestamp were truncated; None if there would be none."""
+        if not self._is_truncated.any():
+            return self.real
         system = time_system(self._trace, self.model, released_sections(self._trace, self._locks), exact=True)
         solved = system.solved()
         return RealTime(system, solved) if isinstance(solved, Times) else None
@@ -105,18 +111,28 @@ class _Leases:
             return True
         if self._are_one_instant(first, second):
             return False
-        return self._expires_before(first, second) or not self.real.could_begin_within(second, first, self.model.lease)
+        if self._ends_by_timestamps(first, second.start):
+            return True
+        return not self.real.could_begin_within(second, first, self.model.lease)
 
-    def _expires_before(self, first: Section, second: Section) -> bool:
-        """A sufficient test by the timestamps alone."""
-        order = self._order
-        if not isinstance(order, KnownOrder) or order.times is None or is_declared_total(self._trace):
-            return False
-        if first.start is None or second.start is None:
-            return False
-        row = order.columns.row
-        expiry = int(order.times.latest[row[first.start]]) + (self.model.lease or 0)
-        return expiry < int(order.times.earliest[row[second.start]])
+    def _ends_by_timestamps(self, section: Section, event: int) -> bool:
+        """Whether the timestamps alone show that a section ends or expires no later than an event."""
+        row = self._system.columns.row
+        return any(
+            int(self._recorded.latest[row[at]]) + int(self._is_truncated[row[at]]) + lasts
+            <= int(self._recorded.earliest[row[event]])
+            for at, lasts in ((section.end, 0), (section.start, self.model.lease or 0))
+            if at is not None
+        )
+
+    def _surely_begins_within(self, later: Section, section: Section) -> bool:
+        """Whether the timestamps alone show that `later` begins before `section` ends or expires."""
+        row = self._system.columns.row
+        return later.start is None or all(
+            int(self._recorded.latest[row[later.start]]) < int(self._recorded.earliest[row[at]]) + lasts
+            for at, lasts in ((section.end, 0), (section.start, self.model.lease or 0))
+            if at is not None
+        )
 
     def _are_one_instant(self, first: Section, second: Section) -> bool:
         """Whether both sections begin and end with the same timestamp, which orders nothing."""
@@ -135,9 +151,13 @@ class _Leases:
             return NOT_ORDERED, f"The error of their timestamps is unknown. {DECLARE_SKEW}"
         if trace.header.gaps and (first.end is None or trace.events[first.end].holds):
             return UNFINISHED, f"The trace has gaps, so the release by {first.node} may be missing."
+        is_incomplete = any(at is not None and has_unrecorded_causes(trace)[at] for at in (first.start, second.start))
+        if is_incomplete and not (
+            self._surely_begins_within(first, second) and self._surely_begins_within(second, first)
+        ):
+            return "overlap possible", f"Some causes of the acquires are unknown. {RECORD_CAUSES}."
         real = self._real_if_exact
-        pairs = ((first, second), (second, first))
-        if real is None or not all(real.could_begin_within(*pair, model.lease) for pair in pairs):
+        if real is None or not real.could_both_hold(first, second, model.lease):
             return "overlap possible", f"{TOO_CLOSE}."
         return "", ""
 
