@@ -4,6 +4,7 @@ import copy
 import pickle
 from dataclasses import fields
 from fractions import Fraction
+from itertools import islice
 
 import pytest
 from hypothesis import given
@@ -17,6 +18,7 @@ from dscheck.clocks import (
     NaiveHybridClock,
     Order,
     VectorClock,
+    VersionVector,
     total_order_key,
 )
 
@@ -265,3 +267,9 @@ def test_one_number_is_never_concurrent(start):
         Order.AFTER,
         Order.EQUAL,
     ]
+
+
+@pytest.mark.parametrize("clock", [VectorClock.of({"p": 1, "q": 0}), VersionVector.of({"p": 1, "q": 0})])
+def test_a_vector_contains_the_names_with_a_count(clock):
+    assert list(islice(clock, 3)) == ["p"]
+    assert ("p" in clock, "q" in clock) == (True, False)

@@ -260,3 +260,11 @@ def test_a_checkpoint_keeps_the_referenced_spec(abstract):
     assert run(["check", "halves.dsc", "--checkpoint", "saved", "--max-states", "5"]) != 0
     abstract.unlink()
     assert run(["resume", "saved", "--max-states", "1000"]) == 0
+
+
+@pytest.mark.parametrize(("end", "is_vacuous"), [(1, True), (2, False)])
+def test_a_constant_mapping_is_vacuous(tmp_path, end, is_vacuous):
+    (tmp_path / "clock.dsc").write_text(ABSTRACT)
+    report = check_text(f"{CONCRETE}check c: END = {end} expect holds\n", CheckOptions(), path=str(tmp_path / "a.dsc"))
+    warnings = [warning.text for warning in report.checks[0].warnings if warning.kind == "vacuity"]
+    assert warnings == ["hours: no step changes the mapped state"] * is_vacuous

@@ -1,4 +1,4 @@
-"""The generated and metamorphic tests alone detect lowering bugs of earlier versions when they are restored."""
+"""The generated and metamorphic tests alone detect bugs of earlier versions when they are restored."""
 
 import os
 import re
@@ -15,9 +15,35 @@ GUARDS = "test_generated_specs.py::test_guards_agree_with_the_oracle"
 PERMUTATIONS = "test_reductions.py::test_permutations_preserve_the_values_of_formulas"
 NAMES = "test_metamorphic.py::test_locals_may_have_the_names_that_the_lowering_uses"
 HOOKS = "test_metamorphic.py::test_a_hook_counts_and_tears_like_an_action"
+BOUNDED = "test_search_options.py::test_bounded_checks_agree"
+LIMITED = "test_search_options.py::test_limits_change_no_verdict"
 
-# The module in `dscheck/model`, its correct text, the wrong text, and the test that must fail.
+# The module relative to `dscheck/model`, its correct text, the wrong text, and the test that must fail.
 BUGS = {
+    "no run stutters at the depth limit": (
+        "../search/breadth_first",
+        "self.fair.add_at_depth_limit(edges, obligations)",
+        "pass",
+        BOUNDED,
+    ),
+    "a counterexample beyond the bound counts": (
+        "../verdicts/expectations",
+        "violation.length > within",
+        "False",
+        BOUNDED,
+    ),
+    "partial-order reduction proves lengths": (
+        "../search/exploration",
+        "bound = self.depths.get(name, -1) + 1",
+        "bound = violation.length",
+        LIMITED,
+    ),
+    "an unfinished level counts as checked": (
+        "../search/exploration",
+        "return depth if depth or end is SearchEnd.MAX_DEPTH else -1",
+        "return depth + 1",
+        LIMITED,
+    ),
     "internal binders capture variables": ("lowering/scope", 'Bound(f"{name}·"', "Bound(name", NAMES),
     "messages of on start are not counted": ("lower", "with_initial_counts(system)", "system", HOOKS),
     "on recover cannot be torn": (

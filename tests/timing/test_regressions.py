@@ -1,5 +1,8 @@
 """Corner cases of timing blocks: cores, infinities, names, constants, Ctrl-C and long conditions."""
 
+import subprocess
+import sys
+
 import pytest
 
 from dscheck import check_text
@@ -174,3 +177,60 @@ def test_a_part_of_a_sum_may_be_unbounded_or_come_only_near_to_its_bound() -> No
     result = answered("\n".join(lines))
     assert values(result) == {"near": "91", "far": "unbounded", "least": "-91"}
     assert claim(result, "near").note == "the least upper bound, not attained"
+
+
+NESTED = """
+    param d = 2 in [0, 10]
+    at a
+    at b after a by [1, d + 1]
+    at c after b
+    query longest = max T(b) - T(a)
+    query endless = max T(c) - T(a)
+    query spread = max longest - (T(b) - T(a))
+    query hidden = max min(longest, 5) + T(b) - T(a)
+    let top = inf
+"""
+
+
+@pytest.mark.parametrize(
+    ("condition", "value"),
+    [("longest <= 3", "0 <= d <= 2"), ("spread <= 3", ""), ("hidden <= 6", ""), ("endless < top", "")],
+)
+def test_a_for_query_over_other_queries_is_right_or_unknown(condition: str, value: str) -> None:
+    result = claim(answered(f"{NESTED}query narrow = always {condition} for d"), "narrow")
+    assert (result.value, result.met) == (value, True if value else None)
+
+
+@pytest.mark.parametrize(
+    ("line", "is_vacuous"),
+    [
+        ("expect gap > 5 implies gap < 0", True),
+        ("expect gap >= 1 and (gap > 1 implies (gap <= 1 implies gap < 0))", True),
+        ("query sure = always gap > 5 implies gap < 0", True),
+        ("expect gap > 1 implies gap > 0", False),
+        ("expect MODE == 2 implies gap < 0", False),
+    ],
+)
+def test_an_impossible_antecedent_is_vacuous(line: str, is_vacuous: bool) -> None:
+    result = answered(f"at a\nat b after a by [1, 2]\nlet gap = T(b) - T(a)\n{line}", constants={"MODE": 1})
+    assert result.met
+    assert [warning.kind for warning in result.warnings] == ["vacuity"] * is_vacuous
+
+
+def test_roots_may_be_collected_together_with_their_context() -> None:
+    program = """
+import gc
+from dscheck.search.z3_threads import discard_thread_context
+from dscheck.timing.elimination import roots_of
+from dscheck.timing.polynomial import multiply, number, subtract, unknown
+from dscheck.timing.quantities import Undecided
+
+try:
+    roots_of(subtract(multiply(unknown("x"), unknown("x")), number(2)), "x")
+except Undecided as error:
+    error.cycle = error  # Its traceback holds the roots.
+discard_thread_context()
+gc.collect()
+"""
+    finished = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
+    assert (finished.returncode, finished.stderr) == (0, "")

@@ -342,3 +342,9 @@ check without: assumptions = false expect violates assertion
     found = answers(spec)
     assert [check.met for check in found.values()] == [True, True]
     assert not found["with_it"].warnings
+
+
+def test_a_check_is_not_searched_if_its_block_is_violated() -> None:
+    check = answered(spec(NOBODY, "check all expect holds", claim="100"))
+    assert (check.met, check.statistics.states) == (False, 0)
+    assert of_assumption(check)[0] is Outcome.VIOLATED

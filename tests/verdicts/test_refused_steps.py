@@ -1,8 +1,23 @@
-"""`refused` fails for an enabled step, however its label is shortened or reordered."""
+"""`refused` fails for an enabled step, however its label is shortened or reordered, and a label must be possible."""
+
+from dataclasses import replace
+from random import Random
 
 import pytest
 
 import dscheck
+from dscheck.language.analysis import read_spec
+from dscheck.model.layout import layout_of
+from dscheck.model.lower import lower
+from dscheck.model.plans import plans_of
+from dscheck.semantics.step import initial_states, transitions
+from dscheck.source import SourceFile
+from dscheck.verdicts.descriptions import Describer
+from dscheck.verdicts.step_patterns import Fit, StepMatcher
+from tests.support.agreement import system_of
+from tests.support.generator import EVERYTHING, FEATURE_SETS, random_spec
+from tests.support.manual import ROOT
+from tests.support.sweeps import seed_blocks
 
 SPEC = """protocol Example
 message M(v: 0..2, seen: set[0..2])
@@ -40,3 +55,112 @@ def test_refused(tmp_path, enabled, disabled):
         path.write_text(f"{SPEC}{label}\n")
         report = dscheck.check(path, checks=["example"])
         assert [check.met for check in report.checks] == [is_met], str(report)
+
+
+VALUES = """protocol Values
+record Entry(term: 0..2, by: P)
+message M(entry: Entry, table: map[0..2, bool], last: 0..2?), N
+process P[2] ordered:
+    var started: bool = false
+    var table: map[0..2, bool] in {{0: true, 1: false}, {0: false}}
+    action go(to_ in P, k in 1..2) when not started:
+        started = true
+        send M(Entry(k, self), {0: true, 1: false}, none) to to_
+        send N to Q
+    on M(entry, table_, last):
+        pass
+process Q:
+    on N:
+        pass
+process R:
+    var idle: bool = true
+scenario example:
+    given P[0].table = {1: false, 0: true}
+    P[0] go (k = 1, to_ = P[1])
+    """
+
+
+def scenario_with(line):
+    return dscheck.check_text(f"{VALUES}{line}\n", checks="example")
+
+
+@pytest.mark.parametrize(
+    ("step", "is_enabled"),
+    [
+        ("P[1] on M(Entry(by = P[0], term = 1))", True),
+        ("P[1] on M(Entry(by = P[1], term = 1))", False),
+        ("P[1] on M(table = {1: false, 0: true}, last = none)", True),
+        ("P[1] on M(table = {1: true, 0: false})", False),
+        ("P[1] on M(last = 0)", False),
+        ("P[1] go (to_ = P[1], k = 01)", True),
+        ("P on M from P", True),
+    ],
+)
+def test_values_are_compared_as_values(step, is_enabled):
+    assert [check.met for check in scenario_with(step).checks] == [is_enabled]
+    assert [check.met for check in scenario_with(f"refused {step}").checks] == [not is_enabled]
+
+
+@pytest.mark.parametrize(
+    ("step", "error"),
+    [
+        ("P[1] on M(entry)", "expected `(`, not `entry`"),
+        ("P[1] on M(Entry(term, P[0]))", "expected a number, not `term`"),
+        ("P[1] on M(Entry(1, 0))", "expected a process of P, not `0`"),
+        ("P[1] on M(Entry(1))", "needs all of its 2 fields"),
+        ("P[1] on M(last = 3)", "3 is outside 0..2"),
+        ("P[1] on M(last = 0..2)", "expected `,` or `)`"),
+        ("P[1] on M(lst = 1)", "a field of M"),
+        ("P[1] on M(Entry(1, P[0]), {}, none, 1)", "has only 3 fields"),
+        ("P[1] on M from Q", "no such step has a message M from Q to P"),
+        ("P[1] on N", "is not a step of this spec"),
+        ("P[1] go (started = true)", "has no parameter or choice `started`"),
+        ("P[1] go (k = true)", "expected a number"),
+        ("P[1] go (k = 1, k = 2)", "is given two values"),
+        ("N from P[0] to Q", "a delivery begins with its receiver"),
+        ("cut link P[0]-R", "there is no link"),
+    ],
+)
+def test_a_step_that_cannot_exist_is_an_error(step, error):
+    report = scenario_with(f"refused {step}")
+    assert not report.checks
+    assert error in str(report)
+
+
+def test_a_parameter_outside_its_range_is_vacuous():
+    (result,) = scenario_with("refused P[1] go (k = 0)").checks
+    assert [(warning.kind, warning.text) for warning in result.warnings] == [
+        ("vacuity", "`P[1] go (k = 0)` is refused in every state: 0 is outside 1..2")
+    ]
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=150))
+def test_every_printed_label_denotes_its_step(seeds):
+    for seed in seeds:
+        features = [*FEATURE_SETS.values(), replace(EVERYTHING, quorums=True)]
+        assert_labels_denote_their_steps(system_of(random_spec(seed, features[seed % len(features)])), seed)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("path", sorted((ROOT / "specs").glob("*.dsc")), ids=lambda path: path.stem)
+def test_every_label_of_a_shipped_spec_denotes_its_step(path):
+    checked = read_spec(SourceFile.read(path))
+    for plan in plans_of(checked, {})[:3]:
+        assert_labels_denote_their_steps(lower(checked, plan.configuration), 0)
+
+
+def assert_labels_denote_their_steps(system, seed):
+    random = Random(seed)
+    matcher = StepMatcher(system)
+    describer = Describer(system, layout_of(system))
+    states = initial_states(system)[0]
+    for _ in range(20):
+        if not states:
+            break
+        state = random.choice(states)
+        enabled = list(transitions(system, state))
+        for transition in random.sample(enabled, min(6, len(enabled))):
+            step = describer.step(state, transition)
+            for label in (step.label, step.full_label):
+                assert matcher.fit(matcher.parse(label), system.rules[transition.rule], step) is Fit.WHOLE, label
+        states = [transition.successor for transition in enabled if transition.successor is not None]

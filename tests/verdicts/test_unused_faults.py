@@ -1,0 +1,53 @@
+"""Every fault in the settings of a check occurs, or gets a warning."""
+
+import pytest
+
+import dscheck
+
+SPEC = """protocol Store
+const SPARES = 1
+process Server:
+    var value: bool = false
+    ghost var written: bool = false
+    action write when not value:
+        value = true, written = true
+process Spare[SPARES]:
+    var idle: bool = true
+invariant kept_value: Server.written implies Server.value
+final: true
+faults:
+    crash up to 0 of Server
+"""
+
+
+def result_of(declared, settings):
+    (result,) = dscheck.check_text(f"{SPEC}    {declared}\ncheck c: {settings} expect holds\n").checks
+    return result
+
+
+@pytest.mark.parametrize(
+    ("declared", "settings", "unused"),
+    [
+        ("down up to 1 of Server", "", ["faults.down.Server"]),
+        ("down up to 1 of Server", "faults.crash.Server = 0", []),
+        ("", "faults.down.Server = 1, faults.crash.Server = 0", ["faults.down.Server"]),
+        ("recover up to 1 of Server", "", []),
+        ("recover up to 1 of Spare", "", ["faults.recover.Spare"]),
+        ("crash up to 1 of Spare", "", []),
+        ("crash up to 1 of Spare", "SPARES = 0", ["faults.crash.Spare"]),
+        ("byzantine up to 1 of Spare", "SPARES = 0", ["faults.byzantine.Spare"]),
+        ("", "network.loss = 1, network.duplicate = 1", ["network.loss", "network.duplicate"]),
+        ("", "network.duplicate = unlimited", ["network.duplicate"]),
+        ("", "network.cut = 1, network.heal = 1", ["network.cut"]),
+        ("", "network.heal = 1", ["network.heal"]),
+        ("", "network.loss = 1, faults.total = 0", []),
+    ],
+)
+def test_an_unused_fault_gets_a_warning(declared, settings, unused):
+    warnings = [warning.text for warning in result_of(declared, settings).warnings if warning.kind == "vacuity"]
+    assert [text.partition(" is never used")[0] for text in warnings] == unused
+
+
+@pytest.mark.parametrize("declared", ["", "recover up to 0 of Server"])
+def test_down_in_a_check_implies_crashes_and_recoveries(declared):
+    assert result_of(declared, "faults.down.Server = 1").reason == "kept_value is violated in 3 steps"
