@@ -65,6 +65,11 @@ def as_compose(logs):
     return {"all.log": "".join(f"{node}  | {line}\n" for node, lines in logs.items() for line in lines)}
 
 
+def as_syslog(logs):
+    lines = (f"Mar 14 10:00:00 {node} server[7]: {line}\n" for node, lines in logs.items() for line in lines)
+    return {"syslog": "".join(lines)}
+
+
 def as_journal(logs):
     entries = (
         {"__CURSOR": "s=1", "_HOSTNAME": node, "MESSAGE": line} for node, lines in logs.items() for line in lines
@@ -89,7 +94,7 @@ def assert_only_the_forgery_is_rejected(name, logs, layout, directory, **options
     return report
 
 
-@pytest.mark.parametrize("layout", [as_files, as_compose, as_journal])
+@pytest.mark.parametrize("layout", [as_files, as_compose, as_syslog, as_journal])
 @pytest.mark.parametrize("name", mapping_names())
 def test_a_saved_failover_is_recognized_and_accepted_unless_forged(name, layout, tmp_path):
     report = assert_only_the_forgery_is_rejected(name, logs_in(FAILOVERS / name), layout, tmp_path)
@@ -121,6 +126,17 @@ def test_nodes_with_a_wildcard_address_are_named_after_their_files(tmp_path):
     lines = ["raft: election won: term=2 tally=2", 'raft: entering leader state: leader="Node at [::]:7000 [Leader]"']
     report = verify(as_files({"a": lines, "b": lines}), tmp_path)
     assert "term 2 has two leaders: a" in report.traces[0].answered[0].reason
+
+
+def test_the_zookeeper_of_kafka_is_recognized(tmp_path):
+    def log(*messages):
+        return [
+            f"[2025-03-14 10:00:00,000] INFO {text} (org.apache.zookeeper.server.quorum.Leader)" for text in messages
+        ]
+
+    leader = log("LEADING", "Have quorum of supporters, sids: [ 1,2 ]; setting last processed zxid: 0x300000000")
+    assert verify(as_files({"a": leader, "b": log("FOLLOWING")}), tmp_path).ok
+    assert verify(as_files({"a": leader, "b": leader}), tmp_path).outcome == "rejected"
 
 
 def test_a_zookeeper_epoch_is_hexadecimal():
@@ -171,8 +187,9 @@ def test_an_event_that_the_named_mapping_does_not_know_prevents_acceptance(line,
     assert "the mapping `etcd` does not know" in report.traces[0].findings[-1].reason
 
 
-def test_a_log_with_events_of_its_own_only_names_the_mapping():
-    trace = one('raft: entering follower state: follower="Node at a:1 [Follower]"\nINFO node=a lock=jobs hold=true\n')
+@pytest.mark.parametrize("fields", ["lock=jobs hold=true", "lock=jobs action=enter"])
+def test_a_log_with_events_of_its_own_only_names_the_mapping(fields):
+    trace = one(f'raft: entering follower state: follower="Node at a:1 [Follower]"\nINFO node=a {fields}\n')
     assert [event.lock for event in trace.events] == ["jobs"]
     assert "pass --mapping hashicorp-raft" in trace.notes[0]
 

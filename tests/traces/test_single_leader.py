@@ -76,8 +76,9 @@ def test_terms_and_groups_give_the_expected_result(finding, lines, outcome, word
 @pytest.mark.parametrize(
     ("lines", "outcome"),
     [
-        ("a leader ts=1; a leader ts=2; b leader ts=5", "accepted"),
-        ("a leader ts=1; a leader ts=2; b leader ts=5; a follower ts=9", "accepted"),
+        ("a leader ts=1; a leader ts=2; b leader ts=5; b leader ts=6", "accepted"),
+        ("a leader ts=1; a leader ts=2; b leader ts=5", "unknown"),
+        ("a leader ts=1; a leader ts=2; b leader ts=5; b leader ts=6; a follower ts=9", "accepted"),
         ("a leader ts=1; a resigned ts=2; b leader ts=5; a - ts=9", "accepted"),
         ("a leader ts=1; b leader ts=5; b leader ts=6; a leader ts=9", "rejected"),
         ("a leader ts=1; b leader ts=5; a leader ts=9", "rejected"),

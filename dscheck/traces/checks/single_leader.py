@@ -164,15 +164,15 @@ class _Checker:
         result = exclusion(self._trace, [self._section(leadership) for leadership in leaderships])
         if result.outcome is not TraceOutcome.ACCEPTED or not self._crashes:
             return result
-        # Silence is evidence of a crash only if the node had been repeating its role.
+        # Silence is evidence of a crash only if leaders repeat their role while they run.
         for leadership, successor in pairwise(self._in_succession(leaderships)):
-            is_single_event = leadership.start == leadership.confirmed
-            if is_single_event and not self._resigns(leadership) and leadership.node != successor.node:
-                one = self._trace.events[leadership.start]
+            are_repeated = all(each.start != each.confirmed for each in (leadership, successor))
+            if not are_repeated and not self._resigns(leadership) and leadership.node != successor.node:
+                one = self._trace.events[leadership.confirmed]
                 two = self._trace.events[successor.start]
                 reason = (
-                    f"{placed(one)}, and neither repeats that role nor resigns; then {placed(two)}. The trace does not "
-                    f"show whether {one.node} had crashed. Log each renewal of a leadership, or its end as `{RESIGNED}`"
+                    f"{placed(one)} and does not resign; then {placed(two)}. The trace does not show whether "
+                    f"{one.node} had crashed. Log each renewal of a leadership, or its end as `{RESIGNED}`"
                 )
                 core = (witness(two, "next leader"), witness(one, "may still lead"))
                 return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core, successor.start)

@@ -16,6 +16,7 @@ from dscheck.traces.formats.skipped_lines import resembles_event
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line
 
 _ROLE_FIELD = re.compile(rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
+_STEP_FIELD = re.compile(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|": ?)""")
 
 
 @cache
@@ -30,7 +31,8 @@ def recognized_mappings(head: str) -> list[str]:
 
 def covers(name: str, head: str) -> bool:
     """Return whether a named mapping knows every line at the start of a log that looks like an event."""
-    return not any(is_overlooked(_named_mapping(name), line) for line in head.split("\n")[:-1])
+    lines = head.split("\n")[:-1]
+    return not _STEP_FIELD.search(head) and not any(is_overlooked(_named_mapping(name), line) for line in lines)
 
 
 def is_overlooked(mapping: FieldMapping, line: str) -> bool:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Place, Trace
-from dscheck.traces.formats.log_envelopes import LineReader, LoggedLine, plain_lines
+from dscheck.traces.formats.log_envelopes import LineReader, LoggedLine, system_lines
 from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
 from dscheck.traces.formats.log_pattern import compiled, text_fields
 from dscheck.traces.formats.readers.mapped import MappedReader
@@ -31,7 +31,7 @@ def read(
         )
     expression = compiled(pattern, Place(source.name if options.pattern else reader.mapping.file, 0), ())
     reader.mapping = reader.mapping.with_groups(expression.groupindex)
-    lines = lines or (_whole_lines if reader.mapping.detect is None else plain_lines)
+    lines = lines or (_whole_lines if reader.mapping.detect is None else system_lines)
     return (reader.trace(_records(source, lines, expression, reader), format_name, why),)
 
 
