@@ -155,6 +155,20 @@ def test_a_kubernetes_lease_that_is_taken_from_a_silent_holder_is_not_accepted(t
     assert verify(as_files(logs), tmp_path).outcome == outcome
 
 
+@pytest.mark.parametrize(("time", "outcome"), [("10:03:16", "accepted"), ("10:02:16", "rejected")])
+def test_an_operator_that_mixes_klog_and_zap_leads_until_it_shuts_down(time, outcome, tmp_path):
+    def log(time):
+        return [
+            f"I0314 {time}.120000 1 leaderelection.go:260] successfully acquired lease ns/operator.example.com",
+            f'2025-03-14T{time}Z\tDEBUG\tevents\tpod_1 became leader\t{{"reason": "LeaderElection"}}',
+            f"2025-03-14T{time}Z\tINFO\tStarting workers",
+        ]
+
+    logs = {"a": [*log("10:00:00"), "2025-03-14T10:03:00Z\tINFO\tStopping and waiting for caches"], "b": log(time)}
+    logs["b"].append("2025-03-14T10:04:00Z\tINFO\tReconciling")
+    assert verify(as_files(logs), tmp_path).outcome == outcome
+
+
 def test_kubernetes_leases_in_json_are_separate_elections(tmp_path):
     def line(second, message, lease):
         return json.dumps({"ts": 1741946400000.5 + 1000 * second, "msg": message, "v": 0, "lock": f"ns/{lease}"})
