@@ -18,7 +18,7 @@ outputs:
     description: The path of the JSON report, or empty if none was written.
     value: ${{ steps.check.outputs.report }}
   command:
-    description: The path of the dscheck executable, for rendering the report in a later step.
+    description: The path of the dscheck executable. Later steps also find it on the PATH.
     value: ${{ steps.install.outputs.command }}
 runs:
   using: composite
@@ -34,22 +34,34 @@ runs:
         DSCHECK_PYTHON: ${{ steps.python.outputs.python-path }}
       run: |
         # On self-hosted Linux runners, this Python finds its shared library only through LD_LIBRARY_PATH.
-        LD_LIBRARY_PATH="$(dirname "$DSCHECK_PYTHON")/../lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
-        export LD_LIBRARY_PATH
+        libraries="$(dirname "$DSCHECK_PYTHON")/../lib"
+        export LD_LIBRARY_PATH="$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
         venv=$(mktemp -d "${RUNNER_TEMP//\\//}/dscheck.XXXXXX")
         "$DSCHECK_PYTHON" -I -m venv "$venv"
         scripts="$venv/bin"
         if [ "$RUNNER_OS" = Windows ]; then scripts="$venv/Scripts"; fi
         "$scripts/python" -I -m pip install --quiet "$GITHUB_ACTION_PATH"
-        echo "command=$scripts/dscheck" >> "$GITHUB_OUTPUT"
-        echo "library-path=$LD_LIBRARY_PATH" >> "$GITHUB_OUTPUT"
+        # Only a launcher goes on the PATH, so that later steps keep their own python and pip.
+        launcher="$venv/launcher"
+        mkdir "$launcher"
+        if [ "$RUNNER_OS" = Windows ]; then
+          cp "$scripts/dscheck.exe" "$launcher"  # It contains the absolute path of its Python.
+        else
+          {
+            echo '#!/usr/bin/env bash'
+            printf 'export LD_LIBRARY_PATH=%q"${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"\n' "$libraries"
+            printf 'exec %q "$@"\n' "$scripts/dscheck"
+          } > "$launcher/dscheck"
+          chmod +x "$launcher/dscheck"
+        fi
+        echo "$launcher" >> "$GITHUB_PATH"
+        echo "command=$launcher/dscheck" >> "$GITHUB_OUTPUT"
     - id: check
       shell: bash
       env:
         DSCHECK_COMMAND: ${{ steps.install.outputs.command }}
         DSCHECK_PATHS: ${{ inputs.paths }}
         DSCHECK_ARGUMENTS: ${{ inputs.arguments }}
-        LD_LIBRARY_PATH: ${{ steps.install.outputs.library-path }}
         PYTHONIOENCODING: utf-8
       run: |
         paths=()  # The bash of macOS has no `mapfile`.

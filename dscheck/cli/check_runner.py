@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 import click
 
-from dscheck.cli.console import style_for, write_stderr
+from dscheck.cli.console import print_error, style_for, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, describe_output, write_output
 from dscheck.cli.progress import progress_display
@@ -20,7 +20,7 @@ from dscheck.progress import Observer
 from dscheck.report.formats import FORMATS
 from dscheck.report.text.as_text import report_as_text, summary_line
 from dscheck.report.text.status import TextOptions
-from dscheck.results.verdict import Report
+from dscheck.results.verdict import EXIT_UNKNOWN, Report
 from dscheck.spelling import closest
 
 _UNITS = {"": 1, "k": 10**3, "m": 10**6, "g": 10**9, "t": 10**12, "ki": 2**10, "mi": 2**20, "gi": 2**30, "ti": 2**40}
@@ -196,17 +196,22 @@ def run_and_report(
         with interrupts(), progress_display(silent=quiet) as observer:
             report = run_checks(observer)
         render_text = partial(as_text, report, TextOptions(full_runs=flags["verbose"], quiet=quiet))
+        code: int = report.exit_code()
         if form == "text" and output is None:
             text: str | None = render_text(style=style_for(sys.stdout))
         else:
-            from dscheck.cli.report_formats import print_file_errors, render_if_possible
+            from dscheck.cli.report_formats import DrawingStopped, print_file_errors, render_if_possible
 
             print_file_errors(report, form, output)
-            text = render_text() if form == "text" else render_if_possible(report, form)
+            limits = Limits(timeout=flags.get("timeout"), max_memory=flags.get("max_memory"))
+            try:
+                text = render_text() if form == "text" else render_if_possible(report, form, limits)
+            except DrawingStopped as error:
+                print_error(str(error), help=error.help)
+                text, code = None, code or EXIT_UNKNOWN
         write_output(text, target, document=form != "text")
     if target is not None and not quiet:
         write_stderr(f"{summary(report, style=style_for(sys.stderr))}; {describe_output(text, output)}")
-    code: int = report.exit_code()
     return code
 
 

@@ -1,6 +1,5 @@
 """`dscheck generate`: write model-based tests that cover a spec's actions or transitions."""
 
-import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
@@ -11,6 +10,7 @@ from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
 from dscheck.diagnostics import Complaint
+from dscheck.host.terminal import dscheck_command
 from dscheck.report.text.status import count
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
 from dscheck.runs.covering import MAX_STATES, Covering, TooLarge, cover_actions, cover_transitions
@@ -18,6 +18,7 @@ from dscheck.runs.labelled import SpecRuns
 from dscheck.runs.pytest_text import tests_as_text
 
 _SPONTANEOUS_KINDS = {"arrival", "quorum", "timeout", "discard", "fade"}
+_SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-out"
 
 
 @click.command()
@@ -76,7 +77,9 @@ def generate(
     unknown = [name for name in left_out if name not in names]
     if unknown:
         raise Complaint(f"there is no step `{unknown[0]}`", f"the steps are {', '.join(names)}")
-    spontaneous = [rule.name for rule in runs.system.rules if settled and rule.kind in _SPONTANEOUS_KINDS]
+    rules = [rule for rule in runs.system.rules if rule.name not in left_out]
+    spontaneous = [rule.name for rule in rules if settled and rule.kind in _SPONTANEOUS_KINDS]
+    torn = ["torn"] if any(rule.torn for rule in runs.system.rules) else []  # No adapter can crash in mid-step.
     find_cover = cover_actions if cover == "actions" else cover_transitions
     with OutputFile.open(output) as target, interrupts():
         try:
@@ -86,15 +89,22 @@ def generate(
                 f"{file} has more than {max_states:,} states",
                 "select a smaller model with --check or --set, or raise --max-states",
             ) from error
+        if not coverage.cases:  # pytest would skip a file without cases.
+            reason = _unsettled_text(coverage) if coverage.unsettled else "no step is enabled in an initial state"
+            remedy = _SETTLING_HELP if coverage.unsettled else "check the settings and the steps given to --left-out"
+            raise Complaint(f"no test can be generated from {file}: {reason}", remedy)
         text = tests_as_text(
             coverage.cases,
             spec=path_relative_to(Path(output).parent if output is not None else Path(), file),
             command=_command(file, cover, check, constants, left_out, output, settled=settled),
-            options=_options(check, constants, spontaneous, left_out, settled=settled),
+            options=_options(check, constants, spontaneous, [*left_out, *torn], settled=settled),
         )
         write_output(text, target)
     if target is not None:
         write_stderr(f"{_summary(coverage, cover)}; written to {output}")
+    if coverage.unsettled:
+        write_stderr(f"some steps are not covered: {_unsettled_text(coverage)}; {_SETTLING_HELP}")
+        return EXIT_UNKNOWN
     if coverage.unreachable:
         missing = ", ".join(f"`{name}`" for name in coverage.unreachable)
         if not coverage.complete:
@@ -104,11 +114,15 @@ def generate(
     return EXIT_MET
 
 
+def _unsettled_text(coverage: Covering) -> str:
+    return f"the deliveries and timeouts never end after {', '.join(f'`{name}`' for name in coverage.unsettled)}"
+
+
 def _summary(coverage: Covering, cover: str) -> str:
     steps = sum(len(case.steps) for case in coverage.cases)
     what = count(coverage.edges, "transition") if cover == "transitions" else "every action"
     runs = f"{count(len(coverage.cases), 'run')} with {count(steps, 'step')}"
-    if not coverage.complete:
+    if not coverage.complete or coverage.unsettled:
         return f"{runs} for {'some actions' if coverage.unreachable else what}, from a partial search"
     return f"{runs} for {what} of {count(coverage.states, 'state')}"
 
@@ -137,11 +151,11 @@ def _command(
     *,
     settled: bool,
 ) -> str:
-    words = ["dscheck", "generate", file, *([] if cover == "actions" else ["--cover", cover])]
+    words = [] if cover == "actions" else ["--cover", cover]
     words += [] if check is None else ["--check", check]
     for name, value in constants.items():
         words += ["--set", f"{name}={value}"]
     words += ["--settled"] if settled else []
     for name in left_out:
         words += ["--left-out", name]
-    return shlex.join([*words, *([] if output is None else ["-o", output])])
+    return dscheck_command("generate", [file], *words, *([] if output is None else ["-o", output]))

@@ -5,7 +5,7 @@ from importlib.util import find_spec
 import click
 
 from dscheck.diagnostics import Complaint
-from dscheck.results.verdict import EXIT_MET
+from dscheck.results.verdict import EXIT_MET, EXIT_NOT_MET
 
 
 @click.command()
@@ -23,5 +23,4 @@ def lsp(stdio: bool) -> int:  # noqa: ARG001 - editors pass it to every language
         raise Complaint("the language server needs pygls", "pip install 'dscheck[lsp]'")
     from dscheck.lsp.server import serve
 
-    serve()
-    return EXIT_MET
+    return EXIT_MET if serve() else EXIT_NOT_MET  # LSP prescribes these codes, 0 and 1.

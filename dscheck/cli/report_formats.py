@@ -1,29 +1,47 @@
 """Notices on stderr about results and errors that the selected report format cannot show."""
 
 import sys
+from contextlib import nullcontext
 
 from dscheck.cli.console import style_for, write_stderr
+from dscheck.diagnostics import Complaint
+from dscheck.options import Limits
 from dscheck.report.diagrams.picture import figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.report.formats import FORMATS, render_report
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import Report
+from dscheck.search.watchdog import LimitReached, OutOfTime, guarded
 from dscheck.traces.verdict import TraceReport
 
 
-def render_if_possible(report: Report | TraceReport, form: str) -> str | None:
+class DrawingStopped(Complaint):
+    """A diagram could not be drawn within the limits."""
+
+
+def render_if_possible(report: Report | TraceReport, form: str, limits: Limits) -> str | None:
     """Render the report in the format `form`, or print a notice and return None if there is nothing to render.
 
     Having nothing to render is not a usage error: a check that holds has no counterexample to draw.
+
+    Raises:
+        DrawingStopped: drawing reached one of the limits.
     """
+    if isinstance(report, TraceReport):  # The time limit of `verify` is for the whole command.
+        limits = limits.after(report.seconds)
     try:
-        text = render_report(report, form)
-        if FORMATS[form].single:
-            note_omitted_runs(report, form)
+        with guarded(limits) if FORMATS[form].drawn else nullcontext():
+            text = render_report(report, form)
+            if FORMATS[form].single:
+                note_omitted_runs(report, form)
     except NoSuchResult as error:
         write_stderr(str(error))
         return None
+    except LimitReached as stop:
+        option = "--timeout" if isinstance(stop, OutOfTime) else "--max-memory"
+        remedy = "raise it, or save the results with --format json and draw them with `dscheck report`"
+        raise DrawingStopped(f"the diagram could not be drawn within {option}", remedy) from None
     return text
 
 

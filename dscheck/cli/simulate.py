@@ -92,7 +92,7 @@ def simulate(
         options = CheckOptions(
             checks=(name,), constants=constants, limits=Limits(timeout=timeout), at_random=random_runs
         )
-        flags = {"form": form, "output": output, "quiet": False, "verbose": True}
+        flags = {"form": form, "output": output, "quiet": False, "verbose": True, "timeout": timeout}
         return run_and_report(lambda observer: pipeline.check_paths([file], options, observer=observer), flags)
     if form != "text" or timeout is not None:
         raise click.UsageError("--format and --timeout require --judge; to draw a trace, use `dscheck verify --format`")

@@ -84,8 +84,10 @@ class ExplorerServer(ThreadingTCPServer):
                 if "nearest" in query:
                     address, message = nearest(position, query["nearest"], self._limits)
                     position = Position(source, address)
+                status = "; ".join(filter(None, [message, *position.notes]))
                 return view_of(position) | {
-                    "status": "; ".join(filter(None, [message, *position.notes])),
+                    "status": status,
+                    "told": status,  # The compatibility policy keeps both names.
                     "expressions": [expression_data(position, text) for text in query.get("watch", "").splitlines()],
                 }
             except SpecError as error:

@@ -1,4 +1,4 @@
-"""Runs external programs concurrently, with a deadline and bounded output."""
+"""Runs external programs with a deadline, and ends them when their result is no longer needed."""
 
 import os
 import signal
@@ -7,15 +7,23 @@ import sys
 import time
 from collections import deque
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
+from math import inf
 from pathlib import Path
 from queue import Empty, SimpleQueue
 from threading import Event, Lock, Thread
+from typing import IO
 
 from dscheck.record import record
 
 _MAX_OUTPUT_BYTES = 64 * 1024
 _POLL_SECONDS = 0.1  # On Windows, Ctrl-C does not interrupt a wait.
+# The system closes a process's pipes however it ends, so the end of this input means that the parent is gone.
+_REAPER = """
+import os, sys
+sys.stdin.buffer.read()
+getattr(os, "killpg", os.kill)(int(sys.argv[1]), 9)
+"""
 
 
 @record
@@ -79,6 +87,34 @@ def run_all(
             stopped.set()
         for process in processes:
             _kill_with_children(process)
+
+
+def run_dependent(command: Sequence[str], folder: Path, output: IO[bytes], seconds: float | None) -> bool:
+    """Run a program that must not outlive this process, even if that is killed. Return whether it ended in time.
+
+    Raises:
+        OSError: The program cannot be started.
+    """
+    deadline = inf if seconds is None else time.monotonic() + seconds
+    group = None if sys.platform == "win32" else 0
+    with ExitStack() as stack:
+        process = subprocess.Popen(  # noqa: S603 - no shell is involved
+            command, cwd=folder, stdin=subprocess.DEVNULL, stdout=output, stderr=output, process_group=group
+        )
+        stack.callback(_kill_with_children, process)
+        reaper = subprocess.Popen(  # noqa: S603
+            [sys.executable, "-I", "-S", "-c", _REAPER, str(process.pid)],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            process_group=group,
+        )
+        stack.enter_context(reaper)
+        stack.callback(reaper.kill)  # Before its pipe is closed, because the process ID may have been reused.
+        while process.poll() is None and time.monotonic() < deadline:
+            with suppress(subprocess.TimeoutExpired):
+                process.wait(_POLL_SECONDS)
+        return process.poll() is not None
 
 
 def _start(command: Sequence[str], environment: Mapping[str, str], folder: Path) -> subprocess.Popen[bytes]:

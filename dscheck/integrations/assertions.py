@@ -14,7 +14,7 @@ from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
-from dscheck.results.verdict import CheckResult, FileResult, Outcome, Report
+from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.source import contents_with_references
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
@@ -44,7 +44,8 @@ def assert_holds(
 
     Args:
         spec: the spec file.
-        properties: the names of the properties. The default is all properties, deadlock and runtime errors.
+        properties: the names of the properties. The default is all properties, deadlock and runtime errors, and
+            the spec's schedules and timing blocks.
         settings: overrides whose names contain a dot, such as `{"network.loss": 1}`.
         max_steps: check only runs of at most this many steps.
         engine: the search engine, as with `--engine`.
@@ -57,19 +58,34 @@ def assert_holds(
         The result of the check.
 
     Raises:
-        AssertionError: a property is violated, the result is unknown, or the spec is invalid.
+        AssertionError: a property or block is violated, unknown or not checked, or the spec is invalid.
     """
     __tracebackhide__ = True
     overrides = {**constants, **(settings or {})}
-    if properties:
-        overrides["only"] = "{" + ", ".join(properties) + "}"
+    only = {"only": "{" + ", ".join(properties) + "}"} if properties else {}
+    limits = Limits(max_states=max_states, timeout=timeout)
     within = "" if max_steps is None else f" within {max_steps} steps"
-    file, result = _run_check(
-        spec, overrides, f"holds{within}", engine, search, Limits(max_states=max_states, timeout=timeout)
-    )
+    file, result = _run_check(spec, overrides | only, f"holds{within}", engine, search, limits)
     if result.met is not True:
         _fail(file, result, f"{spec} does not hold: {result.reason}")
+    outcomes = {prop.name: prop.outcome for prop in result.properties}
+    for name in properties or outcomes:
+        if outcomes.get(name) not in (Outcome.HOLDS, Outcome.HOLDS_WITHIN):
+            _fail(file, result, f"{name} of {spec} is {outcomes.get(name, 'not checked')}")
+    if not properties:
+        _assert_blocks_met(spec, overrides, limits)
     return result
+
+
+def _assert_blocks_met(spec: str | PathLike[str], overrides: Mapping[str, Setting], limits: Limits) -> None:
+    __tracebackhide__ = True
+    if not pipeline.block_names(Path(spec)):
+        return
+    report = pipeline.evaluate_blocks_in([Path(spec)], CheckOptions(constants=setting_texts(overrides), limits=limits))
+    if report.exit_code() == EXIT_INTERRUPTED:
+        raise KeyboardInterrupt
+    if not report.ok:
+        raise AssertionError(f"a block of {spec} is not met\n\n{report_as_text(report, TextOptions(quiet=True))}")
 
 
 def assert_violates(
@@ -118,11 +134,11 @@ def _run_check(
     options = CheckOptions(checks=(_CHECK_NAME,), engine=engine, limits=limits, search=SearchMode(search))
     report = pipeline.check_text(f"{text}\n\n{line}\n", options, path=fspath(spec))
     file = report.files[0]
+    if report.exit_code() == EXIT_INTERRUPTED:
+        raise KeyboardInterrupt
     if not file.checks:
         raise AssertionError(f"{spec} cannot be checked\n\n{report_as_text(report)}")
     result = file.checks[0]
-    if result.interrupted:
-        raise KeyboardInterrupt
     # The check is not in the file, so no command can rerun it or open its runs.
     counterexamples = tuple(replace(run, open_with="") for run in result.counterexamples)
     return file, replace(result, replay="", counterexamples=counterexamples)

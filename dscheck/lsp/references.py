@@ -43,6 +43,7 @@ def rename_spans(document: Document, named: ResolvedName, new: str) -> list[Span
         raise Complaint(f"`{named.word}` is built in and cannot be renamed")
     if not re.fullmatch(_NAME, new):
         raise Complaint(f"`{new}` is not a valid name")
+    _require_no_use_as_text(parsed, named)
     spans = references(parsed, named)
     for span in reversed(spans):
         text = text[: span.start] + new + text[span.end :]
@@ -55,6 +56,19 @@ def rename_spans(document: Document, named: ResolvedName, new: str) -> list[Span
     if again is None or len(references(after, again)) != len(spans):
         raise Complaint(f"`{new}` is already in use")
     return spans
+
+
+def _require_no_use_as_text(parsed: ParsedDocument, named: ResolvedName) -> None:
+    """Refuse a name that a scenario step may use as a parameter or field. Only a search can resolve it."""
+    source = parsed.source
+    for node in walk(parsed.spec):
+        if not isinstance(node, syntax.ScenarioStep | syntax.ScenarioRefused | syntax.ScenarioGiven):
+            continue
+        for use in re.compile(rf"\b{named.word}\b( *=)?").finditer(source.text, node.span.start, node.span.end):
+            is_binding = use[1] and not isinstance(node, syntax.ScenarioGiven)
+            if is_binding or (named.kind in ("local", "field") and name_at(parsed, use.start()) is None):
+                line = source.line_of(node.span)
+                raise Complaint(f"the scenario in line {line} names `{named.word}`: rename it in both places manually")
 
 
 def completions(document: Document, offset: int) -> dict[str, str]:

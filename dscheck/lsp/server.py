@@ -200,6 +200,12 @@ def _fix(source: SourceFile, problem: Diagnostic, uri: str, codec: PositionCodec
     )
 
 
-def serve() -> None:
-    """Serve a client on standard input and output until it sends `exit` or disconnects."""
-    make_server().start_io()
+def serve() -> bool:
+    """Serve a client on standard input and output. Return False if it sent `exit` without `shutdown` first."""
+    server = make_server()
+    received: set[str] = set()
+    # pygls swallows its own exit code.
+    server.feature(types.SHUTDOWN)(lambda _: received.add(types.SHUTDOWN))
+    server.feature(types.EXIT)(lambda _: received.add(types.EXIT))
+    server.start_io()
+    return received != {types.EXIT}

@@ -18,21 +18,23 @@ class Format:
         suffix: the usual file extension.
         single: whether the format holds only one run, which `--run` selects.
         traces: whether it supports the results of `dscheck verify`.
+        drawn: whether it needs a diagram. Drawing is subject to the limits, which a verdict never is once it is known.
     """
 
     suffix: str
     single: bool = False
     traces: bool = True
+    drawn: bool = False
 
 
 FORMATS = {
     "json": Format(".json"),
-    "diagram": Format(".txt"),
-    "svg": Format(".svg"),
-    "html": Format(".html"),
-    "mermaid": Format(".mmd", single=True),
+    "diagram": Format(".txt", drawn=True),
+    "svg": Format(".svg", drawn=True),
+    "html": Format(".html", drawn=True),
+    "mermaid": Format(".mmd", single=True, drawn=True),
     "itf": Format(".itf.json", single=True, traces=False),
-    "shiviz": Format(".log"),
+    "shiviz": Format(".log", drawn=True),
     "junit": Format(".xml"),
     "sarif": Format(".sarif"),
     "github": Format(".txt"),

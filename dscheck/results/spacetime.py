@@ -116,3 +116,12 @@ class Diagram(ShownInNotebooks):
     def has_states(self) -> bool:
         """Whether the diagram shows a run of a model, with its events in execution order."""
         return any(event.state is not None for event in self.events)
+
+
+def arrows_by_event(diagram: Diagram) -> list[list[tuple[int, Arrow]]]:
+    """Return the arrows that start or end at each event, with their indices, in the order of `diagram.arrows`."""
+    arrows: list[list[tuple[int, Arrow]]] = [[] for _ in diagram.events]
+    for number, arrow in enumerate(diagram.arrows):
+        for event in {arrow.start, arrow.start if arrow.end is None else arrow.end}:
+            arrows[event].append((number, arrow))
+    return arrows

@@ -5,18 +5,21 @@ uncovered transition and continues along uncovered ones. A Chinese postman tour 
 runs would be harder to read. Beyond the state limit, random walks look for the actions that are still missing.
 """
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from random import Random
 
 from dscheck.model.folding import constant_truth
 from dscheck.model.layout import State
+from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.runs.labelled import Label, SpecRuns
 
 MAX_STATES = 5_000
 _WALK_STEPS_PER_STATE = 4  # the budget of all walks, as a multiple of the state limit
 _FIRST_WALK_LENGTH = 50
+_DECLARED_KINDS = {"action", "arrival", "quorum", "timeout"}
 
 
 class TooLarge(Exception):
@@ -29,7 +32,7 @@ class Edge:
 
     Attributes:
         end: the state in which no spontaneous step remains enabled.
-        fired: the names of all rules involved.
+        fired: the `step_names` of all rules involved.
     """
 
     label: Label
@@ -63,6 +66,7 @@ class Covering:
         unreachable: the names of the rules that never fire.
         several: whether the model has more than one initial state.
         complete: whether all states were explored. If not, the counts and `unreachable` describe the explored part.
+        unsettled: the steps after which the spontaneous steps never end. No case continues with one of them.
     """
 
     cases: tuple[Case, ...]
@@ -71,6 +75,25 @@ class Covering:
     unreachable: tuple[str, ...]
     several: bool = False
     complete: bool = True
+    unsettled: tuple[str, ...] = ()
+
+
+def step_names(system: System) -> list[str]:
+    """Name each rule after the action, handler, timeout or fault that it belongs to.
+
+    Equal names get their process and, if that is not enough, their line, so that each is covered separately.
+    """
+    keys = [
+        (rule.name, rule.process, system.source.line_of(rule.span) if rule.span and rule.kind in _DECLARED_KINDS else 0)
+        for rule in system.rules
+    ]
+    lines = Counter((name, process) for name, process, _ in set(keys))
+    processes = Counter(name for name, _ in lines)
+    return [
+        (f"{process} {name}" if process and processes[name] > 1 else name)
+        + (f" in line {line}" if line and lines[name, process] > 1 else "")
+        for name, process, line in keys
+    ]
 
 
 class _Graph:
@@ -79,15 +102,20 @@ class _Graph:
     def __init__(self, runs: SpecRuns, limit: int, spontaneous: Collection[str], left_out: Collection[str]) -> None:
         self.runs = runs
         self._limit = limit
-        self._spontaneous = frozenset(spontaneous)
+        self.names = step_names(runs.system)
+        self._spontaneous = frozenset(spontaneous).difference(left_out)
         self._left_out = frozenset(left_out)
         self.out: dict[State, tuple[Edge, ...]] = {}
         self.parent_edge: dict[State, Edge | None] = {}
+        self.fired_at_start: dict[State, frozenset[str]] = {}
+        self.unsettled: dict[str, None] = {}
         self.complete = True
         self._explore()
 
     def _explore(self) -> None:
-        todo = deque(end for state in self.runs.initial() for end in self._settled(state))
+        for state in self.runs.initial():
+            self.fired_at_start |= self._settled(state, "on start")
+        todo = deque(self.fired_at_start)
         self.parent_edge = dict.fromkeys(todo)
         while todo:
             state = todo.popleft()
@@ -102,7 +130,7 @@ class _Graph:
 
     def walk_to(self, rules: Collection[str]) -> None:
         """Extend an incomplete graph by random walks of growing length, until all rules fire or the budget is spent."""
-        missing = set(rules).difference(*(edge.fired for edge in self.edges()))
+        missing = set(rules).difference(*self.fired_at_start.values(), *(edge.fired for edge in self.edges()))
         frontier = [state for state in self.parent_edge if state not in self.out]
         random = Random(0)  # noqa: S311 - generated tests must be reproducible
         budget = _WALK_STEPS_PER_STATE * max(self._limit, MAX_STATES)
@@ -131,11 +159,12 @@ class _Graph:
         for label in self.runs.labels(state):
             if label.rule in self._spontaneous or label.rule in self._left_out or label.torn or label.successor is None:
                 continue
-            for end, fired in self._settled(label.successor).items():
-                yield Edge(label, state, end, fired | {label.rule})
+            name = self.names[label.transition.rule]
+            for end, fired in self._settled(label.successor, name).items():
+                yield Edge(label, state, end, fired | {name})
 
-    def _settled(self, state: State) -> dict[State, frozenset[str]]:
-        """Map each quiescent state that spontaneous steps lead to onto the rules fired along the way."""
+    def _settled(self, state: State, after: str) -> dict[State, frozenset[str]]:
+        """Map each quiescent state that spontaneous steps lead to from the step `after` onto the rules on the ways."""
         if not self._spontaneous:
             return {state: frozenset()}
         seen = {state: frozenset[str]()}
@@ -144,17 +173,22 @@ class _Graph:
         while todo:
             current = todo.pop()
             moves = [
-                label for label in self.runs.labels(current) if label.rule in self._spontaneous and label.successor
+                label
+                for label in self.runs.labels(current)
+                if label.rule in self._spontaneous and label.successor is not None and not label.torn
             ]
             if not moves:
                 quiescent[current] = seen[current]
             for label in moves:
                 assert label.successor is not None
-                if label.successor not in seen:
-                    seen[label.successor] = seen[current] | {label.rule}
+                fired = seen[current] | {self.names[label.transition.rule]}
+                if not fired <= seen.get(label.successor, frozenset()):
+                    seen[label.successor] = fired.union(seen.get(label.successor, ()))
                     todo.append(label.successor)
             if len(seen) > self._limit:
                 raise TooLarge
+        if not quiescent:
+            self.unsettled[after] = None
         return quiescent
 
     def edges(self) -> Iterator[Edge]:
@@ -175,7 +209,7 @@ class _Graph:
 def cover_actions(
     runs: SpecRuns, *, limit: int = MAX_STATES, spontaneous: Collection[str] = (), left_out: Collection[str] = ()
 ) -> Covering:
-    """Generate runs that fire every reachable action, handler, timeout and fault.
+    """Generate runs that fire every reachable action, handler, timeout and fault of each process set.
 
     Args:
         runs: the model.
@@ -187,13 +221,13 @@ def cover_actions(
         TooLarge: spontaneous steps alone lead from one state to more than `limit` states.
     """
     graph = _Graph(runs, limit, spontaneous, left_out)
-    names = list(dict.fromkeys(rule.name for rule in runs.system.rules))
+    wanted = dict.fromkeys(
+        name
+        for name, rule in zip(graph.names, runs.system.rules, strict=True)
+        if rule.name not in left_out and (graph.complete or (not rule.torn and constant_truth(rule.guard) is not False))
+    )
     if not graph.complete:
-        possible = {
-            rule.name for rule in runs.system.rules if not rule.torn and constant_truth(rule.guard) is not False
-        }
-        names = [name for name in names if name in possible]
-        graph.walk_to(possible.difference(left_out))
+        graph.walk_to(wanted)
     first: dict[str, Edge] = {}
     for edge in graph.edges():
         for rule in sorted(edge.fired):
@@ -203,10 +237,15 @@ def cover_actions(
     cases: list[Case] = []
     for rule, path in sorted(paths.items(), key=lambda item: -len(item[1])):  # Longer runs cover more rules in passing.
         if rule not in covered:
-            fired = frozenset[str]().union(*(edge.fired for edge in path))
+            fired = graph.fired_at_start[path[0].start].union(*(edge.fired for edge in path))
             cases.append(_case(rule, path, sorted(fired - covered)))
             covered |= fired
-    return _covering(graph, cases, tuple(name for name in names if name not in first and name not in left_out))
+    if at_start := frozenset[str]().union(*graph.fired_at_start.values()) - covered:
+        cases.append(_case("start", (), sorted(at_start)))  # Its one observation follows these spontaneous steps.
+        covered |= at_start
+    unreachable = tuple(name for name in wanted if name not in covered)
+    coverage = _covering(graph, cases, unreachable)
+    return coverage if unreachable else replace(coverage, unsettled=())
 
 
 def cover_transitions(
@@ -245,6 +284,8 @@ def cover_transitions(
             del uncovered[onward]
         texts = [edge.label.text for edge in covers]
         cases.append(_case(f"{len(cases) + 1} {texts[-1]}", tuple(path), texts))
+    if not cases and any(graph.fired_at_start.values()):
+        cases.append(_case("start", (), sorted(frozenset[str]().union(*graph.fired_at_start.values()))))
     coverage = _covering(graph, cases, ())
     assert coverage.edges == total
     return coverage
@@ -257,6 +298,18 @@ def _case(name: str, path: tuple[Edge, ...], covers: list[str]) -> Case:
 
 def _covering(graph: _Graph, cases: list[Case], unreachable: tuple[str, ...]) -> Covering:
     edges = sum(len(out) for out in graph.out.values())
+    several = len(graph.runs.initial()) > 1
+    states = len(graph.parent_edge)
     return Covering(
-        tuple(cases), len(graph.parent_edge), edges, unreachable, len(graph.runs.initial()) > 1, graph.complete
+        _with_distinct_names(cases), states, edges, unreachable, several, graph.complete, (*graph.unsettled,)
     )
+
+
+def _with_distinct_names(cases: list[Case]) -> tuple[Case, ...]:
+    """Number the cases that share a name, because the generated file keeps them in a dict."""
+    seen: Counter[str] = Counter()
+    renamed = []
+    for case in cases:
+        seen[case.name] += 1
+        renamed.append(case if seen[case.name] == 1 else replace(case, name=f"{case.name}-{seen[case.name]}"))
+    return tuple(renamed)

@@ -188,7 +188,11 @@ class Comparison:
     def _liveness(
         self, properties: Sequence[tuple[PropertyResult, Property]], findings: harness.Findings
     ) -> Iterator[Agreement]:
-        """Check all properties that dscheck found to hold in one run, and the others one by one."""
+        """Check all properties that dscheck found to hold in one run, and the others one by one.
+
+        A violation or a tautology in the joint run says nothing about the other properties: TLC stops at the first
+        violation, and versions after 2.15 stop before the search if any one property ranges over an empty set.
+        """
 
         def run(number: int, operators: Sequence[str]) -> Output:
             name = f"Liveness{number}"
@@ -200,13 +204,15 @@ class Comparison:
         joint = run(0, holding) if len(holding) > 1 else None
         for number, (ours, theirs) in enumerate(properties, start=1):
             verdict = _HOLDS if ours.outcome is Outcome.HOLDS else _VIOLATED
-            if verdict == _HOLDS and joint and not joint.message(TEMPORAL_VIOLATION):
+            if verdict == _HOLDS and joint and not (joint.message(TEMPORAL_VIOLATION) or joint.message(TAUTOLOGY)):
                 output = joint
             else:
                 output = run(number, [theirs.operator])
             if output.message(TEMPORAL_VIOLATION):
                 yield _compared(ours.name, verdict, _VIOLATED)
-            elif output.message(TAUTOLOGY):  # a quantifier over an empty set
+            elif output.message(TAUTOLOGY) and verdict == _HOLDS:
+                yield Agreement(ours.name, "skipped", "TLC does not search for a property over an empty set")
+            elif output.message(TAUTOLOGY):
                 yield _compared(ours.name, verdict, _HOLDS)
             else:
                 yield _problem(ours.name, output) or _compared(ours.name, verdict, _HOLDS)

@@ -3,12 +3,12 @@
 import os
 import re
 import shutil
-import subprocess
 import tempfile
 import zipfile
 from pathlib import Path
 
 from dscheck.diagnostics import Complaint
+from dscheck.host.processes import run_dependent
 from dscheck.record import record
 
 JAR_VARIABLE = "TLA2TOOLS_JAR"
@@ -114,18 +114,6 @@ class Tlc:
                 options += ["-fpmem", "0.01"]
             command = [self.java, *jvm, "-cp", str(self.jar), "tlc2.TLC", *options, module.name]
             log = module.with_suffix(".out")
-            timed_out = False
             with log.open("wb") as file:
-                try:
-                    subprocess.run(  # noqa: S603 - no shell is involved, and the user chose the programs
-                        command,
-                        cwd=module.parent,
-                        stdin=subprocess.DEVNULL,
-                        stdout=file,
-                        stderr=file,
-                        timeout=timeout,
-                        check=False,
-                    )
-                except subprocess.TimeoutExpired:
-                    timed_out = True
+                timed_out = not run_dependent(command, module.parent, file, timeout)
         return Output(log.read_text(encoding="utf-8", errors="replace"), timed_out)

@@ -1,10 +1,12 @@
 """`dscheck generate`: the generated file and the error messages."""
 
+import sys
 from pathlib import Path
 
 import pytest
 
 from dscheck.cli.commands import run
+from dscheck.host.terminal import dscheck_command
 
 SPECS = Path(__file__).resolve().parents[2] / "specs"
 LOCK = str(SPECS / "centralized_lock.dsc")
@@ -66,3 +68,99 @@ def test_generation_errors_are_reported(capsys, arguments, told):
     error = capsys.readouterr().err
     assert told in error
     assert "Traceback" not in error
+
+
+PAIR = """protocol Pair
+message Ping
+process Left:
+    var x: 0..2 = 0
+    action tick when x == 0:
+        x = 1
+        send Ping to Right
+    action on_ping when x == 0:
+        x = 2
+process Right:
+    var y: 0..2 = 0
+    action tick when y == 0:
+        y = 1
+    on Ping when y == 0:
+        y = 2
+    on Ping when y == 1:
+        y = 0
+"""
+BEAT = """protocol Beat
+process Node:
+    var awake: bool = false
+    timer beat
+    on start:
+        start beat
+    on timeout beat:
+        start beat
+    action wake when not awake:
+        awake = true
+"""
+
+
+@pytest.fixture
+def generated(tmp_path, monkeypatch, capsys):
+    """Generate tests from the text of a spec, and return the globals of the test file."""
+    monkeypatch.chdir(tmp_path)
+
+    def generate(text, *arguments, name="spec.dsc"):
+        Path(name).write_text(text)
+        found = {"__file__": str(tmp_path / "test_spec.py")}
+        exec(compile(written(capsys, name, *arguments), "test_spec.py", "exec"), found)
+        return found
+
+    return generate
+
+
+def test_equally_named_steps_are_covered_separately(generated):
+    runs = list(generated(PAIR)["RUNS"].values())
+    assert {"Left tick", "Right tick", "Left on_ping"} <= {step for steps in runs for step in steps}
+    assert {"Right tick" in steps for steps in runs if steps[-1].startswith("Right on Ping")} == {True, False}
+
+
+def test_cases_with_the_same_name_are_all_kept(generated):
+    text = PAIR.replace("    on Ping when y == 1:\n        y = 0\n", "")
+    steps = {step for steps in generated(text)["RUNS"].values() for step in steps}
+    assert {"Left on_ping", "Right on Ping from Left"} <= steps
+
+
+def test_a_spec_that_never_settles_is_an_error(generated, capsys):
+    assert list(generated(BEAT, "--settled", "--left-out", "timeout beat")["RUNS"].values()) == [["Node wake"]]
+    assert run(["generate", "spec.dsc", "--settled", "-o", "test_spec.py"]) == 2
+    assert "never end after `on start`" in capsys.readouterr().err
+    assert not Path("test_spec.py").exists()
+    Path("spec.dsc").write_text(BEAT.replace("on start:", "action begin:"))
+    assert run(["generate", "spec.dsc", "--settled"]) == 3
+    assert "never end after `begin`" in capsys.readouterr().err
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows forbids these names")
+@pytest.mark.parametrize("name", [r"C:\Users\a.dsc", 'a"; raise SystemExit; ".dsc', 'a"""\\.dsc', "a\nb{0}.dsc"])
+def test_the_path_of_the_spec_stays_text(generated, name):
+    found = generated(PAIR, name=name)
+    assert found["SPEC"].name == name
+    assert dscheck_command("generate", [name]) in found["__doc__"]
+
+
+class Idle:
+    """An implementation that has every step and shows nothing."""
+
+    def __getattr__(self, name):
+        if name.startswith("on_P"):
+            raise AttributeError(name)
+        return lambda *_, **__: {}
+
+
+@pytest.mark.parametrize("arguments", [(), ("--settled",)])
+@pytest.mark.parametrize(("old", "new"), [("tick when x", "tock when x"), ("tick when x == 0", "tick when x == 2 - 1")])
+def test_a_case_fails_when_the_spec_no_longer_has_its_step(generated, arguments, old, new):
+    found = generated(PAIR, *arguments)
+    steps = next(steps for steps in found["RUNS"].values() if "Left tick" in steps)
+    found["test_run"](Idle(), steps)
+    Path("spec.dsc").write_text(PAIR.replace(old, new))
+    with pytest.raises((AssertionError, pytest.skip.Exception)) as raised:
+        found["test_run"](Idle(), steps)
+    assert "no run of Pair takes `Left tick`" in str(raised.value)

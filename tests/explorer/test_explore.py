@@ -106,6 +106,12 @@ def test_saved_files_refer_to_the_spec_by_a_relative_path(spec, folder, path):
             assert spec.absolute().as_posix() not in text
 
 
+def test_a_view_has_its_status_under_both_keys(lock_spec):
+    with ExplorerServer(lock_spec, Limits()) as server:
+        view = server.execute({"nearest": "true"})
+    assert view["told"] == view["status"] != ""
+
+
 @pytest.mark.parametrize(
     ("path", "host", "status"),
     [

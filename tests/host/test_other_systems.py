@@ -1,6 +1,7 @@
 """The branches of the operating-system layer for other systems, with their system calls mocked."""
 
 import ctypes
+import errno
 import sys
 import tempfile
 from pathlib import Path
@@ -10,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 
 from dscheck.engines.native.toolchain.last_used import load_last_used
-from dscheck.host import macos, memory, terminal
+from dscheck.host import files, macos, memory, terminal
 from dscheck.host.interpreter import deep_recursion
 from dscheck.search.parallel import run_in_parallel
 
@@ -66,3 +67,19 @@ def test_the_last_thread_to_leave_restores_the_recursion_limit():
         first.__exit__(None, None, None)
         assert sys.getrecursionlimit() == original + 100
     assert sys.getrecursionlimit() == original
+
+
+@pytest.mark.parametrize(("problem", "calls"), [(None, ["full"]), (errno.ENOTSUP, ["full", "plain"])])
+def test_macos_flushes_the_cache_of_the_drive(monkeypatch, problem, calls):
+    made = []
+
+    def control(_descriptor, command):
+        made.append(command)
+        if problem:
+            raise OSError(problem, "not supported")
+
+    monkeypatch.setattr(sys, "platform", "darwin")
+    monkeypatch.setitem(sys.modules, "fcntl", SimpleNamespace(fcntl=control, F_FULLFSYNC="full"))
+    monkeypatch.setattr("os.fsync", lambda _: made.append("plain"))
+    files.sync_file(3)
+    assert made == calls

@@ -29,3 +29,33 @@ def test_a_changed_model_invalidates_the_cached_result(pytester, changed):
     run().stdout.fnmatch_lines(["*PASSED (*"])
     (pytester.path / changed).write_text(MODEL.replace("held = value", "held = 3 - value"))
     run().assert_outcomes(failed=1)
+
+
+PYTHON_MODEL = """from cell_offset import OFFSET
+class Cell:
+    held = 0
+    def put(self, value) -> None:
+        self.held = value + OFFSET + 0
+    def get(self):
+        return self.held
+"""
+
+
+@pytest.mark.parametrize(
+    ("changed", "text"),
+    [("cell.py", PYTHON_MODEL.replace("+ 0", "+ 1")), ("cell_offset.py", "OFFSET = 100")],
+    ids=["model", "imported"],
+)
+def test_a_changed_python_model_invalidates_the_cached_result(pytester, changed, text):
+    def run():
+        return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin", "-v")
+
+    folder = pytester.mkdir("runs")
+    (folder / "a.trace.jsonl").write_text(TRACE.replace(',"model":"cell.dsc"', ""))
+    (folder / "a.trace.toml").write_text('model = "cell.py:Cell"')
+    (folder / "cell.py").write_text(PYTHON_MODEL)
+    (folder / "cell_offset.py").write_text("OFFSET = 0")
+    run().assert_outcomes(passed=1)
+    run().stdout.fnmatch_lines(["*PASSED (*"])
+    (folder / changed).write_text(text)
+    run().assert_outcomes(failed=1)

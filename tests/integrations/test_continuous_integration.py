@@ -123,8 +123,35 @@ def test_the_action_takes_arguments_in_several_lines(folder):
 
 def test_the_action_leaves_the_environment_of_the_job_alone():
     assert step("python")["with"]["update-environment"] is False
-    assert "GITHUB_PATH" not in str(ACTION)
     assert "GITHUB_ENV" not in str(ACTION)
+
+
+# Stands in for `python -I -m venv DIR` and for the new environment's pip.
+STAND_IN_PYTHON = """#!/bin/sh
+[ "$3" = venv ] || exit 0
+mkdir "$4/bin"
+cp "$0" "$4/bin/python"
+printf '#!/bin/sh\\necho "$1|$LD_LIBRARY_PATH"\\n' > "$4/bin/dscheck"
+chmod +x "$4/bin/dscheck"
+"""
+
+
+def test_the_action_puts_only_dscheck_on_the_path(folder):
+    python = folder / "bin" / "python-for-dscheck"
+    python.write_text(STAND_IN_PYTHON)
+    python.chmod(0o755)
+    temporary = folder / "it's $temporary"
+    temporary.mkdir()
+    given = environment(
+        folder, DSCHECK_PYTHON=str(python), RUNNER_TEMP=str(temporary), RUNNER_OS="Linux", GITHUB_ACTION_PATH=str(ROOT),
+        GITHUB_OUTPUT=str(folder / "output"), GITHUB_PATH=str(folder / "path"),
+    )  # fmt: skip
+    subprocess.run(["bash", "-eo", "pipefail", "-c", step("install")["run"]], env=given, check=True)
+    (added,) = (folder / "path").read_text().splitlines()
+    assert [file.name for file in Path(added).iterdir()] == ["dscheck"]
+    later = {"PATH": f"{added}:{os.environ['PATH']}"}
+    done = subprocess.run(["bash", "-c", "dscheck 'a b'"], env=later, capture_output=True, text=True, check=True)
+    assert done.stdout == f"a b|{folder}/bin/../lib\n"
 
 
 def test_an_invalid_option_does_not_show_the_previous_report(folder):

@@ -55,7 +55,7 @@ def test_every_setting_is_on_the_page():
 
 
 def test_the_documented_sidecar_is_valid(tmp_path):
-    from dscheck.integrations.pytest_support.expected_trace import _KEYS, expected_of
+    from dscheck.integrations.pytest_support.expected_trace import KEYS, expected_of
 
     (tmp_path / "run.trace.jsonl").write_text('{"format": "dscheck-trace/1"}\n')
     (tmp_path / "run.trace.toml").write_text(blocks("pytest.md", "toml")[0])
@@ -63,4 +63,4 @@ def test_the_documented_sidecar_is_valid(tmp_path):
     assert (expected.outcome, expected.by, expected.line) == ("rejected", "mutual-exclusion", 6)
     assert expected.question.constants == {"N": "3"}
     page = (ROOT / "docs" / "pytest.md").read_text("utf-8")
-    assert not [key for key in _KEYS if not re.search(rf"`{key}`|^{key} = |`{key} = |\[{key}\]", page, re.MULTILINE)]
+    assert not [key for key in KEYS if not re.search(rf"`{key}`|^{key} = |`{key} = |\[{key}\]", page, re.MULTILINE)]

@@ -202,7 +202,7 @@ def test_drive(ticket):
     dscheck.assert_conforms(trace)
     with pytest.raises(Deviation):
         dscheck.drive(Tickets("goes back"), ticket, ["Guest[1] take (n = 1)", "Guest[1] drop"])
-    with pytest.raises(AnotherWay, match=r"`Guest\[1\] drop` is not enabled; the enabled steps are \[Guest\[0\] take"):
+    with pytest.raises(AssertionError, match=r"no run of Ticket takes `Guest\[1\] drop` as step 1; .* Guest\[0\] take"):
         dscheck.drive(Tickets(), ticket, ["Guest[1] drop"])
 
 

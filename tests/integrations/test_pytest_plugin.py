@@ -238,6 +238,7 @@ def test_the_plugin_imports_only_pytest():
         "dscheck.integrations",
         PLUGIN,
         "dscheck.integrations.pytest_support",
+        "dscheck.integrations.pytest_support.selection",
         "dscheck.integrations.pytest_support.hooks",
         "dscheck.integrations.pytest_support.settings",
     }

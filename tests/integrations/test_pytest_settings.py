@@ -61,6 +61,29 @@ def test_only_some_paths(spec, run, pytester):
     run("--collect-only", "-q").stdout.no_fnmatch_line("models*")
 
 
+@pytest.mark.parametrize("entry", ["./models", "models/", "models/../models", "mod*", "ROOT/models", "."])
+def test_equivalent_forms_of_a_path_select_the_same_files(pytester, run, entry):
+    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
+    pytester.makeini(f"[pytest]\ndscheck_paths = {entry.replace('ROOT', pytester.path.as_posix())}")
+    run("--collect-only", "-q").stdout.fnmatch_lines(["models/steps.dsc::all"])
+
+
+@pytest.mark.parametrize("entry", ["modles", "models/*.dcs", "empty", "models/steps"])
+def test_a_path_that_matches_nothing_is_a_usage_error(pytester, run, entry):
+    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
+    pytester.mkdir("empty")
+    pytester.makeini(f"[pytest]\ndscheck_paths = models {entry}")
+    result = run()
+    assert result.ret == pytest.ExitCode.USAGE_ERROR
+    assert f"`{entry}` matches no spec or trace" in result.stderr.str()
+
+
+def test_a_path_that_pytest_does_not_search_is_named(pytester, run):
+    (pytester.mkdir("build") / "steps.dsc").write_text(VACUOUS)
+    pytester.makeini("[pytest]\ndscheck_paths = build")
+    run().stdout.fnmatch_lines(["dscheck: `build` of dscheck_paths was not checked: *"])
+
+
 def test_strict(pytester, run):
     (pytester.path / "steps.dsc").write_text(VACUOUS)
     run("-p", "no:cacheprovider").assert_outcomes(passed=2)

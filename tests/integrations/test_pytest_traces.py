@@ -186,20 +186,57 @@ SPANS = """{"resourceSpans": [{"resource": {"attributes": [{"key": "service.name
 "kind": 2, "startTimeUnixNano": "1544712660000000000", "endTimeUnixNano": "1544712661000000000"}]}]}]}"""
 
 
-def test_files_of_other_tools_are_left_alone(run, pytester):
+def test_files_of_other_tools_are_skipped_and_counted(run, pytester):
     for name, content in {
         "http.trace.jsonl": b'{"type": "context-options", "version": 8}\n',
-        "half.trace.jsonl": b'{"type": "context-opti',
-        "empty.trace.jsonl": b"",
-        "binary.trace.jsonl": bytes(range(256)) * 1000,
-        "compressed.trace.jsonl.gz": gzip.compress(b"\0" * 9_000_000),
-        "damaged.trace.jsonl.gz": b"\x1f\x8b\x08 and no more of it",
         "telemetry.trace.toml": b'[exporter]\nendpoint = "localhost"\n',
-        "damaged.trace.toml": b"\xff\xfe[",
         "package.dsc": b"Format: 3.0 (quilt)\n",
     }.items():
         (pytester.path / name).write_bytes(content)
-    assert run("--collect-only").ret == pytest.ExitCode.NO_TESTS_COLLECTED
+    result = run("--collect-only")
+    assert result.ret == pytest.ExitCode.NO_TESTS_COLLECTED
+    result.stdout.fnmatch_lines(["dscheck: 3 files of other tools were skipped: http.trace.jsonl, package.dsc, *"])
+
+
+HEADER = '{"format": "dscheck-trace/1", "expect": "rejected"}\n'
+EXCHANGE = '{"node": "a", "kind": "send", "msg": "m"}\n{"node": "b", "kind": "recv", "msg": "m"}\n'
+LEADER = '{"level": "info", "msg": "elected", "node_id": "%s", "role": "leader", "term": 1}\n'
+WRITE = '{"type": "%s", "process": 0, "f": "write", "value": 1}\n'
+NEVER_GREEN = {
+    "half.trace.jsonl": b'{"type": "context-opti',
+    "empty.trace.jsonl": b"",
+    "binary.trace.jsonl": bytes(range(256)) * 10,
+    "damaged.trace.jsonl.gz": b"\x1f\x8b\x08 and no more of it",
+    "unreadable.trace.toml": b"\xff\xfe[",
+    "misspelled_key.trace.toml": b'trase = "n1.log"\n',
+    "misspelled_node.trace.jsonl": EXCHANGE.replace("node", "nod").encode(),
+    "misspelled_expect.trace.jsonl": (HEADER.replace("expect", "expekt") + EXCHANGE).encode(),
+    "two_leaders.trace.jsonl": (LEADER % "a" + LEADER % "b").encode(),
+    "torn_history.trace.jsonl": (WRITE % "invoke" + '{"type": "o\n' + WRITE % "ok").encode(),
+    "byte_order_mark.trace.jsonl": (HEADER + EXCHANGE).encode("utf-8-sig"),
+    "utf_16.trace.jsonl": (HEADER + EXCHANGE).encode("utf-16"),
+    "blank_line.trace.jsonl": ("\n" + HEADER + EXCHANGE).encode(),
+    "gzip_without_suffix.trace.jsonl": gzip.compress((HEADER + EXCHANGE).encode()),
+    "array.trace.jsonl": ("[" + ",".join((HEADER + EXCHANGE).splitlines()) + "]").encode(),
+    "later_header.trace.jsonl": ('{"format": "dscheck-trace/1"}\n' + EXCHANGE + HEADER + EXCHANGE).encode(),
+    "misspelled.dsc": b"protocl Door\n",
+}
+
+
+def test_damaged_and_unusual_files_fail_instead_of_passing_or_being_skipped(run, pytester):
+    for name, content in NEVER_GREEN.items():
+        (pytester.path / name).write_bytes(content)
+    result = run("--continue-on-collection-errors")
+    failing = {line.split()[1].partition("::")[0] for line in result.outlines if line.startswith(("FAILED", "ERROR "))}
+    assert failing == NEVER_GREEN.keys()
+    result.stdout.no_fnmatch_line("*Traceback*")
+    result.stdout.no_fnmatch_line("E  *")
+
+
+def test_a_sidecar_beside_a_trace_cannot_name_other_files(run, pytester):
+    (pytester.path / "run.trace.jsonl").write_text(EXCHANGE)
+    (pytester.path / "run.trace.toml").write_text('trace = "other.log"\n')
+    run().stdout.fnmatch_lines(["*run.trace.toml belongs to run.trace.jsonl, so `trace` cannot name other files*"])
 
 
 def test_uncheckable_spans_are_skipped(run, pytester):

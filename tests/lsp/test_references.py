@@ -90,3 +90,16 @@ def test_every_declared_name_can_be_renamed(path):
     for symbol in (each for outer in document.parsed.outline for each in (outer, *outer.inner)):
         if symbol.name.isidentifier() and symbol.name != "final":
             assert symbol.named in rename_spans(document, name_at(document.parsed, symbol.named.start), "other_name")
+
+
+def test_a_rename_of_a_name_that_a_scenario_binds_is_refused():
+    text = """protocol Till
+process Till:
+    var cash: 0..2 = 0
+    action pay(amount in 1..2): cash = amount
+scenario small:
+    refused Till pay (amount = 2)
+"""
+    document = analyse_document(SourceFile("x.dsc", text))
+    with pytest.raises(Complaint, match="the scenario in line"):
+        rename_spans(document, name_at(document.parsed, text.index("amount")), "coins")

@@ -1,5 +1,6 @@
 """End-to-end tests of the language server."""
 
+import json
 import subprocess
 import sys
 
@@ -214,3 +215,14 @@ def test_without_pygls_it_says_what_to_install():
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
     assert done.returncode == 2
     assert "pip install 'dscheck[lsp]'" in done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("methods", "code"), [(["shutdown", "exit"], 0), (["exit"], 1)])
+def test_exit_without_shutdown_has_exit_code_1(methods, code):
+    messages = [{"id": 0, "method": "initialize", "params": {"processId": None, "capabilities": {}}}]
+    messages += [{"method": method} | ({"id": 1} if method == "shutdown" else {}) for method in methods]
+    bodies = [json.dumps({"jsonrpc": "2.0", **message}) for message in messages]
+    stream = "".join(f"Content-Length: {len(body)}\r\n\r\n{body}" for body in bodies).encode()
+    done = subprocess.run([sys.executable, "-m", "dscheck", "lsp"], input=stream, capture_output=True, check=False)
+    assert done.returncode == code

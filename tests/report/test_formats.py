@@ -237,7 +237,17 @@ def test_sarif_is_what_the_standard_demands(name, samples):
     assert bool([each for each in run["results"] if each["level"] == "error"]) == (samples[name].exit_code() in {1, 2})
 
 
-@pytest.mark.parametrize(("path", "uri"), [(r"C:\my specs\a.dsc", "file:///C:/my%20specs/a.dsc"), ("ab:c", "ab%3Ac")])
+@pytest.mark.parametrize(
+    ("path", "uri"),
+    [
+        (r"C:\my specs\a.dsc", "file:///C:/my%20specs/a.dsc"),
+        ("ab:c", "ab%3Ac"),
+        ("/my specs/a.dsc", "file:///my%20specs/a.dsc"),
+        (r"\\server\share\a.dsc", "file://server/share/a.dsc"),
+        (r"specs\a.dsc", "specs/a.dsc"),
+        ("caf\udce9.dsc", "caf%E9.dsc"),
+    ],
+)
 def test_sarif_escapes_braces_and_paths(path, uri, samples):
     (file,) = samples["unknown"].files
     file = replace(file, path=path, checks=tuple(replace(check, reason="taken = {0}") for check in file.checks))

@@ -1,6 +1,8 @@
 """Diagrams of accepted traces, and the size of diagrams of long runs and histories."""
 
 import json
+import sys
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -10,6 +12,8 @@ from dscheck.cli.commands import run
 from dscheck.report.diagrams.layout import SIZE, layout_of
 from dscheck.report.diagrams.mermaid import picture_as_mermaid
 from dscheck.report.diagrams.picture import Figure
+from dscheck.report.exports.shiviz import vector_clocks
+from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from tests.support.seeded_logs import LOGS, VECTORS, calls
 
@@ -82,3 +86,28 @@ def test_starts_and_byzantine_sends_stand_above_what_they_cause_and_what_waits_i
     text = picture_as_mermaid(Figure("", "", diagram, {}, ()))
     assert text.count("Wait") == 1
     assert text.rindex("on start") < text.index("Byzantine send") < text.index("Say (Byzantine)")
+
+
+def rally(steps):
+    events = tuple(DiagramEvent("on M", number % 3, "receive", state=number + 1) for number in range(steps))
+    return Diagram("rally", ("P", "Q", "R"), events, tuple(Arrow("M", start, start + 1) for start in range(steps - 1)))
+
+
+@pytest.mark.parametrize("draw", [layout_of, diagram_as_text, vector_clocks])
+def test_the_work_of_drawing_grows_linearly(draw):
+    def executed_lines(diagram):
+        lines = count()
+
+        def trace(*_):
+            next(lines)
+            return trace
+
+        previous = sys.gettrace()
+        sys.settrace(trace)
+        try:
+            draw(diagram)
+        finally:
+            sys.settrace(previous)
+        return next(lines)
+
+    assert executed_lines(rally(120)) < 4.4 * executed_lines(rally(30))

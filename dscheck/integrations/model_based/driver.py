@@ -5,7 +5,6 @@ with the steps and observations so far. The implementation deviates from the spe
 """
 
 import os
-import shlex
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from copy import deepcopy
@@ -13,8 +12,10 @@ from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any, Self
 
+from dscheck.host.terminal import dscheck_command
 from dscheck.integrations.model_based.awaiting import AdapterLoop
 from dscheck.integrations.model_based.roles import Roles, roles_of
+from dscheck.integrations.model_based.stale_runs import is_spontaneous, require_run_of_spec
 from dscheck.model.layout import State
 from dscheck.options import setting_texts
 from dscheck.results.counterexample import Counterexample, upgrade_label
@@ -297,7 +298,7 @@ class Driver:
             if self._save_to is not None:
                 save_trace(self.trace, self._save_to)
                 if not any("dscheck verify" in note for note in getattr(error, "__notes__", ())):
-                    error.add_note(f"next  dscheck verify {shlex.quote(str(self._save_to))}")
+                    error.add_note(f"next  {dscheck_command('verify', [self._save_to])}")
             raise
 
 
@@ -331,7 +332,8 @@ def drive(
         The trace of steps and observations.
 
     Raises:
-        AssertionError: the spec does not allow an observation, or a property is violated.
+        AssertionError: the spec does not allow an observation or has no run with these steps, or a property is
+            violated.
         AnotherWay: a step is not enabled, or a counterexample to an invariant or step property was not reproduced,
             because spontaneous steps took a different path.
     """
@@ -350,8 +352,11 @@ def drive(
                 break
             label = next((label for label in driver.enabled() if label.text == text), None)
             if label is None:
-                if _is_spontaneous(text, roles):
+                if is_spontaneous(runs, roles, text):
                     continue
+                texts = [upgrade_label(step) for step in labels[: len(labels) - ends_in_failure]]
+                # Only with explicit spontaneous steps is a run known to be meant for a quiescent implementation.
+                require_run_of_spec(runs, roles, texts, settled=settled and spontaneous is not None)
                 raise AnotherWay(f"`{text}` is not enabled; the enabled steps are {driver.enabled()}")
             driver.do(label)
             for name in runs.properties:
@@ -393,12 +398,6 @@ def _after(events: Iterable[Event]) -> str:
             shown = f" ({arguments})" if arguments else ""
             lines.append(f"  {len(lines) + 1}  {event.node} {event.action}{shown}")
     return "\n".join(("\nafter", *lines)) if lines else ""
-
-
-def _is_spontaneous(text: str, roles: Roles) -> bool:
-    """Return whether a label, of the form `PROCESS RULE …`, names a spontaneous step."""
-    _, _, rest = text.partition(" ")
-    return any(rest == name or rest.startswith((f"{name} ", f"{name}(")) for name in roles.spontaneous)
 
 
 def _can_be_driven(label: Label, names: Iterable[str]) -> bool:

@@ -9,20 +9,26 @@ Other keys are options of `dscheck verify`. A sidecar may name a trace in anothe
 all files of one run: `trace = ["n1.log", "n2.log"]`, `trace = "n*.log"`.
 """
 
-import gzip
 import json
-import re
 import tomllib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from dscheck.host.terminal import shell_command
+from dscheck.host.terminal import dscheck_command
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
+from dscheck.spelling import closest
 from dscheck.traces.durations import in_unit
+from dscheck.traces.errors import TraceError
+from dscheck.traces.event import Place, TraceHeader
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.formats.header_fields import resolve_spec_path
+from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
+from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
@@ -35,10 +41,9 @@ _DURATIONS = ("skew", "delay_min", "delay_max", "lease")
 _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
 _TABLES = ("set", "nodes", "words")
-_KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
-_KEY = re.compile(rf"^\s*(?:\[\s*)?(?:{'|'.join(_KEYS)})\s*[]=]", re.MULTILINE)
-_MAX_HEADER_LENGTH = 1 << 22  # In characters.
-_HEADER_KEYS = ("expect", "by", "line", "hidden", "ignored")  # The trace reader handles the other header keys.
+KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
+_EXPECTATION = ("expect", "by", "line")
+_HEADER_KEYS = (*_EXPECTATION, "hidden", "ignored")  # The trace reader handles the other header keys.
 
 
 class WrongSidecar(Exception):
@@ -68,9 +73,9 @@ class ExpectedTrace:
     command: str
 
 
-def has_sidecar_key(text: str) -> bool:
-    """Return whether the text has a sidecar key. It is not parsed, so a sidecar with a syntax error is recognized."""
-    return _KEY.search(text) is not None
+def sidecar_of(trace: Path) -> Path:
+    """Return the path that the sidecar of `NAME.trace.jsonl` has, if there is one."""
+    return trace.with_name(trace.name.removesuffix(".gz").removesuffix(RECORDED[0]) + SIDECAR)
 
 
 def expected_of(path: Path, shown: Path, timeout: float | None = None) -> ExpectedTrace:
@@ -94,12 +99,15 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
         names = [table["trace"]] if isinstance(table["trace"], str) else table["trace"]
         traces = tuple(file for name in names for file in _files_called(name, shown))
     else:
-        stem = next(path.name.removesuffix(end) for end in RECORDED if path.name.endswith(end))
-        sidecar = path.with_name(stem + SIDECAR)
+        sidecar = sidecar_of(path)
         traces = (shown,)
-        table = _of_header(path, shown)
+        table = _of_header(shown)
         if sidecar.is_file():
             table = {**table, **_sidecar(sidecar, shown.with_name(sidecar.name))}
+        if table.get("trace", path.name) not in (path.name, [path.name]):
+            raise WrongSidecar(
+                f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
+            )
     return _expected(traces, sidecar, shown, table, timeout)
 
 
@@ -123,6 +131,8 @@ def _expected(
         raise WrongSidecar(f'{shown}: `by` and `line` say what rejects the trace, so they need `expect = "rejected"`')
     spec = None if "spec" not in table else str(shown.parent / table["spec"])
     mapping = None if "mapping" not in table else shown.parent / table["mapping"]
+    if "model" in table:
+        table = {**table, "model": _model_beside(shown, table["model"])}
     numbers: dict[str, Any] = {name: table.get(name) for name in _NUMBERS if name != "line"}
     times = TimeDefaults(table.get("time_zone"), table.get("year"), table.get("time_unit"))
     if problem := times.problem():
@@ -131,7 +141,7 @@ def _expected(
         checks=tuple(table.get("checks", ())),
         format=table.get("format"),
         reading=ReadOptions(
-            mapping=None if mapping is None else mapping.read_text("utf-8"),
+            mapping=None if mapping is None else mapping.read_text("utf-8-sig"),
             mapping_file=str(mapping or "mapping"),
             merge=len(traces) > 1 or None,
             times=times,
@@ -158,13 +168,19 @@ def _expected(
         table.get("by", ""),
         table.get("line", 0),
         files,
-        shell_command(["dscheck", "verify", *map(str, traces), *together, *_options(table, spec, mapping)]),
+        dscheck_command("verify", traces, *together, *_options(table, spec, mapping)),
     )
+
+
+def _model_beside(shown: Path, model: str) -> str:
+    """Resolve the file of `FILE.dsc` or `FILE.py:CLASS` relative to the sidecar if it exists there."""
+    file, colon, name = model.rpartition(":") if ".py:" in model else (model, "", "")
+    return resolve_spec_path(str(shown), file) + colon + name if file.endswith((".py", ".dsc")) else model
 
 
 def _sidecar(path: Path, shown: Path) -> dict[str, Any]:
     try:
-        table = tomllib.loads(path.read_text("utf-8"))
+        table = tomllib.loads(path.read_text("utf-8-sig"))
     except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
         raise WrongSidecar(f"{shown} is not valid TOML: {error}") from None
     return _checked(table, shown)
@@ -173,8 +189,8 @@ def _sidecar(path: Path, shown: Path) -> dict[str, Any]:
 def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
     """Return the table after validating its keys and value types."""
     for name, value in table.items():
-        if name not in _KEYS:
-            raise WrongSidecar(f"{shown}: there is no key `{name}`; the keys are {', '.join(_KEYS)}")
+        if name not in KEYS:
+            raise WrongSidecar(f"{shown}: there is no key `{name}`; the keys are {', '.join(KEYS)}")
         if name in _DURATIONS and isinstance(value, str):
             _check_duration(name, value, shown)
             continue
@@ -199,17 +215,31 @@ def _check_duration(name: str, text: str, shown: Path) -> None:
         raise WrongSidecar(f"{shown}: `{name}` is invalid: {error}") from None
 
 
-def _of_header(path: Path, shown: Path) -> dict[str, Any]:
-    """Read the expectation from the trace's first line. A malformed trace is left for the reader to report."""
-    opened = gzip.open if path.name.endswith(".gz") else open
-    with opened(path, "rt", encoding="utf-8") as file:
-        try:
-            header = json.loads(file.readline(_MAX_HEADER_LENGTH))
-        except (ValueError, RecursionError, EOFError, gzip.BadGzipFile):
-            return {}
-    if not isinstance(header, dict) or "format" not in header:
-        return {}
-    return _checked({name: header[name] for name in _HEADER_KEYS if name in header}, shown)
+def _of_header(shown: Path) -> dict[str, Any]:
+    """Read the expectation from the trace's first header. A later header may only repeat it."""
+    headers = [header.other for header in _headers_in(str(shown))]
+    for fields in headers:
+        wanted = _EXPECTATION[1:] if "expect" in fields else _EXPECTATION[:1]
+        for name in fields:
+            if name not in _EXPECTATION and (near := closest(name.lower(), wanted, 0.75)):
+                raise WrongSidecar(f"{shown}: the header has the key `{name}`; did you mean `{near}`?")
+        if any(name in fields and fields[name] != headers[0].get(name) for name in _EXPECTATION):
+            raise WrongSidecar(f"{shown}: its executions have different expectations; put them in separate files")
+    return _checked({name: fields[name] for fields in headers[:1] for name in _HEADER_KEYS if name in fields}, shown)
+
+
+def _headers_in(file: str) -> Iterator[TraceHeader]:
+    """Yield the headers of a trace without building its events. Damage is left for the check to report."""
+    with suppress(TraceError):
+        source = open_source(file)
+        records: Iterable[tuple[int, dict[str, Any] | None]]
+        if starts_array_of_objects(source.head):
+            records = objects_in_array(source.text(), file)
+        else:
+            records = ((number, object_or_none(line)) for number, line in source.lines("replace") if "format" in line)
+        for number, fields in records:
+            if fields and "format" in fields and (header := json_lines.header_in(fields, Place(file, number))):
+                yield header
 
 
 def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | None) -> Iterable[str]:
@@ -247,6 +277,8 @@ def difference(expected: ExpectedTrace, report: TraceReport) -> str:
     if report.errors:
         first = report.errors[0]
         return f"{first.file}{f':{first.line}' if first.line else ''}: {first.message}"
+    if not report.traces:
+        return "no execution was found"
     return next((mismatch for trace in report.traces if (mismatch := _of_trace(expected, trace))), "")
 
 

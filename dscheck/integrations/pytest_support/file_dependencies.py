@@ -35,6 +35,22 @@ def record_reads(folder: Path) -> Iterator[Digests]:
         digests[path] = _digest(path)
 
 
+def record_loaded_modules() -> None:
+    """Add the files of all loaded modules to the current recording, except the standard library and dscheck itself.
+
+    A Python model may use any module, and one that was imported earlier is not opened again.
+    """
+    digests = _recording.get()
+    if digests is None:
+        return
+    with _recording_into(None):
+        for name, module in list(sys.modules.items()):
+            file = getattr(module, "__dict__", {}).get("__file__")  # `getattr` would load a lazy module.
+            package = name.partition(".")[0]
+            if isinstance(file, str) and package != "dscheck" and package not in sys.stdlib_module_names:
+                digests.setdefault(file, _digest(file))
+
+
 def are_unchanged(digests: Mapping[str, str | None]) -> bool:
     """Return whether every recorded path still has the same contents, or is still missing."""
     return all(_digest(path) == digest for path, digest in digests.items())
@@ -67,7 +83,7 @@ def _on_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
 
 
 def _is_input(path: str) -> bool:
-    """Exclude kernel statistics and imported modules."""
+    """Exclude kernel statistics and imported modules, which `record_loaded_modules` adds where they matter."""
     return not path.startswith(("/proc/", "/sys/")) and not path.endswith(tuple(all_suffixes()))
 
 

@@ -6,11 +6,11 @@ Every pytest run in an environment that has dscheck loads this module, so the ch
 from __future__ import annotations
 
 import warnings
-from fnmatch import fnmatch
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from dscheck.integrations.pytest_support.selection import SELECTION, SPEC_SUFFIX, SUFFIXES, Selection
 from dscheck.integrations.pytest_support.settings import RESULT_CACHE, add_settings, marks_in, validate_settings
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from dscheck.results.verdict import Report
     from dscheck.traces.recorder import TraceRecorder
 
-TRACE_SUFFIXES = (".trace.jsonl", ".trace.jsonl.gz", ".trace.toml")
+_NOTICES = pytest.StashKey["list[str]"]()
 CACHED_AT = "dscheck_known_since"
 
 
@@ -32,37 +32,56 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     """Validate the settings and register the markers before collection starts."""
     validate_settings(config)
+    config.stash[SELECTION] = Selection(config.rootpath, config.getini("dscheck_paths"))
     config.addinivalue_line("markers", "dscheck: a check of a spec, or a recorded trace; `-m dscheck` selects them")
     for name in dict.fromkeys(name for name, _ in marks_in(config)):
         config.addinivalue_line("markers", f"{name}: given by the setting dscheck_marks")
 
 
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Refuse an entry of `dscheck_paths` that matches nothing."""
+    session.config.stash[SELECTION].require_matches()
+
+
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.File | None:
-    """Collect specs and traces, skipping other tools' files that have the same extensions."""
-    if file_path.suffix == ".dsc":
+    """Collect specs and traces, and count other tools' files that have the same extensions."""
+    selection = parent.config.stash[SELECTION]
+    if not file_path.name.endswith(SUFFIXES) or not selection.includes(file_path):
+        return None
+    if file_path.name.endswith(SPEC_SUFFIX):
         from dscheck.inputs import is_spec_file
 
-        if _is_wanted(file_path, parent.config) and is_spec_file(file_path):
+        if is_spec_file(file_path):
             from dscheck.integrations.pytest_support.spec_items import SpecFile
 
             return SpecFile.from_parent(parent, path=file_path)
-    elif file_path.name.endswith(TRACE_SUFFIXES) and _is_wanted(file_path, parent.config):
-        from dscheck.integrations.pytest_support.trace_detection import is_test
+    else:
+        from dscheck.integrations.pytest_support.trace_detection import is_another_tools, is_read_with_trace
 
-        if is_test(file_path):
+        if is_read_with_trace(file_path):
+            return None
+        if not is_another_tools(file_path):
             from dscheck.integrations.pytest_support.trace_items import TraceFile
 
             return TraceFile.from_parent(parent, path=file_path)
+    selection.skip(file_path)
     return None
 
 
-def _is_wanted(path: Path, config: pytest.Config) -> bool:
-    """Return whether the `dscheck_paths` setting includes the file."""
-    patterns = config.getini("dscheck_paths")
-    if not patterns or not path.is_relative_to(config.rootpath):
-        return not patterns
-    name = path.relative_to(config.rootpath).as_posix()
-    return any(fnmatch(name, pattern) or name.startswith(f"{pattern.rstrip('/')}/") for pattern in patterns)
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Keep the notices about uncollected files for the summary, which under xdist another process prints."""
+    config = session.config
+    is_whole_project = not config.option.file_or_dir and config.invocation_params.dir == config.rootpath
+    config.stash[_NOTICES] = config.stash[SELECTION].notices(is_whole_project=is_whole_project)
+    if hasattr(config, "workeroutput"):
+        config.workeroutput["dscheck_notices"] = config.stash[_NOTICES]
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node: Any) -> None:
+    """Take over the notices of an xdist worker. All workers collect the same files."""
+    if notices := getattr(node, "workeroutput", {}).get("dscheck_notices"):
+        node.config.stash[_NOTICES] = notices
 
 
 def pytest_report_teststatus(report: pytest.TestReport | pytest.CollectReport) -> tuple[str, str, str] | None:
@@ -74,7 +93,9 @@ def pytest_report_teststatus(report: pytest.TestReport | pytest.CollectReport) -
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Print how many results came from the cache."""
+    """Print what was not collected, and how many results came from the cache."""
+    for notice in terminalreporter.config.stash.get(_NOTICES, []):
+        terminalreporter.write_line(f"dscheck: {notice}")
     cached = sum(_cached_at(report) is not None for report in terminalreporter.getreports("passed"))
     if cached:
         verdicts = "1 passing result was" if cached == 1 else f"{cached:,} passing results were"
@@ -141,9 +162,11 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     if call.when == "call" and report.failed and _RECORDED in item.stash:
         recorder, folders = item.stash[_RECORDED]
         if recorder.trace.events:
+            from dscheck.host.terminal import dscheck_command
+
             path = folders.mktemp("recorded") / "recorded.jsonl"
             recorder.save(path)
-            report.sections.append(("recorded by dscheck", f"dscheck verify {path}"))
+            report.sections.append(("recorded by dscheck", dscheck_command("verify", [path])))
 
 
 @pytest.fixture

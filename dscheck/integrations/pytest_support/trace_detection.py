@@ -1,61 +1,70 @@
-"""Detection of dscheck traces among `.trace.jsonl` and `.trace.toml` files, which other tools also produce.
+"""Recognition of other tools' `.trace.jsonl` and `.trace.toml` files.
 
-An unreadable file is treated as a dscheck trace, so that it is reported instead of silently skipped.
+A damaged, empty or unreadable file is not recognisably another tool's, so it is reported instead of skipped.
 """
 
-import zlib
+import tomllib
 from pathlib import Path
+from typing import Any
 
-from dscheck.integrations.pytest_support.expected_trace import RECORDED, SIDECAR, has_sidecar_key
-from dscheck.traces.formats.readers import READERS, json_lines
+from dscheck.integrations.pytest_support.expected_trace import KEYS, RECORDED, SIDECAR, sidecar_of
+from dscheck.spelling import closest
+from dscheck.traces.errors import TraceError
+from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.formats.readers import READERS, choose, jaeger, otlp, read_source
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import open_source
+from dscheck.traces.verdict import TraceReport
 
-_FORMAT = json_lines.FORMAT.partition("/")[0]
-_MAX_HEADER_BYTES = 1 << 22  # Bytes to read; a header can hold the initial values of many variables.
-_SAMPLE_BYTES = 1 << 16  # Bytes that suffice to recognize any other content.
-_GZIP = b"\x1f\x8b"
-
-
-def is_test(path: Path) -> bool:
-    """Return whether to collect the file: it is a trace, or the sidecar of a trace in another format."""
-    if path.name.endswith(SIDECAR):
-        return not _is_read_with_another(path) and _is_sidecar(path)
-    if is_ours(path):
-        return True
-    head = _head(path)
-    return any(reader.looks_like(head, path.name) for reader in READERS)
+_SIMILARITY = 0.75  # A key that is this close to one of ours counts as misspelled.
+_NO_EVENTS = "no line was recognized"
 
 
-def is_ours(path: Path) -> bool:
-    """Return whether the file has a sidecar or is in dscheck's native format, even if it is damaged."""
-    stem = path.name.removesuffix(".gz").removesuffix(RECORDED[0])
-    if path.name.endswith(SIDECAR) or _is_sidecar(path.with_name(stem + SIDECAR)):
-        return True
-    head = _head(path)
-    return _FORMAT in head or json_lines.looks_like(head, path.name) is not None
-
-
-def _is_read_with_another(path: Path) -> bool:
+def is_read_with_trace(path: Path) -> bool:
+    """Return whether the file is the sidecar of a trace that is collected under its own name."""
     stem = path.name.removesuffix(SIDECAR)
-    return any(path.with_name(stem + end).is_file() for end in RECORDED)
+    return path.name.endswith(SIDECAR) and any(path.with_name(stem + end).is_file() for end in RECORDED)
 
 
-def _is_sidecar(path: Path) -> bool:
-    """Return whether the file exists and contains a sidecar key."""
-    return path.is_file() and has_sidecar_key(_head(path))
+def is_another_tools(path: Path) -> bool:
+    """Return whether the file is intact and has nothing that dscheck would read."""
+    if path.name.endswith(SIDECAR):
+        return _is_other_toml(path)
+    sidecar = sidecar_of(path)
+    return (not sidecar.exists() or _is_other_toml(sidecar)) and _is_other_json(str(path))
 
 
-def _head(path: Path) -> str:
-    """Return the start of the file, including a whole JSON header line. Corrupt gzip data gives an empty string."""
+def is_plain_telemetry(path: Path, report: TraceReport) -> bool:
+    """Return whether the file holds intact spans to which no check applies, and no sidecar asks for a check."""
+    are_spans = all(trace.format in (otlp.NAME, jaeger.NAME) and not trace.answered for trace in report.traces)
+    return are_spans and not (report.errors or path.name.endswith(SIDECAR) or sidecar_of(path).exists())
+
+
+def _is_other_toml(path: Path) -> bool:
     try:
-        with path.open("rb") as file:
-            data = file.read(_MAX_HEADER_BYTES)
-    except OSError:
-        return _FORMAT
-    if data.startswith(_GZIP):
-        try:
-            data = zlib.decompressobj(wbits=31).decompress(data, _MAX_HEADER_BYTES)
-        except zlib.error:
-            return ""
-    data = data.replace(b"\0", b"")  # This leaves the ASCII characters of UTF-16 text.
-    first_line = data.find(b"\n") + 1 if data.startswith(b"{") else 0
-    return data[: max(_SAMPLE_BYTES, first_line)].decode("utf-8-sig", "replace")
+        table = tomllib.loads(path.read_text("utf-8-sig"))
+    except (OSError, ValueError):
+        return False
+    return bool(table) and not any(closest(key.lower(), KEYS, _SIMILARITY) for key in table)
+
+
+def _is_other_json(path: str) -> bool:
+    """Whether every line is a JSON object, in none of our formats, and `verify` finds no event among them."""
+    try:
+        source = open_source(path)
+        choose(source)
+        if any(reader.looks_like(source.head, path) for reader in READERS):
+            return False
+        for _, line in source.lines():
+            record = object_or_none(line) if line.strip() else {}
+            if record is None or _resembles_event(record):
+                return False
+        read_source(open_source(path), None, ReadOptions(unmatched="skip"))
+    except TraceError as error:
+        return error.message.startswith(_NO_EVENTS)  # Any other error means that the reader got further.
+    return False
+
+
+def _resembles_event(record: dict[str, Any]) -> bool:
+    """Whether a record is a native event, although its `node` may be missing or misspelled."""
+    return "node" in record or record.get("kind") in ("send", "recv", "invoke")

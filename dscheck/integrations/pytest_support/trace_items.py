@@ -12,8 +12,9 @@ from dscheck.integrations.pytest_support.expected_trace import (
     difference,
     expected_of,
 )
+from dscheck.integrations.pytest_support.file_dependencies import record_loaded_modules
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
-from dscheck.integrations.pytest_support.trace_detection import is_ours
+from dscheck.integrations.pytest_support.trace_detection import is_plain_telemetry
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.source import contents_with_references
 from dscheck.traces.checks import WrongQuestion
@@ -63,11 +64,13 @@ class TraceItem(CheckItem):
             report = trace_answers.verify(map(str, self.expected.traces), self.expected.question)
         except WrongQuestion as error:
             raise NotMet(f"{error}\n{error.help}".rstrip()) from None
+        if ".py:" in (self.expected.question.model or ""):
+            record_loaded_modules()
         if report.interrupted:
             raise KeyboardInterrupt
         mismatch = difference(self.expected, report)
-        if mismatch and not any(trace.answered for trace in report.traces) and not is_ours(self.path):
-            pytest.skip(f"probably another tool's file: {mismatch}")
+        if mismatch and is_plain_telemetry(self.path, report):
+            pytest.skip("another tool's spans, to which no check applies")
         if mismatch:
             raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {self.expected.command}")
         events = sum(trace.events for trace in report.traces)

@@ -7,7 +7,7 @@ from dscheck.record import record
 from dscheck.report.diagrams.geometry import Box, Point
 from dscheck.report.diagrams.text_measure import text_width, wrapped
 from dscheck.report.text.columns import printable
-from dscheck.results.spacetime import Diagram
+from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 
 _OFFSET = 11.0  # Distance from the centre of the dot, in pixels.
 _RING_OFFSET = 15.0
@@ -36,11 +36,11 @@ class Label:
     box: Box
 
 
-def event_lines(diagram: Diagram, index: int, size: float, max_width: float) -> list[LabelLine]:
-    """Return the label lines of an event: its name, timestamps and annotations. Both sizes are in pixels."""
-    event = diagram.events[index]
-    clocks = {tuple(event.values) for event in diagram.events}
-    named = len(clocks) > 1
+def event_lines(event: DiagramEvent, size: float, max_width: float, *, named: bool) -> list[LabelLine]:
+    """Return the label lines of an event: its name, timestamps and annotations. Both sizes are in pixels.
+
+    With `named`, each timestamp has the name of its clock.
+    """
     right = [_value(name, text, named=named) for name, text in event.values.items() if name not in event.wrong]
     wrong = [_value(name, event.values[name], named=True) for name in event.wrong if name in event.values]
     beside = "\N{NO-BREAK SPACE}\N{NO-BREAK SPACE} ".join([printable(event.name), *right])
@@ -69,14 +69,14 @@ def _lines(texts: Sequence[str], role: LineRole, size: float) -> list[LabelLine]
     return [LabelLine(text, role, text_width(text, size) * (1.0 if role == "value" else 1.08)) for text in texts]
 
 
-def side_of(diagram: Diagram, index: int, stubs: Mapping[int, int]) -> Side:
+def side_of(diagram: Diagram, index: int, arrows: Sequence[tuple[int, Arrow]], stubs: Mapping[int, int]) -> Side:
     """Choose a side of the dot that is free of arrows. Messages arrive from above and leave downwards.
 
-    `stubs` gives the direction of each arrow that is drawn as a stub.
+    `arrows` are those of the event, with their indices. `stubs` gives the direction of each stub.
     """
     lane = diagram.events[index].lane
     from_left = from_right = to_left = to_right = False
-    for number, arrow in enumerate(diagram.arrows):
+    for number, arrow in arrows:
         if arrow.start == index:
             end = diagram.events[arrow.end].lane if arrow.end is not None else arrow.to
             if number in stubs:

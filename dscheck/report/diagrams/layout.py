@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from dscheck.record import record
 from dscheck.report.diagrams.density import MAX_ROOMY_WIDTH, NARROW, ROOMY, Density
-from dscheck.report.diagrams.geometry import Box, Point, overlap
+from dscheck.report.diagrams.geometry import Box, Point, RowIndex, overlap
 from dscheck.report.diagrams.labels import Label, LabelLine, Side, event_lines, label_box, side_of
 from dscheck.report.diagrams.message_labels import name_lines, name_width, place_names
 from dscheck.report.diagrams.routes import Route, route_of, stub_directions, stub_drops, stub_route
@@ -17,7 +17,7 @@ from dscheck.report.diagrams.spacing import LINE, ROW, SIZE, Level, compact_spac
 from dscheck.report.diagrams.text_measure import text_width
 from dscheck.report.text.run_ending import STOPS
 from dscheck.report.text.spacetime_layout import drawing_order
-from dscheck.results.spacetime import Diagram
+from dscheck.results.spacetime import Diagram, arrows_by_event
 
 MARGIN = 18
 HEAD = 26  # Height of a lane's name box.
@@ -152,8 +152,9 @@ def layout_of(diagram: Diagram) -> Layout:
 def _content(diagram: Diagram, density: Density) -> _Content:
     states = _states(diagram)
     stubs = stub_directions(diagram)
-    lines = [event_lines(diagram, index, SIZE, density.event_width) for index in range(len(diagram.events))]
-    sides = [side_of(diagram, index, stubs) for index in range(len(diagram.events))]
+    named = len({tuple(event.values) for event in diagram.events}) > 1
+    lines = [event_lines(event, SIZE, density.event_width, named=named) for event in diagram.events]
+    sides = [side_of(diagram, index, arrows, stubs) for index, arrows in enumerate(arrows_by_event(diagram))]
     indents = [0.0] * len(diagram.events)
     for arrow in diagram.arrows:
         if arrow.end is None or diagram.events[arrow.end].lane != diagram.events[arrow.start].lane:
@@ -169,12 +170,14 @@ def _content(diagram: Diagram, density: Density) -> _Content:
 
 def _crowded(layout: Layout) -> Iterator[float]:
     """Yield the y coordinates at which a message label overlaps another label."""
-    boxes = [label.box for label in layout.labels]
+    boxes = RowIndex[Box]()
+    for label in layout.labels:
+        boxes.add(label.box.top, label.box.bottom, label.box)
     for name in layout.names:
-        for box in boxes:
+        for box in boxes.between(name.box.top, name.box.bottom):
             if overlap(name.box, box) > 4:
                 yield from (max(name.box.top, box.top), min(name.box.bottom, box.bottom))
-        boxes.append(name.box)
+        boxes.add(name.box.top, name.box.bottom, name.box)
 
 
 def _complete_layout(content: _Content, levels: Sequence[Level], heights: Sequence[float], end: float) -> Layout:
@@ -198,10 +201,13 @@ def _complete_layout(content: _Content, levels: Sequence[Level], heights: Sequen
         )
     )
     aside = content.density.aside
+    dot_index = RowIndex[Point]()
+    for dot in dots:
+        dot_index.add(dot.y, dot.y, dot)
     routes = tuple(
         stub_route(arrow, dots[arrow.start], content.stubs[number] * aside, content.drops[number][0])
         if number in content.stubs
-        else route_of(diagram, number, dots, xs, ys, aside)
+        else route_of(diagram, number, dots, dot_index, xs, ys, aside)
         for number, arrow in enumerate(diagram.arrows)
     )
     lanes = tuple(
@@ -210,7 +216,7 @@ def _complete_layout(content: _Content, levels: Sequence[Level], heights: Sequen
     )
     marks = tuple(_marks(diagram, xs, ys))
     taken = [label.box for label in labels] + [Box(mark.left, mark.y - LINE, mark.right, mark.y + 4) for mark in marks]
-    names = place_names(content.names, routes, dots, taken, [(x, float(top), bottom) for x in xs], SIZE, LINE)
+    names = place_names(content.names, routes, dot_index, taken, [(x, float(top), bottom) for x in xs], SIZE, LINE)
     width = max([width, *(name.box.right + MARGIN for name in names), *(label.box.right + MARGIN for label in labels)])
     if diagram.stops:
         width = max(width, text_width(STOPS, SIZE) + 6 * MARGIN)

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.text.run_ending import STOPS
 from dscheck.report.text.spacetime_layout import drawing_order
-from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
+from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, arrows_by_event
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
 
@@ -62,15 +62,17 @@ def _rows(diagram: Diagram) -> list[tuple[int, list[str]]]:
     """Return the Mermaid lines of each row, with the row's number."""
     rows: list[tuple[int, list[str]]] = []
     order = range(len(diagram.events)) if diagram.has_states else drawing_order(diagram)
+    arrows = arrows_by_event(diagram)
     for position, index in enumerate(order, start=1):
         event = diagram.events[index]
         lines = [
             f"p{diagram.events[arrow.start].lane}-)p{event.lane}: "
             + _escape(arrow.message + (" (copy)" if arrow.copied else " (Byzantine)" if arrow.lie else ""))
-            for arrow in diagram.arrows
+            for _, arrow in arrows[index]
             if arrow.end == index
         ]
-        lines.append(f"Note over p{event.lane}: {_note(diagram, index, event)}")
+        sent = [arrow for _, arrow in arrows[index] if arrow.start == index]
+        lines.append(f"Note over p{event.lane}: {_note(diagram, event, sent)}")
         rows.append(
             (
                 position if event.state is None else event.state,
@@ -90,14 +92,14 @@ def _rows(diagram: Diagram) -> list[tuple[int, list[str]]]:
     return sorted(rows, key=lambda row: row[0])
 
 
-def _note(diagram: Diagram, index: int, event: DiagramEvent) -> str:
+def _note(diagram: Diagram, event: DiagramEvent, leaving: list[Arrow]) -> str:
     sign = {"": "", "crash": "#10007; ", "recover": "#8635; "}[event.mark]
     parts = [event.name, *(f"{name} {value}" for name, value in event.values.items())]
     parts += [event.time] if event.time else []
     parts += [event.note] if event.note else []
     waiting: dict[str, list[str]] = {}
-    for arrow in diagram.arrows:
-        if arrow.start == index and arrow.message:
+    for arrow in leaving:
+        if arrow.message:
             receivers = waiting.setdefault(arrow.message, [])
             if arrow.under_way:
                 receivers.append("an unknown receiver" if arrow.to is None else diagram.lanes[arrow.to])

@@ -4,7 +4,7 @@ import math
 from collections.abc import Container, Iterator, Sequence
 
 from dscheck.report.diagrams.density import Density
-from dscheck.report.diagrams.geometry import Box, Point, length_inside, overlap, point_along
+from dscheck.report.diagrams.geometry import Box, Point, RowIndex, length_inside, overlap, point_along
 from dscheck.report.diagrams.labels import Label, LabelLine
 from dscheck.report.diagrams.routes import Route
 from dscheck.report.diagrams.text_measure import text_width, wrapped
@@ -22,7 +22,7 @@ _DOT = 9.0
 def place_names(
     labels: Sequence[Sequence[str]],
     routes: Sequence[Route],
-    dots: Sequence[Point],
+    dots: RowIndex[Point],
     taken: Sequence[Box],
     lanes: Sequence[tuple[float, float, float]],
     size: float,
@@ -39,7 +39,12 @@ def place_names(
         size: the font size in pixels.
         line: the line height in pixels.
     """
-    boxes = list(taken)
+    boxes = RowIndex[Box]()
+    for box in taken:
+        boxes.add(box.top, box.bottom, box)
+    route_index = RowIndex[Route]()
+    for route in routes:
+        route_index.add(route.points[0].y, route.points[-1].y, route)
     names: dict[int, Label] = {}
     # Undelivered messages go first, because their short lines offer the fewest positions.
     for number in sorted(range(len(routes)), key=lambda index: (routes[index].end == "arrives", index)):
@@ -50,28 +55,17 @@ def place_names(
         candidates = dict.fromkeys(
             candidate for fraction in _FRACTIONS for candidate in _candidates(route, fraction, width, height)
         )
-        # Score only against elements in this y range, which keeps long runs fast.
-        top = min(box.top for _, box in candidates) - _DOT
-        bottom = max(box.bottom for _, box in candidates) + _DOT
-        near_routes = [
-            other
-            for other in routes
-            if other.points[0].y <= bottom
-            and other.points[-1].y >= top
-            and (other is not route or other.end != "arrives")
-        ]
-        near_dots = [dot for dot in dots if top <= dot.y <= bottom]
-        near_boxes = [box for box in boxes if box.top <= bottom and box.bottom >= top]
         costs = sorted(
-            (_cost(candidate, near_dots, near_boxes, lanes), at, candidate[1])
-            for at, candidate in enumerate(candidates)
+            (_cost(candidate, dots, boxes, lanes), at, candidate[1]) for at, candidate in enumerate(candidates)
         )
         best = (math.inf, *costs[0][1:])
         for cost, at, box in costs:  # Crossings are expensive to measure and can only raise the cost.
             if cost <= best[0]:
-                best = min(best, (_with_crossings(cost, box, near_routes), at, box))
+                near = route_index.between(box.top - _DOT, box.bottom + _DOT)
+                others = [other for other in near if other is not route or other.end != "arrives"]
+                best = min(best, (_with_crossings(cost, box, others), at, box))
         box = best[2]
-        boxes.append(box)
+        boxes.add(box.top, box.bottom, box)
         lines = tuple(LabelLine(text, "message", width) for text in texts)
         middle = (box.left + box.right) / 2
         names[number] = Label(lines, round(middle, 1), round(box.top + size - 0.5, 1), "middle", box)
@@ -141,15 +135,15 @@ def _candidates(route: Route, fraction: float, width: float, height: float) -> I
 
 def _cost(
     candidate: tuple[float, Box],
-    dots: Sequence[Point],
-    boxes: Sequence[Box],
+    dots: RowIndex[Point],
+    boxes: RowIndex[Box],
     lanes: Sequence[tuple[float, float, float]],
 ) -> float:
     off, box = candidate
-    cost = off * _OFF_MIDDLE + sum(overlap(box, other) for other in boxes) * _COVERS_TEXT
+    cost = off * _OFF_MIDDLE + sum(overlap(box, other) for other in boxes.between(box.top, box.bottom)) * _COVERS_TEXT
     cost += 1e4 if box.left < 0 else 0
     cost += _COVERS_LANE * sum(box.left < x < box.right for x, _, _ in lanes)
-    for dot in dots:
+    for dot in dots.between(box.top - _DOT, box.bottom + _DOT):
         if overlap(box, Box(dot.x - _DOT, dot.y - _DOT, dot.x + _DOT, dot.y + _DOT)):
             cost += _COVERS_DOT
     return cost

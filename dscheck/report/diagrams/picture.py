@@ -11,7 +11,7 @@ from dscheck.report.errors import NoSuchResult
 from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.spacetime_layout import drawing_order
 from dscheck.results.counterexample import Change, Counterexample, Reason, Step
-from dscheck.results.spacetime import Diagram
+from dscheck.results.spacetime import Diagram, arrows_by_event
 from dscheck.results.timeline import Timeline
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
 from dscheck.source import SourceFile
@@ -177,6 +177,7 @@ def _of_diagram(name: str, diagram: Diagram, place: str, replay: str, why: tuple
     """Build the figure for a diagram without states. The latest timestamps on each lane serve as the state."""
     shown: dict[str, str] = {}
     frames = []
+    arrows = arrows_by_event(diagram)
     for index in drawing_order(diagram):
         event = diagram.events[index]
         lane = diagram.lanes[event.lane]
@@ -187,8 +188,8 @@ def _of_diagram(name: str, diagram: Diagram, place: str, replay: str, why: tuple
                 changes.append(Change(key, shown.get(key, ""), text))
                 shown[key] = text
         notes = [f"receives {arrow.message} from {diagram.lanes[diagram.events[arrow.start].lane]}"
-                for arrow in diagram.arrows if arrow.end == index]  # fmt: skip
-        notes += [f"sends {arrow.message}" for arrow in diagram.arrows if arrow.start == index]
+                for _, arrow in arrows[index] if arrow.end == index]  # fmt: skip
+        notes += [f"sends {arrow.message}" for _, arrow in arrows[index] if arrow.start == index]
         frames.append(
             Frame(f"{lane} {event.name}", index, tuple(changes), (*notes, *([event.note] if event.note else [])))
         )

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from typing import Literal
 
 from dscheck.record import record
-from dscheck.report.diagrams.geometry import Point
+from dscheck.report.diagrams.geometry import Point, RowIndex
 from dscheck.results.spacetime import Arrow, Diagram
 
 _CLEARANCE = 11.0  # Minimum distance from the centre of a dot that a route passes.
@@ -37,7 +37,13 @@ class Route:
 
 
 def route_of(
-    diagram: Diagram, number: int, dots: Sequence[Point], xs: Sequence[float], ys: Sequence[float], aside: float
+    diagram: Diagram,
+    number: int,
+    dots: Sequence[Point],
+    dot_index: RowIndex[Point],
+    xs: Sequence[float],
+    ys: Sequence[float],
+    aside: float,
 ) -> Route:
     """Compute the route of an arrow that is not a stub.
 
@@ -45,6 +51,7 @@ def route_of(
         diagram: the diagram being laid out.
         number: the arrow's index.
         dots: the position of each event.
+        dot_index: the same positions, by row.
         xs: the x of each lane.
         ys: the y of each row, by state index.
         aside: how far a message from a process to itself extends to the right.
@@ -58,7 +65,7 @@ def route_of(
             return Route(_self_loop(start, end, aside), "arrives", arrow.copied, own=True, local=True)
         event = diagram.events[arrow.end]
         radius = _RADIUS_OF_RING if event.guilty or event.mark == "crash" else _RADIUS
-        return Route(_shortened((start, *_bends(start, end, dots, xs), end), radius), "arrives", arrow.copied)
+        return Route(_shortened((start, *_bends(start, end, dot_index, xs), end), radius), "arrives", arrow.copied)
     return _unreceived(arrow, lane, start, xs, ys, aside)
 
 
@@ -79,14 +86,16 @@ def _shortened(points: tuple[Point, ...], radius: float = _RADIUS) -> tuple[Poin
     return (*points[:-1], Point(last.x - (last.x - before.x) * fraction, last.y - (last.y - before.y) * fraction))
 
 
-def _bends(start: Point, end: Point, dots: Sequence[Point], xs: Sequence[float]) -> list[Point]:
+def _bends(start: Point, end: Point, dots: RowIndex[Point], xs: Sequence[float]) -> list[Point]:
     """Return a bend for each intermediate lane on which the straight line would hit a dot."""
     bends = []
     low = min(start.x, end.x)
     high = max(start.x, end.x)
     for x in sorted((x for x in xs if low < x < high), reverse=end.x < start.x):
         y = start.y + (end.y - start.y) * (x - start.x) / (end.x - start.x)
-        hit = [dot.y for dot in dots if dot.x == x and abs(dot.y - y) < _CLEARANCE]
+        hit = [
+            dot.y for dot in dots.between(y - _CLEARANCE, y + _CLEARANCE) if dot.x == x and abs(dot.y - y) < _CLEARANCE
+        ]
         if hit:
             bends.append(Point(x, hit[0] + (_CLEARANCE if y >= hit[0] else -_CLEARANCE)))
     return bends

@@ -5,7 +5,7 @@ and global states of distributed systems. 1989.
 """
 
 from dscheck.report.diagrams.picture import Figure, figures_of
-from dscheck.results.spacetime import Diagram
+from dscheck.results.spacetime import Diagram, arrows_by_event
 from dscheck.results.verdict import Report
 from dscheck.traces.event import Event, Trace, TraceHeader
 from dscheck.traces.formats.writers import shiviz
@@ -36,9 +36,9 @@ def vector_clocks(diagram: Diagram) -> list[dict[str, int]]:
     """Compute each event's vector clock, omitting zero entries. The events must be in causal order."""
     lane_clocks: list[dict[str, int]] = [{} for _ in diagram.lanes]
     clocks: list[dict[str, int]] = []
-    for index, event in enumerate(diagram.events):
+    for index, (event, arrows) in enumerate(zip(diagram.events, arrows_by_event(diagram), strict=True)):
         clock = dict(lane_clocks[event.lane])
-        for arrow in diagram.arrows:
+        for _, arrow in arrows:
             if arrow.end == index:
                 for node, count in clocks[arrow.start].items():
                     clock[node] = max(clock.get(node, 0), count)

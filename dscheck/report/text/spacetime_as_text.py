@@ -14,7 +14,7 @@ from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printab
 from dscheck.report.text.run_ending import STOPS
 from dscheck.report.text.spacetime_layout import Columns, Route, columns_of, drawing_order, routes_of
 from dscheck.report.text.style import Role, Style, plain
-from dscheck.results.spacetime import Diagram, DiagramEvent, NetworkMark
+from dscheck.results.spacetime import Diagram, DiagramEvent, NetworkMark, arrows_by_event
 
 INDENT = 4
 _DOT = "●"
@@ -74,10 +74,11 @@ def _values(event: DiagramEvent, *, named: bool) -> list[str]:
 def _numbered(diagram: Diagram, texts: Sequence[str], style: Style, width: int) -> list[str]:
     """Draw the diagram with numbered lanes, and describe the messages in the right margin."""
     annotations = []
+    of_event = arrows_by_event(diagram)
     for index, text in enumerate(texts):
         sent = [
             f"sends {printable(arrow.message)}" + (f" to {printable(diagram.lanes[to])}" if to is not None else "")
-            for arrow in diagram.arrows
+            for _, arrow in of_event[index]
             if arrow.start == index
             for to in [arrow.to if arrow.end is None else diagram.events[arrow.end].lane]
         ]
@@ -114,15 +115,21 @@ def _draw(diagram: Diagram, labels: Sequence[str], at_right: Sequence[str], styl
         canvas.write(row, column - (display_width(printable(name)) - 1) // 2, name, "name")
     sent_in: dict[int, int] = {}
     begin_of_loop = None
+    marks_before: dict[int, list[NetworkMark]] = {}
+    for mark in diagram.network_marks:
+        marks_before.setdefault(mark.after, []).append(mark)
+    routes_at: dict[int | None, list[Route]] = {}
+    for route in routes:
+        for end in {route.arrow.start, route.arrow.end}:
+            routes_at.setdefault(end, []).append(route)
     for position, index in enumerate(order):
-        for mark in diagram.network_marks:
-            if mark.after == position:
-                row += 1
-                _network_mark(canvas, columns, mark, row)
+        for mark in marks_before.get(position, ()):
+            row += 1
+            _network_mark(canvas, columns, mark, row)
         state = diagram.events[index].state
         if diagram.loop_from is not None and begin_of_loop is None and state is not None and state > diagram.loop_from:
             begin_of_loop = row + 1
-        row = _event(canvas, columns, diagram, index, routes, labels[index], sent_in, row + 1)
+        row = _event(canvas, columns, diagram, index, routes_at.get(index, ()), labels[index], sent_in, row + 1)
         for number, line in enumerate(beside[index] if beside else []):
             canvas.write(sent_in[index] + number, columns.width + 2, line)
             row = max(row, sent_in[index] + number)
@@ -266,18 +273,16 @@ def _list(diagram: Diagram, width: int) -> Iterator[str]:
     """List the events in order, each with its lane, timestamps and messages."""
     lane_width = max((display_width(printable(name)) for name in diagram.lanes), default=0)
     time_width = max((display_width(printable(event.time)) for event in diagram.events), default=0)
-    for index, event in enumerate(diagram.events):
+    for index, (event, arrows) in enumerate(zip(diagram.events, arrows_by_event(diagram), strict=True)):
         head = " " * INDENT
         if time_width:
             head += pad(printable(event.time), time_width) + "  "
         head += pad(printable(diagram.lanes[event.lane]), lane_width) + "  "
         annotations = [
-            f"({arrow.message} from {diagram.events[arrow.start].name})"
-            for arrow in diagram.arrows
-            if arrow.end == index
+            f"({arrow.message} from {diagram.events[arrow.start].name})" for _, arrow in arrows if arrow.end == index
         ]
         annotations += [
-            f"({arrow.message} never received)" for arrow in diagram.arrows if (arrow.start, arrow.end) == (index, None)
+            f"({arrow.message} never received)" for _, arrow in arrows if (arrow.start, arrow.end) == (index, None)
         ]
         room = max(width - display_width(head), 20)
         text = "  ".join([printable(event.name), *_values(event, named=True), *annotations])

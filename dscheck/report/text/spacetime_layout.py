@@ -5,6 +5,7 @@ it leaves in the row of the send and runs down a channel beside the lane, so tha
 a later event.
 """
 
+from collections import Counter, deque
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -24,22 +25,24 @@ def drawing_order(diagram: Diagram) -> list[int]:
     """
     if diagram.has_states or any(event.time for event in diagram.events):
         return list(range(len(diagram.events)))
-    lanes: dict[int, list[int]] = {}
+    lanes: dict[int, deque[int]] = {}
     for index, event in enumerate(diagram.events):
-        lanes.setdefault(event.lane, []).append(index)
+        lanes.setdefault(event.lane, deque()).append(index)
     sources: dict[int, set[int]] = {}
     for arrow in diagram.arrows:
         if arrow.end is not None:
             sources.setdefault(arrow.end, set()).add(arrow.start)
+    sends = Counter(start for starts in sources.values() for start in starts)
+    in_flight: Counter[int] = Counter()  # By the sender's lane.
     order: list[int] = []
     done: set[int] = set()
     while any(lanes.values()):
-        waiting = {diagram.events[start].lane for end, starts in sources.items() if end not in done
-                   for start in starts & done}  # fmt: skip
         heads = [queue[0] for queue in lanes.values() if queue]
         ready = [head for head in heads if sources.get(head, set()) <= done]
-        chosen = min(ready, key=lambda e: (e not in sources, diagram.events[e].lane in waiting, e))
-        lanes[diagram.events[chosen].lane].pop(0)
+        chosen = min(ready, key=lambda e: (e not in sources, in_flight[diagram.events[e].lane] > 0, e))
+        lanes[diagram.events[chosen].lane].popleft()
+        in_flight[diagram.events[chosen].lane] += sends[chosen]
+        in_flight.subtract(diagram.events[start].lane for start in sources.get(chosen, ()))
         order.append(chosen)
         done.add(chosen)
     return order
@@ -81,6 +84,12 @@ def routes_of(diagram: Diagram, order: Sequence[int]) -> list[Route]:
     """Route every message. Messages that run beside the same lane at the same time get separate channels."""
     row_of = {event: position for position, event in enumerate(order)}
     lane = [event.lane for event in diagram.events]
+    next_on_lane: dict[int, int] = {}  # For each row, the row of the next event on the same lane.
+    last_on_lane: dict[int, int] = {}
+    for row, event in enumerate(order):
+        if lane[event] in last_on_lane:
+            next_on_lane[last_on_lane[lane[event]]] = row
+        last_on_lane[lane[event]] = row
     routes = []
     taken: dict[tuple[int, bool], list[int]] = {}  # For each side of a lane, the last row that uses each channel.
     for arrow in sorted(diagram.arrows, key=lambda arrow: row_of[arrow.start]):
@@ -88,8 +97,7 @@ def routes_of(diagram: Diagram, order: Sequence[int]) -> list[Route]:
         if arrow.end is not None:
             begin = row_of[arrow.start]
             end = row_of[arrow.end]
-            between = order[begin + 1 : end]
-            if route.end == route.start or any(lane[event] == route.start for event in between):
+            if route.end == route.start or next_on_lane.get(begin, end) < end:
                 channels = taken.setdefault((route.start, route.leftward), [])
                 free = [slot for slot, until in enumerate(channels) if until < begin]
                 slot = free[0] if free else len(channels)

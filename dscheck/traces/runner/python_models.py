@@ -32,11 +32,12 @@ def with_python_model(options: VerifyOptions) -> VerifyOptions:
 
 def _classes_in(path: str) -> dict[str, type]:
     spec = spec_from_file_location(f"dscheck_model_{Path(path).stem}", path)
-    assert spec is not None and spec.loader is not None  # noqa: PT018  (the name ends with .py)
+    assert spec is not None  # The name ends with .py.
     module = sys.modules[spec.name] = module_from_spec(spec)
     sys.path.insert(0, folder := str(Path(path).parent))
     try:
-        spec.loader.exec_module(module)
+        # Cached bytecode would hide an edit that keeps the file's size and is made within the same second.
+        exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))  # noqa: S102
     except (Exception, SystemExit) as error:
         message = f"the model {path} cannot be loaded: {type(error).__name__}: {error}"
         raise WrongQuestion(message, f"check that `python {path}` runs") from error

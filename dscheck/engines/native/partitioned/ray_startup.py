@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from dscheck.engines.errors import PlaceError
+from dscheck.host.cores import usable_cores
 
 # On a machine with TPUs, Ray asks the cloud's metadata service about them unless their number is given as zero.
 NO_ACCELERATORS = {"num_gpus": 0, "resources": {"TPU": 0}}
@@ -26,7 +27,9 @@ def connect(address: str) -> bool:
     Raises:
         PlaceError: Ray cannot start or connect.
     """
-    host, _, port = address.rpartition(":")
+    # For `auto`, Ray takes the address from this variable, and for `local` it would start a head with its defaults.
+    is_redirected = address == "auto" and os.environ.get("RAY_ADDRESS") == "local"
+    host, _, port = (f"local:{usable_cores()}" if is_redirected else address).rpartition(":")
     if host == "local":
         os.environ["RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER"] = "0"  # read on import; Ray then uses only 127.0.0.1
     handler = signal.getsignal(signal.SIGTERM)

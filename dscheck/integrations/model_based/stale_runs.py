@@ -1,0 +1,75 @@
+"""Tells a run that the spec no longer has from one that the implementation left by a path that the spec allows."""
+
+from collections.abc import Iterable
+
+from dscheck.integrations.model_based.roles import Roles
+from dscheck.model.layout import State
+from dscheck.runs.labelled import SpecRuns
+
+_MAX_STATES = 20_000
+
+
+def is_spontaneous(runs: SpecRuns, roles: Roles, text: str) -> bool:
+    """Return whether a label, of the form `PROCESS RULE …`, names a spontaneous step of that process."""
+    node, _, rest = text.partition(" ")
+    return any(
+        rule.name in roles.spontaneous
+        and (rest == rule.name or rest.startswith((f"{rule.name} ", f"{rule.name}(")))
+        and (rule.process is None or (node in runs.nodes and rule.process == node.partition("[")[0]))
+        for rule in runs.system.rules
+    )
+
+
+def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Iterable[str], *, settled: bool) -> None:
+    """Require that some initial state and some choice of spontaneous steps let the spec take the driven steps.
+
+    If the spontaneous steps reach too many states to decide that, the steps are given the benefit of the doubt.
+
+    Args:
+        runs: the model.
+        roles: which steps are driven and which are spontaneous.
+        steps: the step labels.
+        settled: whether a step is driven only when no spontaneous step is enabled.
+
+    Raises:
+        AssertionError: no implementation can take the steps.
+    """
+    __tracebackhide__ = True
+    states = set(runs.initial())
+    for number, text in enumerate(steps, start=1):
+        if is_spontaneous(runs, roles, text):
+            continue
+        before = _after_spontaneous_steps(runs, roles, states, settled=settled)
+        if before is None:
+            return
+        enabled = [
+            label
+            for state in before
+            for label in runs.labels(state)
+            if label.rule in roles.driven and label.successor is not None and not label.torn
+        ]
+        states = {label.successor for label in enabled if label.text == text and label.successor is not None}
+        if not states:
+            others = ", ".join(sorted({label.text for label in enabled})) or "none"
+            raise AssertionError(
+                f"no run of {runs.system.protocol} takes `{text}` as step {number}; the possible steps are: {others}\n"
+                "If the spec has changed, generate the tests again."
+            )
+
+
+def _after_spontaneous_steps(runs: SpecRuns, roles: Roles, states: set[State], *, settled: bool) -> set[State] | None:
+    """Return the states in which the next step may be driven, or None if there are too many."""
+    closure = set(states)
+    todo = list(states)
+    active = set()
+    while todo and len(closure) <= _MAX_STATES:
+        state = todo.pop()
+        for label in runs.labels(state):
+            if label.rule in roles.spontaneous and label.successor is not None and not label.torn:
+                active.add(state)
+                if label.successor not in closure:
+                    closure.add(label.successor)
+                    todo.append(label.successor)
+    if todo:
+        return None
+    return closure - active if settled else closure

@@ -1,0 +1,165 @@
+"""A run exits with 0 only if every input was checked, and every printed command repeats its verdict."""
+
+import json
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+import dscheck as api
+from dscheck.host.terminal import split_command
+from dscheck.search.watchdog import OutOfTime
+
+LAMP = """protocol Lamp
+process Lamp:
+    var lit: bool = false
+    action toggle:
+        lit = not lit
+"""
+VIOLATED = LAMP + "invariant dark: not Lamp.lit\n"
+VACUOUS = LAMP + "    action repair when lit and not lit:\n        lit = false\n"
+BOUNDED = LAMP.replace("toggle:", "toggle when not lit:") + "bound few: fired(toggle) <= 1\nfinal: true\n"
+WRONG_BLOCK = "schedule sheet:\n    P: a, b\n    clock lamport as L\n    expect L(b) == 7\n"
+posix_only = pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX file names, links or shells")
+
+
+@pytest.fixture(autouse=True)
+def write(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def write_file(name, text):
+        Path(name).parent.mkdir(exist_ok=True)
+        Path(name).write_text(text, "utf-8")
+        return name
+
+    return write_file
+
+
+def printed(name, text):
+    """Return the arguments of the last `dscheck NAME` command in the text."""
+    return split_command(re.findall(rf"dscheck {name} [^`\n]*", text)[-1])[1:]
+
+
+# --- Finding files ---
+
+
+@pytest.mark.parametrize("text", [LAMP.replace("protocol", "protocl"), "", "<<<<<<< HEAD\n" + LAMP])
+def test_a_damaged_spec_in_a_directory_is_an_error(dscheck, write, text):
+    write("specs/lamp.dsc", LAMP)
+    write("specs/damaged.dsc", text)
+    code, out, _ = dscheck("check", "specs")
+    assert code == 2
+    assert "damaged.dsc" in out
+
+
+def test_files_of_other_tools_are_counted(dscheck, write):
+    write("specs/lamp.dsc", LAMP)
+    write("specs/hello.dsc", "Format: 3.0 (quilt)\n")
+    assert dscheck("check", "specs", "--format", "json", "-o", "saved.json")[0] == 0
+    assert dscheck("report", "saved.json")[1].endswith("1 met; 1 file of other tools skipped\n")
+    assert dscheck("format", "--check", "specs")[2] == "1 file of other tools skipped\n"
+    write("specs/run.jsonl", '{"node": "a", "kind": "send", "msg": "m"}\n{"node": "b", "kind": "recv", "msg": "m"}\n')
+    assert dscheck("verify", "specs")[1].endswith("1 accepted; 2 other files skipped\n")
+
+
+@posix_only
+def test_linked_directories_are_searched_without_looping(dscheck, write):
+    write("specs/lamp.dsc", LAMP)
+    write("common/dark.dsc", VIOLATED)
+    Path("specs/common").symlink_to("../common")
+    Path("common/back").symlink_to("../specs")
+    code, out, _ = dscheck("check", "specs")
+    assert (code, out.splitlines()[-1]) == (1, "2 checks: 1 met, 1 not met")
+
+
+@pytest.mark.parametrize("table", ['[tool."dscheck"]\nstrict = true', "[ tool ]\ndscheck.strict = true"])
+def test_every_toml_spelling_of_the_table_is_read(dscheck, write, table):
+    write("pyproject.toml", table)
+    assert dscheck("check", write("idle.dsc", VACUOUS))[0] == 1
+
+
+# --- One verdict ---
+
+
+def test_strict_reaches_saved_reports_comparisons_and_the_next_command(dscheck, write):
+    assert dscheck("check", write("idle.dsc", VACUOUS), "--format", "json", "-o", "old.json")[0] == 0
+    assert dscheck("check", "idle.dsc", "--strict", "--format", "json", "-o", "new.json")[0] == 1
+    text = dscheck("report", "new.json")[1]
+    assert text.endswith("1 check: 1 not met\n")
+    assert 'failures="1"' in dscheck("report", "new.json", "--format", "junit")[1]
+    assert dscheck("compare", "old.json", "new.json")[0] == 1
+    assert dscheck(*printed("check", text))[0] == 1
+
+
+def test_resume_keeps_strict_unless_it_is_overridden(dscheck, write):
+    code, out, _ = dscheck("check", write("idle.dsc", VACUOUS), "--strict", "--checkpoint", "my run", "--max-states", 1)
+    assert code == 3
+    assert dscheck(*printed("resume", out))[0] == 1
+    assert dscheck("resume", "my run", "--no-strict")[0] == 0
+    assert dscheck(*printed("resume", dscheck("check", "idle.dsc", "--checkpoint", "my run")[2]))[0] == 1
+
+
+def test_a_checkpoint_without_the_newer_keys_is_resumed(dscheck, write):
+    dscheck("check", write("idle.dsc", VACUOUS), "--checkpoint", "saved", "--max-states", 1)
+    command = json.loads(Path("saved/command.json").read_text())
+    del command["strict"], command["cross_check"]
+    write("saved/command.json", json.dumps(command))
+    assert dscheck("resume", "saved")[0] == 0
+    assert dscheck("resume", "saved", "--strict")[0] == 1
+
+
+def test_a_refused_command_leaves_no_checkpoint(dscheck, write):
+    assert dscheck("check", write("few.dsc", BOUNDED), "--store", "fingerprint", "--checkpoint", "saved")[0] == 2
+    assert dscheck("check", "few.dsc", "--store", "plain", "--checkpoint", "saved")[0] == 0
+
+
+# --- The Python API ---
+
+
+def test_a_report_is_true_only_if_it_passed(write):
+    assert api.check(write("lamp.dsc", LAMP))
+    assert not api.check(write("dark.dsc", VIOLATED))
+    assert not api.check("lamp.dsc", max_states=1)
+    assert not api.check("missing.dsc")
+    assert not api.verify("missing.jsonl")
+    assert api.check([]).exit_code() == api.verify([]).exit_code() == 2
+
+
+@pytest.mark.parametrize("protocol", ["protocol Sheet\n", LAMP])
+def test_assert_holds_includes_the_blocks(write, protocol):
+    with pytest.raises(AssertionError, match=r"a block of sheet\.dsc is not met"):
+        api.assert_holds(write("sheet.dsc", protocol + WRONG_BLOCK))
+    api.assert_holds(write("sheet.dsc", protocol + WRONG_BLOCK.replace("7", "2")))
+
+
+# --- Users' text ---
+
+
+@posix_only
+@pytest.mark.parametrize("name", ["./-dark.dsc", "it's $dark.dsc"])
+def test_the_next_command_opens_the_file(dscheck, write, name):
+    arguments = printed("explore", dscheck("check", write(name, VIOLATED))[1])
+    assert arguments[1] == name
+
+
+# --- Limits ---
+
+
+def test_an_oversized_constant_is_an_error(dscheck, write):
+    squares = "".join(f"const A{number + 1} = A{number} * A{number}\n" for number in range(12))
+    code, out, _ = dscheck("check", write("big.dsc", f"{LAMP}const A0 = 999999999\n{squares}"))
+    assert code == 2
+    assert "more than 4,000 digits" in out
+
+
+def test_a_drawing_that_reaches_the_limit_is_not_a_pass(dscheck, write, monkeypatch):
+    def run_out_of_time(*_):
+        raise OutOfTime
+
+    monkeypatch.setattr("dscheck.cli.report_formats.render_report", run_out_of_time)
+    expected = write("dark.dsc", VIOLATED + "check c: expect violates dark\n")
+    code, _, err = dscheck("check", expected, "--timeout", 60, "--format", "html", "-o", "page.html")
+    assert code == 3
+    assert "could not be drawn within --timeout" in err
+    assert not Path("page.html").exists()
