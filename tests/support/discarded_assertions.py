@@ -1,0 +1,97 @@
+"""Ways in which asyncio code can discard a failed assertion, and ways in which it can expect one."""
+
+import asyncio
+import logging
+from contextlib import suppress
+
+import pytest
+
+EXPECTED_ERRORS = (KeyError, AssertionError)
+SILENT = logging.Logger("silent", logging.CRITICAL)
+
+
+def fail():
+    raise AssertionError("wrong")
+
+
+async def fail_later(failure=fail):
+    await asyncio.sleep(0)
+    failure()
+
+
+async def in_task():
+    await asyncio.gather(fail_later(), return_exceptions=True)
+
+
+async def in_callback():
+    asyncio.get_running_loop().call_soon(fail)
+    await asyncio.sleep(0)
+
+
+async def in_group_of_a_task():
+    async def group():
+        async with asyncio.TaskGroup():
+            fail()
+
+    await asyncio.gather(group(), return_exceptions=True)
+
+
+async def in_nested_group():
+    def group():
+        try:
+            fail()
+        except AssertionError as error:
+            raise ExceptionGroup("outer", [KeyError(), ExceptionGroup("inner", [error])]) from None
+
+    with suppress(Exception):
+        group()
+
+
+async def by_catch_all():
+    try:
+        await fail_later()
+    except KeyError:
+        raise
+    except Exception as error:  # noqa: BLE001
+        return f"500 {error}"
+
+
+async def through_pytest_fail():
+    with suppress(BaseException):
+        pytest.fail("wrong")
+
+
+async def logged_while_logging_is_off():
+    try:
+        fail()
+    except AssertionError:
+        logging.LoggerAdapter(SILENT).exception("a handler failed")
+
+
+async def expected_by_name():
+    try:
+        with suppress(AssertionError):
+            await fail_later()
+        fail()
+    except EXPECTED_ERRORS:
+        pass
+    except Exception:
+        raise
+
+
+async def expected_by_pytest():
+    with suppress(Exception), pytest.raises(AssertionError):
+        fail()
+    with pytest.raises(pytest.fail.Exception):
+        pytest.fail("wrong")
+
+
+DISCARDING = [
+    in_task,
+    in_group_of_a_task,
+    in_nested_group,
+    by_catch_all,
+    through_pytest_fail,
+    logged_while_logging_is_off,
+]
+EXPECTING = [expected_by_name, expected_by_pytest]
