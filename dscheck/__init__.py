@@ -21,11 +21,11 @@ if TYPE_CHECKING:
     from dscheck.asyncio_simulation.cluster import SimulatedWorld
     from dscheck.asyncio_simulation.exploration import (
         SimulationFailure,
-        SimulationResult,
         SimulationUnknown,
         assert_explored,
     )
     from dscheck.asyncio_simulation.nodes import SimulatedNode
+    from dscheck.asyncio_simulation.summary import SimulationResult
     from dscheck.diagnostics import Diagnostic, SpecError
     from dscheck.engines.errors import PlaceError
     from dscheck.engines.registry import UnknownEngine
@@ -129,7 +129,7 @@ _EXPORT_MODULES = {
     "assert_explored": "dscheck.asyncio_simulation.exploration",
     "SimulationFailure": "dscheck.asyncio_simulation.exploration",
     "SimulationUnknown": "dscheck.asyncio_simulation.exploration",
-    "SimulationResult": "dscheck.asyncio_simulation.exploration",
+    "SimulationResult": "dscheck.asyncio_simulation.summary",
     "SimulatedWorld": "dscheck.asyncio_simulation.cluster",
     "SimulatedNode": "dscheck.asyncio_simulation.nodes",
     "AnotherWay": "dscheck.integrations.model_based.driver",

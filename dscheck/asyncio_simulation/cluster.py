@@ -4,14 +4,16 @@ from collections.abc import Awaitable, Callable, Iterator, Mapping
 from inspect import isawaitable
 from ipaddress import IPv4Address
 from random import Random
-from typing import Any
+from typing import Any, TextIO
 
 from dscheck.asyncio_simulation.event_log import EventLog
+from dscheck.asyncio_simulation.event_loop import SteppedLoop
 from dscheck.asyncio_simulation.isolation import escape
 from dscheck.asyncio_simulation.limits import RunLimits
 from dscheck.asyncio_simulation.network import LOCAL_NAMES, Host, Network
 from dscheck.asyncio_simulation.nodes import Incarnation, Program, SimulatedNode
 from dscheck.asyncio_simulation.sockets import Socket, SocketTable
+from dscheck.host.failed_assertions import AssertionWatch
 
 Choice = tuple[str, str]  # a verb and the name of a node or packet, such as ("loss", "a>b#1")
 Choose = Callable[[list[Choice]], Choice]  # picks one of the options, of which the first is the default
@@ -19,6 +21,7 @@ Condition = Callable[[], object]
 
 _FIRST_ADDRESS = IPv4Address("127.0.1.1")
 _EPOCH_SECONDS = 1_700_000_000
+_ORIGIN_SPACING_SECONDS = 4096.0  # longer than most timeouts, and small enough to keep nanoseconds exact
 MAX_CLOCK_READS = 1_000_000  # per step
 
 
@@ -27,16 +30,29 @@ class ConditionFailed(AssertionError):
 
 
 class Cluster:
-    """The state of one run. It implements `isolation.Environment`.
+    """The state of one run. The replacements of the standard library act on it.
 
     Attributes:
         running: the latest incarnation of each node, by name.
         current: the incarnation whose code ran last.
         clock_reads: how often the current step has read a clock.
-        logged: the exceptions that nodes have caught and logged.
+        unknown: the first reason why the run has no verdict.
+        reads_global_clock: whether the scenario or a condition has read the monotonic clock, which is no node's.
+        suspended_jobs: the threads of the executor jobs that sleep or wait for a lock.
+        output: what the nodes have written to the console, with its stream.
     """
 
-    def __init__(self, limits: RunLimits, choose: Choose, seed: int, log: EventLog, thread_calls: set[str]) -> None:
+    def __init__(
+        self,
+        limits: RunLimits,
+        choose: Choose,
+        seed: int,
+        log: EventLog,
+        thread_calls: set[str],
+        assertions: AssertionWatch,
+        *,
+        early_timers: bool,
+    ) -> None:
         self.limits = limits
         self.choose = choose
         self.log = log
@@ -47,7 +63,14 @@ class Cluster:
         self.final_conditions: list[Condition] = []
         self.unknown: str | None = None
         self.clock_reads = 0
-        self.logged: list[BaseException] = []
+        self.reads_global_clock = False
+        self.assertions = assertions
+        self.suspended_jobs: list[Any] = []
+        self.output: list[tuple[TextIO, str]] = []
+        self._seed = seed
+        self._early_timers = early_timers
+        self._is_in_condition = False
+        self._scenario_signal_handlers: dict[int, Any] = {}
         self._thread_calls = thread_calls
         self._incarnations: list[Incarnation] = []
         self._entropy = Random(f"entropy {seed}")
@@ -66,12 +89,34 @@ class Cluster:
         errors = {("exact clock", name): 0.0, (positive, name): size, (negative, name): -size}
         return errors[self.choose(list(errors))]
 
+    def separate_origins(self) -> None:
+        """Start the hosts' monotonic clocks far apart. The seed decides which is ahead, as that can hide a bug."""
+        hosts = list(self.network.hosts.values())
+        Random(f"origins {self._seed}").shuffle(hosts)
+        for index, host in enumerate(hosts):
+            host.origin = index * _ORIGIN_SPACING_SECONDS
+
     def start(self, host: Host, program: Program) -> Incarnation:
         """Start or restart a node."""
-        incarnation = Incarnation(program, SocketTable(host, self.network, self.log), self._thread_calls)
+        table = SocketTable(host, self.network, self.log)
+        loop = SteppedLoop(table, self._thread_calls, self.assertions, early_timers=self._early_timers)
+        incarnation = Incarnation(program, loop)
         self.running[host.name] = incarnation
         self._incarnations.append(incarnation)
         return incarnation
+
+    def unfinished(self) -> dict[str, str]:
+        """Return the nodes whose `main` has never returned, each with the line at which it waits."""
+        finished = {incarnation.host.name for incarnation in self._incarnations if incarnation.main.done()}
+        return {name: node.waiting_place() for name, node in self.running.items() if name not in finished}
+
+    def require(self, conditions: list[Condition], kind: str) -> None:
+        """Raise `ConditionFailed` for the first condition that is false."""
+        self._is_in_condition = True
+        try:
+            _require_all(conditions, kind)
+        finally:
+            self._is_in_condition = False
 
     def dispose(self) -> None:
         """Unwind all nodes, including the crashed ones. They can no longer send or record."""
@@ -83,14 +128,21 @@ class Cluster:
 
     def monotonic(self) -> float:
         """Return the current node's monotonic time."""
-        self.clock_reads += 1
-        if self.clock_reads > MAX_CLOCK_READS:
-            escape("a loop that waits for the clock without `await`")
+        self._count_clock_read()
+        self.reads_global_clock |= self.current is None or self._is_in_condition
         return self.network.now if self.current is None else self.current.loop.time()
 
     def wall_clock(self) -> float:
         """Return the current node's time since the epoch."""
-        return _EPOCH_SECONDS + self.monotonic() + (0 if self.current is None else self.current.host.offset)
+        self._count_clock_read()
+        if self.current is None:
+            return _EPOCH_SECONDS + self.network.now
+        return _EPOCH_SECONDS + self.network.now * self.current.host.rate + self.current.host.offset
+
+    def _count_clock_read(self) -> None:
+        self.clock_reads += 1
+        if self.clock_reads > MAX_CLOCK_READS:
+            escape("a loop that waits for the clock without `await`")
 
     def random_bytes(self, size: int) -> bytes:
         """Return seeded random bytes."""
@@ -99,22 +151,22 @@ class Cluster:
     def address_of(self, host: str | bytes | None) -> str:
         """Return the IP address of a host."""
         name = host.decode() if isinstance(host, bytes) else host
-        return "127.0.0.1" if name in LOCAL_NAMES else self.network.resolve(name, self._table().host).ip
+        return "127.0.0.1" if name in LOCAL_NAMES else self.network.resolve(name, self.sockets().host).ip
 
-    def open_socket(self, *args: Any, **kwargs: Any) -> Socket:
-        """Create a socket on the current node."""
-        return self._table().open(*args, **kwargs)
-
-    def exception_logged(self, error: BaseException) -> None:
-        """Keep a logged exception. A failed assertion fails the run."""
-        self.logged.append(error)
-        if isinstance(error, AssertionError) and self.current is not None:
-            self.current.loop.errors.append(error)
-
-    def _table(self) -> SocketTable:
+    def sockets(self) -> SocketTable:
+        """Return the sockets of the current node."""
         if self.current is None:
             escape("networking outside a node")
         return self.current.table
+
+    def socket_with(self, descriptor: int) -> Socket | None:
+        """Return the open socket of any node that has a descriptor."""
+        tables = [node.table.sockets for node in self.running.values()]
+        return next((sockets[descriptor] for sockets in tables if descriptor in sockets), None)
+
+    def signal_handlers(self) -> dict[int, Any]:
+        """Return the handlers that the current node has installed, by signal number."""
+        return self._scenario_signal_handlers if self.current is None else self.current.table.signal_handlers
 
 
 class SimulatedWorld:
@@ -141,6 +193,7 @@ class SimulatedWorld:
         *,
         restart: bool = False,
         finishes: bool = False,
+        server: bool = False,
     ) -> SimulatedNode:
         """Add a node with its own event loop, which keeps running after `main` returns.
 
@@ -149,19 +202,22 @@ class SimulatedWorld:
             main: an async function that receives the node.
             restart: whether the node may crash. `main` is then called again.
             finishes: whether `main` must return before the run ends.
+            server: whether `main` is meant to run forever. Otherwise a warning names it if it returns in no run.
 
         Returns:
             The node, for its `ip` and `disk`. Record events through the argument of `main`.
 
         Raises:
-            ValueError: the name is already in use.
+            ValueError: the name is already in use, or both `finishes` and `server` are set.
             TypeError: `main` is not callable.
         """
         if name in self._cluster.running:
             raise ValueError(f"there is already a node called {name!r}")
         if not callable(main):
             raise TypeError(f"node {name!r} needs a function: pass `main` or `lambda node: main()`, not `main()`")
-        return self._cluster.start(self._cluster.add_host(name), Program(main, restart, finishes)).node
+        if finishes and server:
+            raise ValueError(f"node {name!r} cannot both finish and be a server; pass only one of the two")
+        return self._cluster.start(self._cluster.add_host(name), Program(main, restart, finishes, server)).node
 
     def always(self, condition: Callable[[], object]) -> None:
         """Require that a function returns true after every loop iteration and executor job of every node."""
@@ -172,8 +228,7 @@ class SimulatedWorld:
         self._cluster.final_conditions.append(condition)
 
 
-def require_all(conditions: list[Condition], kind: str) -> None:
-    """Raise `ConditionFailed` for the first condition that is false."""
+def _require_all(conditions: list[Condition], kind: str) -> None:
     for number, condition in enumerate(conditions, 1):
         value = condition()
         if isawaitable(value) or isinstance(value, Iterator) or callable(value):  # These are always true.

@@ -7,6 +7,7 @@ from itertools import count
 from typing import Any
 
 from dscheck.asyncio_simulation.isolation import escape
+from dscheck.asyncio_simulation.journal import Journal
 from dscheck.asyncio_simulation.network import Host, Packet
 
 Record = dict[str, Any]
@@ -20,11 +21,13 @@ class EventLog:
 
     Attributes:
         payloads: a hash of all bytes sent, for the comparison of repeated runs.
-        traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket.
+        traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket, and which of
+            "tcp" and "udp" have carried data.
     """
 
-    def __init__(self, *, needs_messages: bool) -> None:
+    def __init__(self, journal: Journal, *, needs_messages: bool) -> None:
         """`needs_messages` makes the decoders mandatory, because a spec will be matched with their output."""
+        self.journal = journal
         self.records: list[Record] = []
         self.operation_ids = count(1)
         self.payloads = sha256()
@@ -50,6 +53,7 @@ class EventLog:
 
     def message_sent(self, source: Host, target: Host, data: bytes) -> tuple[str, ...]:
         """Record a complete message. Return its id, or no id if the decoder omits it."""
+        self.journal.add(source.name, f"sent {target.name}", data)
         self.payloads.update(data)
         self.traffic.add("send")
         fields = self._decode(data)

@@ -18,7 +18,9 @@ from contextvars import Context
 from typing import Any
 
 from dscheck.asyncio_simulation.isolation import Escape, escape
+from dscheck.asyncio_simulation.jobs import Jobs, is_job_thread
 from dscheck.asyncio_simulation.sockets import SocketTable
+from dscheck.host.failed_assertions import AssertionWatch
 
 CLOCK_RESOLUTION = 1e-9
 _MAX_CLEANUP_TURNS = 50
@@ -42,7 +44,7 @@ class _Selector(selectors.SelectSelector):
         for key in self.get_map().values():
             if (sock := sockets.get(key.fd)) is not None:
                 readable = selectors.EVENT_READ if sock.readable else 0
-                writable = 0 if sock.connecting else selectors.EVENT_WRITE
+                writable = selectors.EVENT_WRITE if sock.writable else 0
                 if events := key.events & (readable | writable):
                     ready.append((key, events))
         return sorted(ready, key=lambda entry: sockets[entry[0].fd].ready_since)
@@ -65,16 +67,12 @@ class _Task(asyncio.Task[Any]):
         return super().cancel(msg)
 
 
-def _is_failed_assertion(error: BaseException | None) -> bool:
-    """Return whether an error comes from `assert`, or is no `Exception`, like that of `pytest.fail`."""
-    return isinstance(error, AssertionError) or not isinstance(error, Exception | None)
-
-
 class SteppedLoop(BaseSelectorEventLoop):
     """The event loop of one incarnation of a node.
 
     Attributes:
         errors: the exceptions that reached the loop's exception handler.
+        jobs: its executors.
         has_new_work: whether anything was scheduled since `wake_time` was last called.
     """
 
@@ -87,12 +85,24 @@ class SteppedLoop(BaseSelectorEventLoop):
     _asyncgen_firstiter_hook: Callable[[Any], None]
     _asyncgen_finalizer_hook: Callable[[Any], None]
 
-    def __init__(self, table: SocketTable, thread_calls: set[str]) -> None:
-        """Create a loop that adds its host's name to `thread_calls` if another thread calls it, even after the run."""
+    def __init__(
+        self, table: SocketTable, thread_calls: set[str], assertions: AssertionWatch, *, early_timers: bool
+    ) -> None:
+        """Create the loop of a node.
+
+        Args:
+            table: the node's sockets.
+            thread_calls: receives the host's name if another thread calls the loop, even after the run.
+            assertions: decides which failed assertions count.
+            early_timers: as in `Schedule`.
+        """
         super().__init__(_Selector(table))
         self.table = table
         self.errors: list[BaseException] = []
         self.has_new_work = False
+        self.jobs = Jobs(table, self._finish_job)
+        self._assertions = assertions
+        self._early_timers = early_timers
         self._thread_calls = thread_calls
         self._tasks: dict[asyncio.Task[Any], None] = {}
         self._watched: list[asyncio.Future[Any]] = []
@@ -106,11 +116,24 @@ class SteppedLoop(BaseSelectorEventLoop):
         """Run one iteration: poll the sockets, collect the timers that are due, and run the ready callbacks."""
         sys.set_asyncgen_hooks(self._asyncgen_firstiter_hook, self._asyncgen_finalizer_hook)
         self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(self.time()))
+        if not self._early_timers:
+            self._reach_due_timers()
         asyncio._set_running_loop(self)
         try:
             self._run_once()
         finally:
             asyncio._set_running_loop(None)
+
+    def _reach_due_timers(self) -> None:
+        """Advance the clock to the timers that are due but for rounding, and keep any later one from firing.
+
+        A real clock moves on, so code that finds its timer early sets it again. Here that would never end.
+        """
+        end = self.time() + self._clock_resolution
+        if self._scheduled and self._scheduled[0].when() < end:
+            due = [timer.when() for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
+            self.table.host.reached = max([self.table.host.reached, *due])
+        self._clock_resolution = math.ulp(self.time())
 
     def wake_time(self) -> float:
         """Return the virtual time at which the loop next has work, or infinity."""
@@ -121,7 +144,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         deadline = min((timer.when() for timer in self._scheduled if not timer.cancelled()), default=math.inf)
         if deadline < self.time() + CLOCK_RESOLUTION:
             return now
-        return deadline / self.table.host.rate
+        return (deadline - self.table.host.origin) / self.table.host.rate
 
     def watch_future(self, future: asyncio.Future[Any]) -> None:
         """Treat the exception of a future like that of a task."""
@@ -130,8 +153,15 @@ class SteppedLoop(BaseSelectorEventLoop):
     def raise_failed_assertion(self) -> None:
         """Raise a failed assertion that ended a task, even if the program has discarded it."""
         for future in (*self._tasks, *self._watched):
-            if _is_failed_assertion(future._exception):
-                future.result()
+            if (failure := self._failure_in(future._exception)) is not None:
+                future.exception()  # marks it as retrieved
+                raise failure
+
+    def _failure_in(self, error: BaseException | None) -> BaseException | None:
+        """Return the part of an exception that no program may discard: an assertion, or `pytest.skip` and the like."""
+        if isinstance(error, Exception | BaseExceptionGroup | None):
+            return self._assertions.failure_in(error)
+        return error
 
     def raise_unretrieved(self) -> None:
         """Raise the first exception of a task or a job that the program has not looked at."""
@@ -150,6 +180,7 @@ class SteppedLoop(BaseSelectorEventLoop):
                 break
             with suppress(SystemExit):
                 self.turn()
+        self.jobs.dispose()
         for transport in list(self._transports.values()):
             transport._sock = None  # prevents the warning about an unclosed transport
             transport._closing = True
@@ -187,7 +218,13 @@ class SteppedLoop(BaseSelectorEventLoop):
         return task
 
     def time(self) -> float:
-        return self.table.network.now * self.table.host.rate
+        return self.table.network.monotonic(self.table.host)
+
+    def call_later(  # type: ignore[override]
+        self, delay: float, callback: Any, *args: Any, context: Context | None = None
+    ) -> asyncio.TimerHandle:
+        when = self.time() + delay if self._early_timers else self.table.network.deadline(self.table.host, delay)
+        return self.call_at(when, callback, *args, context=context)
 
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
         # Every task passes through here, however it was created. Keeping it makes its exception visible at the end.
@@ -198,6 +235,7 @@ class SteppedLoop(BaseSelectorEventLoop):
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
         self._require_current()
+        self.table.log.journal.add(self.table.host.name, "set a timer for", when - self.table.host.origin)
         # A real clock advances between two calls, so equal delays expire in order. The timer heap is not stable.
         previous = self._deadlines.get(when)
         self._deadlines[when] = when if previous is None else math.nextafter(previous, math.inf)
@@ -208,46 +246,44 @@ class SteppedLoop(BaseSelectorEventLoop):
             self.errors.append(context["exception"])
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> asyncio.Future[Any]:  # type: ignore[override]
-        """Run a job atomically, at a moment that the schedule chooses."""
-        executor = executor or self._default_executor
-        if executor is not None and not isinstance(executor, ThreadPoolExecutor):
-            escape("a subprocess or custom executor")
         future = self.create_future()
+        self.jobs.submit(executor or self._default_executor, future, func, args)
         self.watch_future(future)
-
-        def complete(setter: Callable[[Any], None], value: object) -> None:
-            if not future.done():
-                setter(value)
-
-        def run(_packet: object) -> None:
-            if self.table.alive:
-                try:
-                    self.call_soon(complete, future.set_result, Context().run(func, *args))
-                except Exception as error:  # noqa: BLE001 - it belongs to the task that awaits the job
-                    if _is_failed_assertion(error):
-                        self.errors.append(error)  # The future may have been cancelled.
-                    self.call_soon(complete, future.set_exception, error)
-
-        lane = executor if executor is not None and executor._max_workers == 1 else None
-        self.table.network.send("job", self.table.host, self.table.host, run, lane=lane)
         return future
 
+    def _finish_job(self, future: asyncio.Future[Any], result: object, error: BaseException | None) -> None:
+        def complete() -> None:
+            if future.done():
+                return
+            if error is None:
+                future.set_result(result)
+            else:
+                future.set_exception(error)
+
+        if self.table.alive:
+            if (failure := self._failure_in(error)) is not None:
+                self.errors.append(failure)  # The future may have been cancelled.
+            self.call_soon(complete)
+
     def _write_to_self(self) -> None:
-        if threading.get_ident() != self._thread_id:
+        if threading.get_ident() != self._thread_id and not is_job_thread():
             self._thread_calls.add(self.table.host.name)
 
     def _ignore(self, *_: Any, **__: Any) -> Any:
-        """Do nothing: there is no wake-up pipe, no signal ever arrives, and the loop owns no real resource."""
+        """Do nothing: there is no wake-up pipe, and the loop owns no real resource."""
 
     def _refuse(self, *_: Any, **__: Any) -> Any:
         escape("a subprocess, pipe or Unix socket")
 
-    def add_signal_handler(self, *args: Any, **kwargs: Any) -> None:  # type: ignore[override]
-        """Accept a handler, which is never called."""
+    def add_signal_handler(self, sig: int, callback: Any, *args: Any) -> None:  # type: ignore[override]
+        self.table.signal_handlers[sig] = lambda *_: self.call_soon(callback, *args)
+
+    def remove_signal_handler(self, sig: int) -> bool:
+        return self.table.signal_handlers.pop(sig, None) is not None
 
     def stop(self) -> None:
         escape("stopping the event loop")
 
-    _make_self_pipe = _close_self_pipe = remove_signal_handler = __del__ = _ignore
+    _make_self_pipe = _close_self_pipe = __del__ = _ignore
     subprocess_exec = subprocess_shell = connect_read_pipe = connect_write_pipe = _refuse
     create_unix_connection = create_unix_server = _refuse

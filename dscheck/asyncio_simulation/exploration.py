@@ -3,9 +3,9 @@
 import asyncio
 import gc
 import math
-import sys
 import warnings
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from itertools import chain
 from os import PathLike
 from pathlib import Path
@@ -14,14 +14,16 @@ from typing import Any
 
 from dscheck.asyncio_simulation.cluster import ConditionFailed, SimulatedWorld
 from dscheck.asyncio_simulation.failures import describe_schedule, report_failure, requested_replay
-from dscheck.asyncio_simulation.isolation import patched
 from dscheck.asyncio_simulation.limits import RunLimits, require_non_negative
+from dscheck.asyncio_simulation.output import output_held, release
+from dscheck.asyncio_simulation.patches import patched
 from dscheck.asyncio_simulation.runner import Run, Runner, Schedule
-from dscheck.asyncio_simulation.search import bounded_runs, sampled_runs, shrink
+from dscheck.asyncio_simulation.search import further_runs, shrink
+from dscheck.asyncio_simulation.summary import SimulationResult, Summary
 from dscheck.asyncio_simulation.trace_checks import TraceChecks
 from dscheck.asyncio_simulation.watchdog import Watchdog
+from dscheck.host.failed_assertions import module_names
 from dscheck.options import setting_texts
-from dscheck.record import record
 from dscheck.report.text.status import count
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.options import UNSET, VerifyOptions
@@ -35,24 +37,6 @@ class SimulationFailure(AssertionError):
 
 class SimulationUnknown(AssertionError):
     """A simulation has no verdict, for example because the code started a thread. The message gives the reason."""
-
-
-@record
-class SimulationResult:
-    """A simulation that found no failure. `str(result)` states its bounds.
-
-    Attributes:
-        runs: the number of schedules that were executed, not counting repetitions.
-        checks: the trace checks that applied.
-        text: the statement of the bounds.
-    """
-
-    runs: int
-    checks: tuple[str, ...]
-    text: str
-
-    def __str__(self) -> str:
-        return self.text
 
 
 def assert_explored(
@@ -70,6 +54,7 @@ def assert_explored(
     loss: int = 0,
     duplicate: int = 0,
     split: int = 0,
+    reset: int = 0,
     crash: int = 0,
     cut: int = 0,
     cut_for: float = 1.0,
@@ -82,6 +67,7 @@ def assert_explored(
     seed: int = 0,
     timeout: float | None = None,
     allow_real_clock: bool = False,
+    ignore_assertions_in: str | Iterable[str] = (),
 ) -> SimulationResult:
     """Run asyncio nodes under many schedules, on virtual time and an in-memory network, and assert that none fails.
 
@@ -105,6 +91,7 @@ def assert_explored(
         loss: the number of lost datagrams.
         duplicate: the number of duplicated datagrams.
         split: the number of TCP writes that arrive in two halves.
+        reset: the number of TCP connections that are reset, which loses the data in flight.
         crash: the number of crashes of nodes with `restart=True`.
         cut: the number of partitions, each of which isolates one node.
         cut_for: the length of a partition.
@@ -113,10 +100,11 @@ def assert_explored(
         until: the time at which a run ends, if it is still active.
         max_steps: the number of scheduling steps in one run after which the result is unknown.
         bound: run every schedule with up to this many deviations from the default schedule.
-        samples: the number of random schedules to run after those.
+        samples: the number of random schedules to run in turn with those.
         seed: determines the samples and the random numbers of the nodes.
         timeout: real seconds after which the result is unknown.
-        allow_real_clock: accept calls such as `datetime.now()`, which are not redirected to virtual time.
+        allow_real_clock: accept calls such as `time.process_time()`, which are not redirected to virtual time.
+        ignore_assertions_in: modules or packages whose failed assertions may be discarded like other exceptions.
 
     Raises:
         SimulationFailure: a trace is rejected, a condition is false, or a node has an unhandled exception.
@@ -128,7 +116,22 @@ def assert_explored(
     __tracebackhide__ = True
     if asyncio._get_running_loop() is not None:
         raise RuntimeError("assert_explored runs its own event loops; call it from a plain `def` test")
-    limits = RunLimits(delay, pause, loss, duplicate, split, crash, cut, cut_for, drift, skew, until, max_steps)
+    limits = RunLimits(
+        delay,
+        pause,
+        loss,
+        duplicate,
+        split,
+        reset,
+        crash,
+        cut,
+        cut_for,
+        drift,
+        skew,
+        until,
+        max_steps,
+        allow_real_clock,
+    )
     limits.validate()
     for name, value in (("bound", bound), ("samples", samples), ("seed", seed)):
         require_non_negative(name, value, integer=True)
@@ -144,15 +147,26 @@ def assert_explored(
         initial=initial,
         timeout=timeout,
     )
-    runner = Runner(scenario, limits, TraceChecks(options), allow_real_clock, Watchdog(), thread_calls=set())
+    runner = Runner(
+        scenario, limits, TraceChecks(options), module_names(ignore_assertions_in), Watchdog(), thread_calls=set()
+    )
     exploration = _Exploration(runner, timeout)
     with runner.watchdog.watching(timeout), patched(), warnings.catch_warnings():
         warnings.simplefilter("ignore", ResourceWarning)  # A run ends without closing the nodes' connections.
         try:
             exploration.replay()
-            return exploration.search(seed, bound, samples)
+            with output_held():
+                summary = exploration.search(seed, bound, samples)
         finally:
             gc.collect()
+    for name, place in summary.unfinished.items():
+        if name not in summary.servers:
+            warnings.warn(
+                f"the main function of {name} returned in no run; it waits at {place}. "
+                "Pass finishes=True to world.node() if it must return, or server=True if it need not",
+                stacklevel=2,
+            )
+    return summary.result(runner, seed, bound, samples)
 
 
 class _Exploration:
@@ -169,59 +183,41 @@ class _Exploration:
             return
         schedule, digest = requested
         run = self._runner.run(schedule)
+        if run.failure is None and schedule.early_timers:
+            run = self._runner.run(replace(schedule, early_timers=False))
         if run.failure is not None and run.digest == digest:
             self._require_pass(run, "replayed exactly")
         self._require_pass(run, "the replay differs from the saved run: the code or PYTHONHASHSEED has changed")
         warnings.warn("the saved schedule does not fail, so the whole search is run", stacklevel=3)
 
-    def search(self, seed: int, bound: int, samples: int) -> SimulationResult:
-        """Run the default schedule, the bounded search and the samples."""
+    def search(self, seed: int, bound: int, samples: int) -> Summary:
+        """Run the default schedule, the bounded search and the samples. Their output is written only if all pass."""
         __tracebackhide__ = True
         runner = self._runner
         default = runner.run(Schedule(seed))
-        total = 0
-        truncated = 0
-        verbs: set[str] = set()
-        traffic: set[str] = set()
-        logged: set[str] = set()
-        for run in chain([default], bounded_runs(runner, default, bound), sampled_runs(runner, default, samples)):
+        summary = Summary(default)
+        for run in chain([default], further_runs(runner, default, bound, samples)):
             if self._is_out_of_time() and run.passed:
-                raise SimulationUnknown(f"unknown: the timeout expired after {count(total, 'run')} without a failure")
+                runs = count(summary.runs, "run")
+                raise SimulationUnknown(f"unknown: the timeout expired after {runs} without a failure")
             checked = run if run.failure is None else shrink(runner, run, self._is_out_of_time)
-            new_verbs = {verb for _, (verb, _) in run.schedule.deviations} - verbs
-            if run.failure is not None or new_verbs or total % _REPEAT_INTERVAL == 0:
+            if run.failure is not None or summary.has_new_deviation(run) or summary.runs % _REPEAT_INTERVAL == 0:
                 checked = runner.confirm(checked)
-            total += 1
-            self._require_pass(checked, f"found in run {total:,}")
-            truncated += not run.quiescent
-            verbs |= new_verbs
-            traffic |= run.traffic
-            logged |= run.logged
-        if {"listen", "connect"} <= traffic and "accept" not in traffic:
-            raise SimulationUnknown("unknown: no run accepted a connection; check the ports, and start servers first")
-        if "send" in traffic and "recv" not in traffic:
-            raise SimulationUnknown("unknown: messages were sent, but no run delivered one; check the ports")
-        if reason := runner.checks.unexercised():
+            self._require_pass(checked, f"found in run {summary.runs + 1:,}")
+            summary.add(run)
+        if reason := summary.missing_traffic() or runner.checks.unexercised():
+            release(default.output)
             raise SimulationUnknown(f"unknown: {reason}")
-        checks = tuple(sorted(runner.checks.accepted))
-        lines = (
-            (
-                f"no failure in {count(total, 'run')}: all schedules with up to {count(bound, 'deviation')}, "
-                f"and {count(samples, 'sample')} (seed {seed})"
-            ),
-            f"faults: {runner.limits.describe_faults(verbs)}",
-            f"trace checks: {', '.join(checks) or 'none'}",
-            f"runs stopped at {runner.limits.until:g} s of virtual time: {truncated:,}",
-            f"event loop: the selector loop of Python {sys.version_info.major}.{sys.version_info.minor}",
-            *(f"caught and logged: {signature}" for signature in sorted(logged)),
-        )
-        return SimulationResult(total, checks, "\n".join(lines))
+        release(summary.output)
+        return summary
 
     def _is_out_of_time(self) -> bool:
         return monotonic() >= self._deadline
 
     def _require_pass(self, run: Run, origin: str) -> None:
         __tracebackhide__ = True
+        if not run.passed:
+            release(run.output)
         if run.unknown is not None:
             raise SimulationUnknown(f"unknown: {run.unknown}\n\n{describe_schedule(run.schedule)}")
         if run.failure is not None:

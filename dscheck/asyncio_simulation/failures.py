@@ -4,7 +4,7 @@ import json
 import os
 import re
 import sys
-from dataclasses import replace
+from dataclasses import asdict, replace
 from hashlib import sha256
 from pathlib import Path
 from traceback import walk_stack
@@ -39,7 +39,9 @@ def requested_replay() -> tuple[Schedule, str] | None:
         if saved["format"] != _FORMAT:
             raise ValueError(f"its format is not {_FORMAT}")
         deviations = tuple(((tuple(default), visit), tuple(choice)) for (default, visit), choice in saved["deviations"])
-        return Schedule(saved["seed"], deviations), saved["digest"]
+        # A file without these fields was recorded with both, and its digest depends on them.
+        clocks = {name: bool(saved.get(name, True)) for name in ("shared_origin", "early_timers")}
+        return Schedule(saved["seed"], deviations, **clocks), saved["digest"]
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise ValueError(f"{_REPLAY_VARIABLE}={path} is not a saved schedule ({error}); correct or unset it") from error
 
@@ -76,7 +78,7 @@ def _save(runner: Runner, run: Run) -> list[str]:
     stem = f"{label}-{sha256((test + run.digest).encode()).hexdigest()[:8]}"
     _DIRECTORY.mkdir(parents=True, exist_ok=True)
     schedule_file = _DIRECTORY / f"{stem}.schedule"
-    saved = {"format": _FORMAT, "seed": run.schedule.seed, "deviations": run.schedule.deviations, "digest": run.digest}
+    saved = {"format": _FORMAT, **asdict(run.schedule), "digest": run.digest}
     schedule_file.write_text(json.dumps(saved), "utf-8")
     replay = f"replay  {_replay_command(schedule_file.resolve(), test)}"
     if not run.records:

@@ -5,7 +5,10 @@ from dataclasses import fields
 
 from dscheck.record import record
 
-COUNTED_FAULTS = ("loss", "duplicate", "split", "crash", "cut")
+COUNTED_FAULTS = ("loss", "duplicate", "split", "reset", "crash", "cut")
+_FAULTS = ("delay", "pause", "drift", "skew", *COUNTED_FAULTS)
+_STARTING_SET = {"delay": 0.1, "pause": 1, "loss": 1, "duplicate": 1, "split": 1, "reset": 1}
+_PROTOCOLS = {"loss": "udp", "duplicate": "udp", "split": "tcp", "reset": "tcp"}
 
 
 @record
@@ -17,6 +20,7 @@ class RunLimits:
     loss: int
     duplicate: int
     split: int
+    reset: int
     crash: int
     cut: int
     cut_for: float
@@ -24,17 +28,19 @@ class RunLimits:
     skew: float
     until: float
     max_steps: int
+    allow_real_clock: bool
 
     def validate(self) -> None:
         """Raise `ValueError` if a limit is out of range."""
         for field in fields(self):
-            require_non_negative(field.name, getattr(self, field.name), integer=field.type is int)
+            if field.type is not bool:
+                require_non_negative(field.name, getattr(self, field.name), integer=field.type is int)
         if self.drift >= 1:
             raise ValueError(f"drift must be a fraction below 1, such as 0.01, not {self.drift}")
 
     def describe_faults(self, injected: set[str]) -> str:
         """List the faults that are enabled, and mark those that no run injected."""
-        names = ["delay", "pause", "drift", "skew", *COUNTED_FAULTS]
+        names = list(_FAULTS)
         if self.cut:
             names.append("cut_for")
         parts = []
@@ -43,6 +49,16 @@ class RunLimits:
                 remark = " (never injected)" if name in COUNTED_FAULTS and name not in injected else ""
                 parts.append(f"{name}={value}{remark}")
         return ", ".join(parts) or "reordering only"
+
+    def describe_missing_faults(self, traffic: set[str]) -> str:
+        """List the faults that are off, and recommend those that suit the protocols in `traffic`."""
+        off = [name for name in _FAULTS if not getattr(self, name)]
+        advice = [
+            f"{name}={value}"
+            for name, value in _STARTING_SET.items()
+            if name in off and (name not in _PROTOCOLS or _PROTOCOLS[name] in traffic)
+        ]
+        return (", ".join(off) or "none") + (f"; start with {', '.join(advice)}" if advice else "")
 
 
 def require_non_negative(name: str, value: object, *, integer: bool) -> None:

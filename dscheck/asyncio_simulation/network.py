@@ -1,5 +1,6 @@
 """The hosts, the virtual time and the packets in flight of one run."""
 
+import math
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import field
@@ -11,7 +12,7 @@ from dscheck.record import mutable
 
 LOCAL_NAMES = (None, "", "0.0.0.0", "localhost", "127.0.0.1")  # noqa: S104 - nothing real is bound
 PacketKind = Literal["udp", "tcp", "control", "job"]
-_FIRST_DESCRIPTOR = 1 << 30  # above every real file descriptor
+FIRST_DESCRIPTOR = 1 << 30  # above every real file descriptor
 
 
 @mutable
@@ -21,6 +22,8 @@ class Host:
     Attributes:
         rate: the speed of its clocks relative to virtual time.
         offset: the error of its wall clock, in seconds.
+        origin: its monotonic time at the start of the run.
+        reached: the latest deadline that has expired. Its monotonic clock is never behind it, despite rounding.
         cut_until: the time at which its partition heals.
         ports: its bound sockets, by socket type and port.
     """
@@ -29,6 +32,8 @@ class Host:
     ip: str
     rate: float
     offset: float
+    origin: float = 0.0
+    reached: float = 0.0
     cut_until: float = 0.0
     disk: dict[Any, Any] = field(default_factory=dict)
     ports: dict[tuple[int, int], Any] = field(default_factory=dict)
@@ -78,9 +83,19 @@ class Network:
         self.now = 0.0
         self.hosts: dict[str, Host] = {}
         self.in_flight: list[Packet] = []
-        self.serials = count(_FIRST_DESCRIPTOR)
+        self.serials = count(FIRST_DESCRIPTOR)
         self._max_delay = max_delay
         self._packet_counts: Counter[str] = Counter()
+
+    def monotonic(self, host: Host) -> float:
+        """Return the monotonic time of a host."""
+        return max(host.origin + self.now * host.rate, host.reached)
+
+    def deadline(self, host: Host, seconds: float) -> float:
+        """Return the monotonic time of a host after a duration, rounded so that the duration is never cut short."""
+        start = self.monotonic(host)
+        end = start + seconds
+        return math.nextafter(end, math.inf) if end - start < seconds else end
 
     def resolve(self, name: str | None, local: Host) -> Host:
         """Return the host that a name or an IP address denotes on the host `local`."""
@@ -107,8 +122,16 @@ class Network:
         data: bytes = b"",
         lane: object = None,
         messages: tuple[str, ...] = (),
-    ) -> None:
-        """Put a packet in flight."""
+        after: float = 0.0,
+    ) -> Packet:
+        """Put a packet in flight, which cannot arrive for `after` seconds."""
         name = self.next_name(source, target)
-        latest = self.now + self._max_delay
-        self.in_flight.append(Packet(name, kind, source, target, deliver, data, lane, messages, self.now, latest))
+        earliest = self.now + after
+        packet = Packet(name, kind, source, target, deliver, data, lane, messages, earliest, earliest + self._max_delay)
+        self.in_flight.append(packet)
+        return packet
+
+    def hasten(self, packet: Packet) -> None:
+        """Let a packet arrive as if it had been sent now, unless it is due sooner."""
+        packet.earliest = min(packet.earliest, self.now)
+        packet.latest = min(packet.latest, self.now + self._max_delay)

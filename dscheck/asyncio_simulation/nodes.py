@@ -3,9 +3,11 @@
 from collections.abc import Awaitable, Callable
 from contextvars import Context
 from copy import deepcopy
+from types import FrameType
 from typing import Any, TypeVar
 
 from dscheck.asyncio_simulation.event_loop import SteppedLoop
+from dscheck.asyncio_simulation.isolation import is_user_code
 from dscheck.asyncio_simulation.sockets import SocketTable
 from dscheck.record import record
 
@@ -30,6 +32,7 @@ class SimulatedNode:
     def record(self, **fields: Any) -> None:
         """Record an event with fields of the native trace format, such as `role="leader", term=1`."""
         if self._table.alive:
+            self._table.log.journal.add(self.name, "recorded", repr(fields))
             self._table.log.add(self._table.host, **deepcopy(fields))
 
     def action(self, name: str, /, **args: Any) -> None:
@@ -65,6 +68,7 @@ class Program:
     main: Callable[[SimulatedNode], Awaitable[object]]
     restart: bool
     finishes: bool
+    server: bool
 
 
 class Incarnation:
@@ -75,14 +79,14 @@ class Incarnation:
         paused_until: the end of its pause; None if it has run since.
     """
 
-    def __init__(self, program: Program, table: SocketTable, thread_calls: set[str]) -> None:
+    def __init__(self, program: Program, loop: SteppedLoop) -> None:
         self.program = program
-        self.table = table
-        self.host = table.host
-        self.node = SimulatedNode(table)
-        self.loop = SteppedLoop(table, thread_calls)
+        self.table = loop.table
+        self.host = loop.table.host
+        self.node = SimulatedNode(loop.table)
+        self.loop = loop
         self.main = self.loop.create_task(self._run_main(), context=Context())
-        self.wake_time = table.network.now
+        self.wake_time = loop.table.network.now
         self.paused_until: float | None = None
 
     async def _run_main(self) -> None:
@@ -96,6 +100,19 @@ class Incarnation:
             raise self.loop.errors[0]
         if self.main.done():
             self.main.result()
+
+    def waiting_place(self) -> str:
+        """Return the line at which `main` waits: the innermost one of the program's own code, or else of a library."""
+        frames: list[FrameType] = []
+        awaited: Any = self.main.get_coro()
+        while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
+            frames.append(frame)
+            awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
+        places = [(frame.f_code.co_filename, frame.f_lineno) for frame in frames if is_user_code(frame)]
+        places = [place for place in places if "-packages" not in place[0]] or places
+        if not places and (code := getattr(self.program.main, "__code__", None)) is not None:
+            places = [(code.co_filename, code.co_firstlineno)]  # such as `lambda node: event.wait()`
+        return "{}:{}".format(*places[-1]) if places else "an unknown place"
 
     def crash(self) -> None:
         """Stop the node without running any of its code. Its kernel closes the sockets."""

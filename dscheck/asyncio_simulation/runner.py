@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import replace
 from hashlib import sha256
 from inspect import iscoroutine
@@ -10,26 +11,36 @@ from traceback import walk_tb
 from dscheck.asyncio_simulation.cluster import Choice, Choose, Cluster, ConditionFailed, SimulatedWorld
 from dscheck.asyncio_simulation.event_log import EventLog, Record
 from dscheck.asyncio_simulation.isolation import Escape, activated, is_user_code
+from dscheck.asyncio_simulation.journal import Entry, Journal
 from dscheck.asyncio_simulation.limits import RunLimits
+from dscheck.asyncio_simulation.output import Output, release
 from dscheck.asyncio_simulation.scheduler import Scheduler
 from dscheck.asyncio_simulation.trace_checks import TraceChecks
 from dscheck.asyncio_simulation.watchdog import Watchdog
+from dscheck.host.failed_assertions import AssertionWatch
 from dscheck.record import record
 
 Point = tuple[Choice, int]  # a default choice, and how often it has been the default so far
 
-_NOT_REPEATABLE = (
-    "the same schedule gave two different runs; look for state that outlives a run (globals, files), "
+_CAUSES_OF_DIVERGENCE = (
+    "look for state that outlives a run (globals, files), "
     "an import during the run, TLS, an unseeded random.Random(), or a set of objects that are hashed by address"
 )
 
 
 @record
 class Schedule:
-    """Everything that determines a run: the seed of its random numbers and its deviations from the default."""
+    """Everything that determines a run: the seed of its random numbers and its deviations from the default.
+
+    Attributes:
+        shared_origin: whether the monotonic clocks of all hosts start at zero.
+        early_timers: whether a timer may fire a rounding error early. Only saved schedules that lack the field need it.
+    """
 
     seed: int
     deviations: tuple[tuple[Point, Choice], ...] = ()
+    shared_origin: bool = False
+    early_timers: bool = False
 
 
 @record
@@ -43,6 +54,12 @@ class Run:
         quiescent: whether it ended because nothing was left to do.
         traffic: the kinds of socket operation that happened, as in `EventLog`.
         logged: identifies the exceptions that nodes have caught and logged.
+        unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
+        servers: the nodes that were declared as servers.
+        interleaving: a hash of its options and choices, which does not depend on its random numbers.
+        journal: its actions, for the comparison with a repetition.
+        divergence: where it first differed from the run that it was compared with.
+        output: what it wrote to the console.
         failure: identifies the failure independently of the values involved.
         error: the exception that failed the run, if any.
         unknown: why the run has no verdict.
@@ -55,6 +72,12 @@ class Run:
     quiescent: bool
     traffic: frozenset[str]
     logged: frozenset[str]
+    unfinished: dict[str, str]
+    servers: frozenset[str]
+    interleaving: int
+    journal: list[Entry]
+    divergence: str | None
+    output: Output
     failure: str | None = None
     error: BaseException | None = None
     unknown: str | None = None
@@ -94,60 +117,99 @@ class _Chooser:
 
 @record
 class Runner:
-    """Runs a scenario and checks its trace. The patches of `isolation` must be installed.
+    """Runs a scenario and checks its trace. The replacements of `patches` must be installed.
 
     Attributes:
+        ignored_modules: the modules whose discarded assertions do not fail a run.
         thread_calls: the nodes whose loops another thread has called. It may do so after their run has ended.
     """
 
     scenario: Callable[[SimulatedWorld], object]
     limits: RunLimits
     checks: TraceChecks
-    allow_real_clock: bool
+    ignored_modules: tuple[str, ...]
     watchdog: Watchdog
     thread_calls: set[str]
 
-    def run(self, schedule: Schedule, policy: Choose | None = None, *, watch_clocks: bool = False) -> Run:
-        """Execute a schedule, skipping impossible deviations, or let `policy` make the choices."""
+    def run(self, schedule: Schedule, policy: Choose | None = None, *, earlier: Run | None = None) -> Run:
+        """Execute a schedule, skipping impossible deviations, or let `policy` make the choices.
+
+        With `earlier`, the result says where it first differs from that run.
+        """
         chooser = _Chooser(schedule, policy)
-        log = EventLog(needs_messages=self.checks.has_spec)
-        cluster = Cluster(self.limits, chooser.choose, schedule.seed, log, self.thread_calls)
-        scheduler = Scheduler(cluster, self.watchdog)
-        with activated(cluster, schedule.seed, watch_clocks=watch_clocks):
-            try:
-                self._declare(cluster)
-                error = _error_of(scheduler.run)
-                # Cleaning up is not part of the run.
-                unknown = cluster.unknown or self.watchdog.reason
-                records = log.records.copy()
-                traffic = frozenset(log.traffic)
-                logged = frozenset(map(_signature, cluster.logged))
-                quiescent = scheduler.is_quiescent()
-            finally:
-                cluster.dispose()
-        digest = sha256(repr((chooser.history, records, cluster.network.now, log.payloads.digest())).encode())
-        taken = Schedule(schedule.seed, tuple(chooser.deviations))
-        run = Run(taken, chooser.open_points, records, digest.hexdigest(), quiescent, traffic, logged)
-        if self.thread_calls:
-            unknown = unknown or f"another thread called into the event loop of {min(self.thread_calls)}"
-        if unknown is not None:
-            return replace(run, unknown=unknown)
-        if error is not None:
-            return replace(run, failure=_signature(error), error=error)
-        verdict = self.checks.check(records, has_conditions=bool(cluster.invariants or cluster.final_conditions))
+        log = EventLog(Journal(None if earlier is None else earlier.journal), needs_messages=self.checks.has_spec)
+        watch = AssertionWatch(self.ignored_modules)
+        cluster = Cluster(
+            self.limits,
+            chooser.choose,
+            schedule.seed,
+            log,
+            self.thread_calls,
+            watch,
+            early_timers=schedule.early_timers,
+        )
+        try:
+            run = self._execute(cluster, chooser, schedule)
+        except BaseException:
+            release(cluster.output)
+            raise
+        if cluster.reads_global_clock and len(cluster.running) > 1 and not schedule.shared_origin:
+            # A time that no host has read is comparable with the nodes' times only if they all have one origin.
+            return self.run(replace(schedule, shared_origin=True), policy, earlier=earlier)
+        if self.thread_calls and run.unknown is None:
+            run = replace(run, unknown=f"another thread called into the event loop of {min(self.thread_calls)}")
+        if run.unknown is not None:
+            return replace(run, failure=None, error=None)
+        if run.failure is not None:
+            return run
+        verdict = self.checks.check(run.records, has_conditions=bool(cluster.invariants or cluster.final_conditions))
         return replace(run, failure=verdict.failure, unknown=verdict.unknown)
 
-    def run_exactly(self, schedule: Schedule) -> Run:
-        """Execute a schedule whose deviations an earlier run has shown to be possible."""
-        run = self.run(schedule)
-        return run if run.schedule == schedule else _not_repeatable(run)
+    def _execute(self, cluster: Cluster, chooser: _Chooser, schedule: Schedule) -> Run:
+        scheduler = Scheduler(cluster, self.watchdog)
+        log = cluster.log
+        with activated(cluster, schedule.seed):
+            try:
+                self._declare(cluster)
+                if not schedule.shared_origin:
+                    cluster.separate_origins()
+                error = _error_of(scheduler.run)
+                # Cleaning up is not part of the run, so everything is copied before it.
+                outcome = (chooser.history, log.records, cluster.network.now, log.payloads.digest())
+                return Run(
+                    schedule=replace(schedule, deviations=tuple(chooser.deviations)),
+                    open_points=chooser.open_points,
+                    records=log.records.copy(),
+                    digest=sha256(repr(outcome).encode()).hexdigest(),
+                    quiescent=scheduler.is_quiescent(),
+                    traffic=frozenset(log.traffic),
+                    logged=frozenset(map(_signature, cluster.assertions.logged)),
+                    unfinished=cluster.unfinished(),
+                    servers=frozenset(name for name, node in cluster.running.items() if node.program.server),
+                    interleaving=hash((*map(tuple, chooser.history), *chooser.deviations)),
+                    journal=log.journal.close(),
+                    divergence=log.journal.divergence,
+                    output=cluster.output.copy(),
+                    failure=None if error is None else _signature(error),
+                    error=error,
+                    unknown=cluster.unknown or self.watchdog.reason,
+                )
+            finally:
+                with suppress(Escape):
+                    self.watchdog.run_step(cluster.dispose)
+
+    def run_extension(self, parent: Run, deviation: tuple[Point, Choice]) -> Run:
+        """Execute the schedule of a run with one more deviation, which that run has shown to be possible."""
+        schedule = replace(parent.schedule, deviations=(*parent.schedule.deviations, deviation))
+        run = self.run(schedule, earlier=parent)
+        return run if run.schedule.deviations == schedule.deviations else _not_repeatable(parent, run)
 
     def confirm(self, run: Run) -> Run:
-        """Repeat a run. The result is unknown if the repetition differs or reads the real clock."""
+        """Repeat a run. The result is unknown if the repetition differs."""
         if run.unknown is not None:
             return run
-        again = self.run(run.schedule, watch_clocks=not self.allow_real_clock)
-        return again if (again.digest, again.failure) == (run.digest, run.failure) else _not_repeatable(again)
+        again = self.run(run.schedule, earlier=run)
+        return again if (again.digest, again.failure) == (run.digest, run.failure) else _not_repeatable(run, again)
 
     def _declare(self, cluster: Cluster) -> None:
         world = SimulatedWorld(cluster)
@@ -166,8 +228,14 @@ class Runner:
         cluster.log.frame = world.frame
 
 
-def _not_repeatable(run: Run) -> Run:
-    return replace(run, failure=None, error=None, unknown=run.unknown or _NOT_REPEATABLE)
+def _not_repeatable(first: Run, second: Run) -> Run:
+    lines = ["the same schedule gave two different runs", *filter(None, [second.divergence])]
+    if first.failure != second.failure:
+        lines.append(
+            f"the first ended with {first.failure or 'no failure'}, the second with {second.failure or 'none'}"
+        )
+    reason = "\n".join((*lines, _CAUSES_OF_DIVERGENCE))
+    return replace(second, failure=None, error=None, unknown=second.unknown or reason)
 
 
 def _error_of(function: Callable[[], None]) -> BaseException | None:

@@ -9,11 +9,12 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
-from dscheck.asyncio_simulation.cluster import Choice, Cluster, ConditionFailed, require_all
+from dscheck.asyncio_simulation.cluster import Choice, Cluster, ConditionFailed
 from dscheck.asyncio_simulation.event_loop import CLOCK_RESOLUTION
 from dscheck.asyncio_simulation.limits import COUNTED_FAULTS
 from dscheck.asyncio_simulation.network import Packet
 from dscheck.asyncio_simulation.nodes import Incarnation
+from dscheck.asyncio_simulation.sockets import StreamSocket
 from dscheck.asyncio_simulation.watchdog import Watchdog
 
 Options = dict[Choice, Callable[[], None]]
@@ -32,17 +33,18 @@ class Scheduler:
     def run(self) -> None:
         """Run to the end or until the result is unknown. A failure is raised as an exception."""
         cluster = self._cluster
-        for _ in range(self._limits.max_steps):
+        for number in range(1, self._limits.max_steps + 1):
             if cluster.unknown is not None or self._watchdog.reason is not None:
                 return
             options = self._options()
             if not options:
-                self._check_end()
+                self._take_step(self._check_end)
                 return
-            verb, subject = cluster.choose(list(options))
+            verb, subject = self._choose(number, list(options))
             if verb in self._budget:
                 self._budget[verb] -= 1
             self._take_step(options[verb, subject])
+        cluster.assertions.raise_discarded()
         cluster.unknown = cluster.unknown or (
             f"a run took {self._limits.max_steps:,} steps to reach {self._network.now:g} s of virtual time; "
             "lower `until`, raise `max_steps`, or look for a busy loop"
@@ -50,11 +52,18 @@ class Scheduler:
 
     def _take_step(self, effect: Callable[[], None]) -> None:
         self._cluster.clock_reads = 0
-        self._watchdog.step = object()
-        try:
-            effect()
-        finally:
-            self._watchdog.step = None
+        self._watchdog.run_step(effect)
+
+    def _choose(self, number: int, choices: list[Choice]) -> Choice:
+        cluster = self._cluster
+        journal = cluster.log.journal
+        if journal.add("the next step", "could be", choices) and (node := cluster.current) is not None:
+            journal.divergence = (
+                f"{journal.divergence}\n  the main function of {node.host.name} is at {node.waiting_place()}"
+            )
+        choice = cluster.choose(choices)
+        journal.position = (number, choice, self._network.now)
+        return choice
 
     def is_quiescent(self) -> bool:
         """Return whether nothing more could happen after the end of the run."""
@@ -64,6 +73,7 @@ class Scheduler:
         cluster = self._cluster
         for node in cluster.running.values():
             node.loop.raise_unretrieved()
+        cluster.assertions.raise_discarded()
         for name, node in cluster.running.items():
             if node.program.finishes and not node.main.done():
                 if self.is_quiescent():
@@ -71,7 +81,7 @@ class Scheduler:
                 cluster.unknown = f"{name} has not finished after {self._limits.until:g} s; raise `until`"
             elif node.table.undecoded or any(sock.unframed for sock in node.table.sockets.values()):
                 cluster.unknown = f"{name} wrote bytes in which `world.frame` found no complete message"
-        require_all(cluster.final_conditions, "final condition")
+        cluster.require(cluster.final_conditions, "final condition")
 
     # Options
 
@@ -89,7 +99,7 @@ class Scheduler:
             return self._options_for_packets(packets, resumable)
         if resumable or self._next_time() > self._limits.until:
             return resumable
-        return {("wait", ""): self._wait, **self._crashes(*self._cluster.running.values())}
+        return {("wait", ""): self._wait, **self._crashes(*self._cluster.running.values()), **self._idle_resets()}
 
     def _options_while_busy(self, awake: list[Incarnation], packets: list[Packet]) -> Options:
         node = next((node for node in awake if node is self._cluster.current), awake[0])
@@ -113,6 +123,7 @@ class Scheduler:
             options["duplicate", first.name] = partial(self._duplicate, first)
         if first.kind == "tcp" and len(first.data) > 1 and self._budget["split"]:
             options["split", first.name] = partial(self._split, first)
+        options |= self._resets(first.lane)
         for host in (first.source, first.target):
             node = self._cluster.running[host.name]
             options |= self._crashes(node)
@@ -127,6 +138,17 @@ class Scheduler:
         if not self._budget["crash"]:
             return {}
         return {("crash", node.host.name): partial(self._crash, node) for node in nodes if node.program.restart}
+
+    def _idle_resets(self) -> Options:
+        if not self._budget["reset"]:
+            return {}
+        return self._resets(*(sock for node in self._cluster.running.values() for sock in node.table.sockets.values()))
+
+    def _resets(self, *ends: object) -> Options:
+        if not self._budget["reset"]:
+            return {}
+        sockets = [end for end in ends if isinstance(end, StreamSocket) and end.can_be_reset]
+        return {("reset", str(sock.connection)): partial(self._reset, sock) for sock in sockets}
 
     def _deliverable(self) -> list[Packet]:
         packets = []
@@ -170,7 +192,10 @@ class Scheduler:
             # A node can wake another one through a shared object, such as an `asyncio.Event` of the scenario.
             if node is active or node.loop.has_new_work:
                 node.wake_time = node.loop.wake_time()
-        require_all(self._cluster.invariants, "invariant")
+        for job in self._cluster.suspended_jobs:
+            job.wake_if_unlocked()
+        self._cluster.assertions.raise_logged()
+        self._cluster.require(self._cluster.invariants, "invariant")
 
     def _wait(self) -> None:
         self._network.now = self._next_time()
@@ -194,6 +219,11 @@ class Scheduler:
         head = replace(packet, name=name, data=packet.data[:half], messages=())
         packet.data = packet.data[half:]
         self._network.in_flight.insert(self._network.in_flight.index(packet), head)
+
+    def _reset(self, sock: StreamSocket) -> None:
+        sock.reset()
+        for node in self._cluster.running.values():
+            node.wake_time = node.loop.wake_time()
 
     def _cut(self, node: Incarnation) -> None:
         node.host.cut_until = self._network.now + self._limits.cut_for

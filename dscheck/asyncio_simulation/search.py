@@ -10,6 +10,7 @@ A. Zeller, R. Hildebrandt: Simplifying and isolating failure-inducing input. IEE
 """
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from random import Random
 
 from dscheck.asyncio_simulation.cluster import Choice
@@ -20,7 +21,17 @@ _MAX_CHANGE_POINTS = 6
 _MAX_SHRINK_RUNS = 1_000
 
 
-def bounded_runs(runner: Runner, default: Run, bound: int) -> Iterator[Run]:
+def further_runs(runner: Runner, default: Run, bound: int, samples: int) -> Iterator[Run]:
+    """Yield the bounded search and the samples in turn, so that a long search does not hold up the samples."""
+    searches = [_bounded_runs(runner, default, bound), _sampled_runs(runner, default, samples)]
+    while searches:
+        search = searches.pop(0)
+        if (run := next(search, None)) is not None:
+            searches.append(search)
+            yield run
+
+
+def _bounded_runs(runner: Runner, default: Run, bound: int) -> Iterator[Run]:
     """Yield every run with one deviation, then with two, up to `bound`. Iterative deepening keeps memory small."""
     for depth in range(1, bound + 1):
         yield from _extensions(runner, default, depth)
@@ -29,19 +40,19 @@ def bounded_runs(runner: Runner, default: Run, bound: int) -> Iterator[Run]:
 def _extensions(runner: Runner, parent: Run, depth: int) -> Iterator[Run]:
     for point, options in parent.open_points:
         for choice in options[1:]:
-            run = runner.run_exactly(Schedule(parent.schedule.seed, (*parent.schedule.deviations, (point, choice))))
+            run = runner.run_extension(parent, (point, choice))
             if depth == 1 or not run.passed:
                 yield run
             else:
                 yield from _extensions(runner, run, depth - 1)
 
 
-def sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
+def _sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
     """Yield runs that alternate between random priorities and random walks, each with a new seed."""
     random = Random(default.schedule.seed)
     for number in range(samples):
         policy = random.choice if number % 2 else _Priorities(random, len(default.open_points)).choose
-        yield runner.run(Schedule(random.getrandbits(32)), policy)
+        yield runner.run(replace(default.schedule, seed=random.getrandbits(32)), policy)
 
 
 class _Priorities:
@@ -85,5 +96,5 @@ def _reductions(schedule: Schedule) -> Iterator[Schedule]:
     size = len(deviations)
     while size:
         for start in reversed(range(0, len(deviations), size)):
-            yield Schedule(schedule.seed, deviations[:start] + deviations[start + size :])
+            yield replace(schedule, deviations=deviations[:start] + deviations[start + size :])
         size //= 2

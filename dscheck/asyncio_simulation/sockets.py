@@ -3,18 +3,41 @@
 import errno
 import os
 import socket
+import struct
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, Self
 
 from dscheck.asyncio_simulation.event_log import EventLog
-from dscheck.asyncio_simulation.isolation import VirtualSocket, escape
+from dscheck.asyncio_simulation.isolation import escape
 from dscheck.asyncio_simulation.network import LOCAL_NAMES, Host, Network, Packet
 
 Address = tuple[str, int]
 _MAX_DATAGRAM = 65_507
 _EPHEMERAL_PORTS = range(32_768, 61_000)
+_NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
+_HARMLESS_FLAGS = _NO_WAIT | getattr(socket, "MSG_NOSIGNAL", 0)
+_LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
+_REUSE_PORT = (socket.SOL_SOCKET, getattr(socket, "SO_REUSEPORT", -1))
+
+
+def _options_named(**names_by_level: str) -> set[tuple[int, int]]:
+    pairs = [(level, name) for level, names in names_by_level.items() for name in names.split()]
+    return {(getattr(socket, level), getattr(socket, name)) for level, name in pairs if hasattr(socket, name)}
+
+
+# Options that are off by default, and options whose defaults depend on the machine. Both only tune a real kernel.
+_SWITCHES = _options_named(
+    SOL_SOCKET="SO_BROADCAST SO_KEEPALIVE SO_REUSEADDR SO_REUSEPORT SO_EXCLUSIVEADDRUSE",
+    IPPROTO_TCP="TCP_CORK TCP_NODELAY TCP_NOPUSH",
+    IPPROTO_IP="IP_TOS",
+)
+_TUNING = _options_named(
+    SOL_SOCKET="SO_LINGER SO_RCVBUF SO_SNDBUF",
+    IPPROTO_TCP="TCP_KEEPALIVE TCP_KEEPCNT TCP_KEEPIDLE TCP_KEEPINTVL TCP_NOTSENT_LOWAT TCP_QUICKACK",
+    IPPROTO_IP="IP_TTL",
+)
 
 
 class SocketTable:
@@ -22,6 +45,7 @@ class SocketTable:
 
     Attributes:
         alive: false after a crash or the end of the run, when the node can neither send nor record.
+        signal_handlers: the handlers that the node has installed, by signal number.
         undecoded: whether a stream was closed in the middle of a message.
     """
 
@@ -31,6 +55,7 @@ class SocketTable:
         self.log = log
         self.sockets: dict[int, Socket] = {}
         self.alive = True
+        self.signal_handlers: dict[int, Any] = {}
         self.undecoded = False
 
     def open(
@@ -46,7 +71,7 @@ class SocketTable:
         return StreamSocket(self, proto) if type == socket.SOCK_STREAM else DatagramSocket(self, proto)
 
 
-class Socket(VirtualSocket):
+class Socket:
     """The behaviour that TCP and UDP share. Public methods follow `socket.socket`.
 
     Attributes:
@@ -60,7 +85,6 @@ class Socket(VirtualSocket):
     def __init__(self, table: SocketTable, proto: int) -> None:
         self.proto = proto
         self.ready_since = 0
-        self.connecting = False
         self.unframed = bytearray()
         self._table = table
         self._host = table.host
@@ -70,7 +94,7 @@ class Socket(VirtualSocket):
         self._port = 0
         self._remote: Address | None = None
         self._error = 0
-        self._blocking = True
+        self.timeout = socket.getdefaulttimeout()
         self._released = False
         self._options: dict[tuple[int, int], Any] = {(socket.SOL_SOCKET, socket.SO_TYPE): self.type}
         table.sockets[self._descriptor] = self
@@ -90,46 +114,103 @@ class Socket(VirtualSocket):
     def readable(self) -> bool:
         return bool(self._inbox)
 
+    @property
+    def writable(self) -> bool:
+        return True
+
+    @property
+    def has_error(self) -> bool:
+        return bool(self._error)
+
+    @property
+    def is_read_closed(self) -> bool:
+        return False
+
+    @property
+    def is_hung_up(self) -> bool:
+        return False
+
     def fileno(self) -> int:
         return self._descriptor
 
     def setblocking(self, flag: bool) -> None:
-        self._blocking = flag
+        self.timeout = None if flag else 0.0
+
+    def getblocking(self) -> bool:
+        return self.timeout != 0
 
     def settimeout(self, seconds: float | None) -> None:
-        self._blocking = seconds != 0
+        self.timeout = None if seconds is None else float(seconds)
 
     def gettimeout(self) -> float | None:
-        return None if self._blocking else 0.0
+        return self.timeout
 
-    def setsockopt(self, level: int, name: int, value: Any) -> None:
+    def setsockopt(self, level: int, name: int, value: Any, _length: int | None = None) -> None:
+        self._require_open()
+        if value is None or ((level, name) not in _SWITCHES and (level, name) not in _TUNING):
+            escape(f"the socket option {name} of level {level}")
         self._options[level, name] = value
 
-    def getsockopt(self, level: int, name: int) -> Any:
+    def getsockopt(self, level: int, name: int, length: int = 0) -> Any:
+        self._require_open()
         if (level, name) == (socket.SOL_SOCKET, socket.SO_ERROR):
-            return self._take_error()
-        return self._options.get((level, name), 0)
+            value: Any = self._take_error()
+        elif (level, name) in self._options or (level, name) in _SWITCHES:
+            value = self._options.get((level, name), 0)
+        else:
+            escape(f"reading the socket option {name} of level {level}")
+        data = struct.pack("i", value) if isinstance(value, int) else bytes(value)
+        return data[:length] if length else struct.unpack_from("i", data)[0]
 
     def getsockname(self) -> Address:
+        self._require_open()
         return self._host.ip, self._port
 
     def getpeername(self) -> Address:
+        self._require_open()
         if self._remote is None:
-            raise _os_error(errno.ENOTCONN)
+            raise os_error(errno.ENOTCONN)
         return self._remote
 
     def bind(self, address: Address) -> None:
+        self._require_open()
+        if self._port:
+            raise os_error(errno.EINVAL)
         if self._network.resolve(address[0], self._host) is not self._host:
-            raise _os_error(errno.EADDRNOTAVAIL)
+            raise os_error(errno.EADDRNOTAVAIL)
         port = address[1] or _EPHEMERAL_PORTS[self._descriptor % len(_EPHEMERAL_PORTS)]
         if (self.type, port) in self._host.ports:
-            raise _os_error(errno.EADDRINUSE)
+            if self._options.get(_REUSE_PORT):
+                escape("two sockets that share a port")
+            raise os_error(errno.EADDRINUSE)
         self._port = port
         self._host.ports[self.type, port] = self
 
-    def recv_into(self, buffer: Any) -> int:
-        data = self.recv(len(buffer))
-        buffer[: len(data)] = data
+    def connect_ex(self, address: Address) -> int:
+        try:
+            self.connect(address)
+        except OSError as error:
+            return error.errno or 0
+        return 0
+
+    def sendall(self, data: bytes, flags: int = 0) -> None:
+        self.send(data, flags)
+
+    def sendmsg(
+        self, buffers: Iterable[bytes], ancillary: Iterable[Any] = (), flags: int = 0, address: Address | None = None
+    ) -> int:
+        if list(ancillary):
+            escape("ancillary data")
+        data = b"".join(buffers)
+        sent: int = self.send(data, flags) if address is None else self.sendto(data, flags, address)
+        return sent
+
+    def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
+        view = memoryview(buffer).cast("B")
+        if not 0 <= nbytes <= len(view):
+            raise ValueError("buffer too small for requested bytes")
+        data = self.recv(nbytes or len(view), flags)
+        view[: len(data)] = data
         return len(data)
 
     def close(self) -> None:
@@ -146,6 +227,7 @@ class Socket(VirtualSocket):
 
     def _route(self, address: Address) -> Host:
         """Return the host of a destination, and bind this socket if necessary."""
+        self._require_open()
         if not self._port:
             self.bind(("", 0))
         return self._network.resolve(address[0], self._host)
@@ -166,10 +248,17 @@ class Socket(VirtualSocket):
         self._mark_ready()
         self._inbox.append(item)
 
-    def _would_block(self) -> OSError:
-        if self._blocking:
+    def _require_open(self, flags: int = 0, supported: int = 0) -> None:
+        """Refuse a closed socket, and the flags of `send` or `recv` that are not modelled."""
+        if self._descriptor < 0:
+            raise os_error(errno.EBADF)
+        if flags and (others := int(flags) & ~int(supported | _HARMLESS_FLAGS)):
+            escape(f"the socket flag {others:#x}")
+
+    def _would_block(self, flags: int = 0) -> OSError:
+        if self.timeout or (self.timeout is None and not flags & _NO_WAIT):
             escape("a blocking socket")
-        return _os_error(errno.EAGAIN)
+        return os_error(errno.EAGAIN)
 
     def _take_error(self) -> int:
         error = self._error
@@ -186,17 +275,19 @@ class DatagramSocket(Socket):
         self._remote = (self._route(address).ip, address[1])
         self._destination = address
 
-    def send(self, data: bytes) -> int:
+    def send(self, data: bytes, flags: int = 0) -> int:
+        self._require_open()
         if self._remote is None:
-            raise _os_error(errno.EDESTADDRREQ)
-        return self.sendto(data, self._destination)
+            raise os_error(errno.EDESTADDRREQ)
+        return self.sendto(data, flags, self._destination)
 
-    def sendto(self, data: bytes, address: Address) -> int:
-        data = bytes(data)
-        if self._descriptor < 0:
-            raise _os_error(errno.EBADF)
+    def sendto(self, data: bytes, flags: Any, address: Any = None) -> int:
+        if address is None:
+            flags, address = 0, flags
+        data = bytes(memoryview(data))
+        self._require_open(flags)
         if len(data) > _MAX_DATAGRAM:
-            raise _os_error(errno.EMSGSIZE)
+            raise os_error(errno.EMSGSIZE)
         target = self._route(address)
         sender = self.getsockname()
 
@@ -206,28 +297,38 @@ class DatagramSocket(Socket):
                 receiver._enqueue((packet, sender))
 
         if self._table.alive:
+            self._table.log.traffic.add("udp")
             messages = self._table.log.message_sent(self._host, target, data)
             self._network.send("udp", self._host, target, deliver, data=data, messages=messages)
         return len(data)
 
-    def recvfrom(self, size: int) -> tuple[bytes, Address]:
+    def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Address]:
+        self._require_open(flags, socket.MSG_PEEK)
         if not self._inbox:
-            raise self._would_block()
-        packet, sender = self._inbox.popleft()
-        self._table.log.packet_read(packet)
+            raise self._would_block(flags)
+        packet, sender = self._inbox[0]
+        if not flags & socket.MSG_PEEK:
+            self._inbox.popleft()
+            self._table.log.packet_read(packet)
         return packet.data[:size], sender
 
-    def recv(self, size: int) -> bytes:
-        return self.recvfrom(size)[0]
+    def recv(self, size: int, flags: int = 0) -> bytes:
+        return self.recvfrom(size, flags)[0]
 
 
 class StreamSocket(Socket):
-    """A TCP socket. Its inbox holds segments or, if it listens, connections."""
+    """A TCP socket. Its inbox holds segments or, if it listens, connections.
+
+    Attributes:
+        connection: identifies in a schedule the connection of which it is an end, such as `a>b#1`.
+    """
 
     type = socket.SOCK_STREAM
 
     def __init__(self, table: SocketTable, proto: int) -> None:
         super().__init__(table, proto)
+        self.connection: str | None = None
+        self._connecting = False
         self._peer: StreamSocket | None = None
         self._listening = False
         self._read_closed = False
@@ -238,11 +339,35 @@ class StreamSocket(Socket):
     def readable(self) -> bool:
         return bool(self._inbox) or self._read_closed
 
+    @property
+    def writable(self) -> bool:
+        return not (self._connecting or self._listening)
+
+    @property
+    def is_read_closed(self) -> bool:
+        return self._read_closed
+
+    @property
+    def is_hung_up(self) -> bool:
+        if self._peer is None:
+            return not (self._listening or self._connecting)
+        return self._read_closed and self._write_closed
+
+    @property
+    def can_be_reset(self) -> bool:
+        """Whether it is an end of a connection whose reset some open socket would notice."""
+        peer = self._peer
+        return peer is not None and not (self._was_reset or peer._was_reset or (self._released and peer._released))
+
     def listen(self, _backlog: int = 0) -> None:
+        self._route(("", 0))
         self._listening = True
         self._table.log.traffic.add("listen")
 
     def accept(self) -> tuple["StreamSocket", Address]:
+        self._require_open()
+        if not self._listening:
+            raise os_error(errno.EINVAL)
         if not self._inbox:
             raise self._would_block()
         self._table.log.traffic.add("accept")
@@ -250,35 +375,53 @@ class StreamSocket(Socket):
         return connection, connection.getpeername()
 
     def connect(self, address: Address) -> None:
-        in_progress = self._would_block()
+        if self._remote is not None or self._listening:
+            escape("a second connect() on a socket")
+        if self.getblocking():
+            escape("a blocking socket")
         target = self._route(address)
         self._remote = (target.ip, address[1])
-        self.connecting = True
+        self._connecting = True
         self._table.log.traffic.add("connect")
-        self._network.send("control", self._host, target, lambda _: self._establish(target, address), lane=self)
-        raise in_progress
+        packet = self._network.send(
+            "control", self._host, target, lambda _: self._establish(target, address), lane=self
+        )
+        self.connection = packet.name
+        raise os_error(errno.EINPROGRESS)
 
-    def send(self, data: bytes) -> int:
-        data = bytes(data)
+    def getpeername(self) -> Address:
+        address = super().getpeername()
+        if self._peer is None:
+            raise os_error(errno.ENOTCONN)
+        return address
+
+    def send(self, data: bytes, flags: int = 0) -> int:
+        data = bytes(memoryview(data))
         if not self._table.alive:
             return len(data)
+        self._require_open(flags)
+        if self._connecting:
+            raise self._would_block(flags)
         if self._peer is None or self._write_closed:
-            raise _os_error(self._take_error() or errno.EPIPE)
+            raise os_error(self._take_error() or errno.EPIPE)
         if data:
             target = self._peer._host
             self.unframed += data
+            self._table.log.traffic.add("tcp")
             messages = self._table.log.stream_written(self._host, target, self.unframed)
             self._network.send("tcp", self._host, target, self._peer._on_data, data=data, lane=self, messages=messages)
         return len(data)
 
-    def sendmsg(self, buffers: Iterable[bytes]) -> int:
-        return self.send(b"".join(buffers))
-
-    def recv(self, size: int) -> bytes:
-        if not self.readable:
-            raise self._would_block()
+    def recv(self, size: int, flags: int = 0) -> bytes:
+        self._require_open(flags, socket.MSG_PEEK)
+        if self._peer is None and not self._connecting and not self.getblocking():
+            raise os_error(self._take_error() or errno.ENOTCONN)
+        if size and not self.readable:
+            raise self._would_block(flags)
         if not self._inbox and self._error == errno.ECONNRESET:
-            raise _os_error(self._take_error())
+            raise os_error(self._take_error())
+        if flags & socket.MSG_PEEK:
+            return b"".join(packet.data for packet in self._inbox)[:size]
         data = bytearray()
         while self._inbox and len(data) < size:
             packet = self._inbox.popleft()
@@ -291,11 +434,15 @@ class StreamSocket(Socket):
         return bytes(data)
 
     def shutdown(self, how: int) -> None:
+        self._require_open()
+        if self._peer is None:
+            if self._listening or self._connecting:
+                escape("shutdown() of a socket that listens or connects")
+            raise os_error(errno.ENOTCONN)
         if how != socket.SHUT_WR:
             self._read_closed = True
-        if how != socket.SHUT_RD and self._peer is not None and not self._write_closed:
-            self._write_closed = True
-            self._network.send("control", self._host, self._peer._host, self._peer._on_end, lane=self)
+        if how != socket.SHUT_RD:
+            self._send_end()
 
     def release(self) -> None:
         super().release()
@@ -304,13 +451,32 @@ class StreamSocket(Socket):
                 connection = self._inbox.popleft()
                 connection._send_reset()
                 connection.close()
-        elif self._inbox:  # Closing with unread data resets the connection (RFC 2525, section 2.17).
+        elif self._inbox or self._aborts_on_close():  # Unread data resets the connection (RFC 2525, section 2.17).
             self._send_reset()
         else:
-            self.shutdown(socket.SHUT_WR)
+            self._send_end()
+
+    def reset(self) -> None:
+        """Reset both ends of the connection, as a firewall does. The segments in flight are lost."""
+        assert self._peer is not None
+        ends = (self, self._peer)
+        self._network.in_flight[:] = [packet for packet in self._network.in_flight if packet.lane not in ends]
+        for end in ends:
+            end.unframed.clear()
+            end._on_reset()
+
+    def _aborts_on_close(self) -> bool:
+        """Return whether SO_LINGER is on with a time of zero. Its two fields have the same size on every platform."""
+        linger = bytes(self._options.get(_LINGER, b""))
+        return any(linger[: len(linger) // 2]) and not any(linger[len(linger) // 2 :])
+
+    def _send_end(self) -> None:
+        if self._peer is not None and not self._write_closed:
+            self._write_closed = True
+            self._network.send("control", self._host, self._peer._host, self._peer._on_end, lane=self)
 
     def _establish(self, target: Host, address: Address) -> None:
-        self.connecting = False
+        self._connecting = False
         self._mark_ready()
         listener = self._receiver(target, address)
         if self._released or listener is None or not listener._listening:
@@ -320,6 +486,7 @@ class StreamSocket(Socket):
         self._peer._port = address[1]
         self._peer._remote = self.getsockname()
         self._peer._peer = self
+        self._peer.connection = self.connection
         listener._enqueue(self._peer)
 
     def _send_reset(self) -> None:
@@ -334,16 +501,17 @@ class StreamSocket(Socket):
         else:
             self._enqueue(packet)
 
-    def _on_end(self, _packet: Packet) -> None:
+    def _on_end(self, _packet: Packet | None = None) -> None:
         self._mark_ready()
         self._read_closed = True
 
-    def _on_reset(self, packet: Packet) -> None:
+    def _on_reset(self, _packet: Packet | None = None) -> None:
         self._error = errno.EPIPE if self._read_closed else errno.ECONNRESET
         self._was_reset = True
         self._write_closed = True
-        self._on_end(packet)
+        self._on_end()
 
 
-def _os_error(code: int) -> OSError:
+def os_error(code: int) -> OSError:
+    """Return the exception for an error number."""
     return OSError(code, os.strerror(code))

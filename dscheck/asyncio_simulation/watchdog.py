@@ -1,12 +1,16 @@
-"""Interruption of a callback that is still running when the timeout has expired."""
+"""Interruption of a simulation from outside: by its timeout, by Ctrl-C, or by the alarm of a test runner."""
 
 import ctypes
+import signal
 import sys
 import threading
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from functools import partial
+from types import FrameType
+from typing import Any
 
-from dscheck.asyncio_simulation.isolation import Escape, with_user_frames
+from dscheck.asyncio_simulation.isolation import Escape, entered, with_user_frames
 
 GRACE_SECONDS = 2.0
 
@@ -14,38 +18,69 @@ GRACE_SECONDS = 2.0
 class Watchdog:
     """Raises `Escape` in the simulating thread if it stays in one step. A blocking C call is not interrupted.
 
+    It also carries the exception of a signal handler out of the simulation, past any node that would catch it.
+
     Attributes:
-        step: identifies the step that is being executed; None between steps.
         reason: where the code was when it was interrupted; None if it never was.
     """
 
     def __init__(self) -> None:
-        self.step: object = None
         self.reason: str | None = None
+        self._step: object = None  # identifies the step that is being executed
+        self._signalled: BaseException | None = None
         self._thread_id = threading.get_ident()
         self._stopped = threading.Event()
 
     @contextmanager
     def watching(self, timeout: float | None) -> Iterator[None]:
-        """Watch the steps from `timeout` seconds on, or not at all if it is None."""
-        if timeout is None:
-            yield
-            return
-        thread = threading.Thread(target=self._watch, args=(timeout,), name="dscheck watchdog", daemon=True)
-        thread.start()
+        """Watch the signals, and the steps from `timeout` seconds on unless it is None."""
+        __tracebackhide__ = True
         try:
-            yield
+            with ExitStack() as undo:
+                self._wrap_signal_handlers(undo)
+                if timeout is not None:
+                    thread = threading.Thread(target=self._watch, args=(timeout,), name="dscheck watchdog", daemon=True)
+                    thread.start()
+                    undo.callback(thread.join)
+                    undo.callback(self._stopped.set)
+                yield
         finally:
-            self._stopped.set()
-            thread.join()
+            if self._signalled is not None:
+                raise self._signalled
+
+    def run_step(self, step: Callable[[], None]) -> None:
+        """Call code of the nodes. Raise `KeyboardInterrupt` afterwards if a signal handler has raised anything."""
+        self._step = object()
+        try:
+            step()
+        finally:
+            self._step = None
+            if self._signalled is not None:
+                raise KeyboardInterrupt
+
+    def _wrap_signal_handlers(self, undo: ExitStack) -> None:
+        if threading.current_thread() is not threading.main_thread():
+            return
+        for number in signal.valid_signals():
+            if callable(handler := signal.getsignal(number)):
+                undo.callback(signal.signal, number, handler)
+                signal.signal(number, partial(self._handle_signal, handler))
+
+    def _handle_signal(self, handler: Callable[..., Any], number: int, frame: FrameType | None) -> None:
+        try:
+            with entered(None):
+                handler(number, frame)
+        except BaseException as error:  # noqa: BLE001 - `watching` raises it again
+            self._signalled = self._signalled or error
+            raise KeyboardInterrupt from None  # asyncio would store any other exception in a task, and go on.
 
     def _watch(self, timeout: float) -> None:
         self._stopped.wait(min(timeout, threading.TIMEOUT_MAX))
-        previous = self.step
+        previous = self._step
         while not self._stopped.wait(GRACE_SECONDS):
             frame = sys._current_frames()[self._thread_id]
             reason = with_user_frames("the timeout expired in a callback that does not return", frame)
-            if previous is not None and self.step is previous:
+            if previous is not None and self._step is previous:
                 self.reason = self.reason or reason
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(self._thread_id), ctypes.py_object(Escape))
-            previous = self.step
+            previous = self._step

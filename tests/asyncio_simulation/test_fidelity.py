@@ -1,7 +1,11 @@
 """Each program runs on real loopback sockets and in the simulation, and must behave in the same way."""
 
 import asyncio
+import errno
+import inspect
+import select
 import socket
+import struct
 import sys
 import time
 from functools import partial
@@ -9,6 +13,8 @@ from functools import partial
 import pytest
 
 import dscheck
+from dscheck.asyncio_simulation.event_loop import SteppedLoop
+from tests.support.asyncio_systems import explore_node
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux")
 SETTLE = 0.05
@@ -70,8 +76,87 @@ async def closed_peer(unread):
         return results
 
 
+def outcome(call):
+    try:
+        return call()
+    except OSError as error:
+        return errno.errorcode[error.errno]
+
+
+def readiness(sock):
+    poller = select.poll()
+    poller.register(sock, select.POLLIN | select.POLLOUT | select.POLLRDHUP)
+    return [events for _, events in poller.poll(0)], [len(ready) for ready in select.select([sock], [sock], [sock], 0)]
+
+
+async def polling(abort):
+    loop = asyncio.get_running_loop()
+    with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket() as client:
+        listener.setblocking(False)
+        client.setblocking(False)
+        results = [readiness(client), readiness(listener)]
+        await loop.sock_connect(client, listener.getsockname())
+        results.append(readiness(listener))
+        peer, _ = await loop.sock_accept(listener)
+        peer.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", abort, 0))
+        receive = partial(client.recv, 9)
+        for call in (receive, partial(peer.send, b"x"), receive, peer.close, receive):
+            results.append(outcome(call))
+            await asyncio.sleep(SETTLE / 5)
+            results.append(readiness(client))
+        return results
+
+
+# Each call gets a connected socket `s` with b"abc" waiting, and together they use every parameter of every method.
+SOCKET_CALLS = [
+    lambda s: (s.recv(2, socket.MSG_PEEK), s.recv(9, socket.MSG_DONTWAIT), outcome(lambda: s.recv(1))),
+    lambda s: (s.recv_into(buffer := bytearray(9), nbytes=2, flags=socket.MSG_PEEK), buffer),
+    lambda s: (s.send(b"x", socket.MSG_NOSIGNAL), s.sendall(b"x", 0), s.sendmsg([b"x", b"y"], [], 0)),
+    lambda s: (s.setblocking(True), s.getblocking(), s.timeout, s.settimeout(2), s.gettimeout()),
+    lambda s: (s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1), s.getsockopt(1, socket.SO_KEEPALIVE, 4)),
+    lambda s: (s.getsockopt(socket.SOL_SOCKET, socket.SO_TYPE), s.type, s.family, s.proto, s.shutdown(socket.SHUT_WR)),
+    lambda s: (outcome(lambda: s.bind(("127.0.0.1", 0))), s.getsockname() != s.getpeername()),
+    lambda s: (s.close(), s.fileno(), *map(outcome, (s.getsockname, lambda: s.recv(1), lambda: s.send(b"x")))),
+]
+DATAGRAM_CALLS = [
+    lambda s: (s.recvfrom(2, socket.MSG_PEEK)[0], s.recvfrom(2)[0], s.connect_ex(s.getpeername())),
+    lambda s: (s.sendto(b"x", 0, s.getpeername()), s.sendmsg([b"x"], [], 0, s.getpeername())),
+]
+
+
+async def socket_methods(kind):
+    loop = asyncio.get_running_loop()
+    pairs = []
+    for call in SOCKET_CALLS if kind == socket.SOCK_STREAM else SOCKET_CALLS[:5] + DATAGRAM_CALLS:
+        sock, peer = socket.socket(type=kind), socket.socket(type=kind)
+        sock.setblocking(False)
+        peer.setblocking(False)
+        peer.bind(("127.0.0.1", 0))
+        if kind == socket.SOCK_STREAM:
+            with peer as listener:
+                listener.listen(1)
+                await loop.sock_connect(sock, listener.getsockname())
+                peer, _ = await loop.sock_accept(listener)
+        else:
+            sock.connect(peer.getsockname())
+            peer.connect(sock.getsockname())
+        peer.send(b"abc")
+        pairs.append((call, sock, peer))
+    await asyncio.sleep(SETTLE)
+    results = [call(sock) for call, sock, _ in pairs]
+    for _, sock, peer in pairs:
+        sock.close()
+        peer.close()
+    return results
+
+
 @pytest.mark.parametrize(
-    "program", [callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")]
+    "program",
+    [
+        *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
+        *(partial(polling, False), partial(polling, True)),
+        *(partial(socket_methods, socket.SOCK_STREAM), partial(socket_methods, socket.SOCK_DGRAM)),
+    ],
 )
 def test_every_schedule_gives_the_real_result(program):
     expected = asyncio.run(program())
@@ -79,7 +164,39 @@ def test_every_schedule_gives_the_real_result(program):
     async def main(node):
         assert await program() == expected
 
-    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), split=1, samples=10)
+    explore_node(main, split=1, samples=10, bound=0 if getattr(program, "func", None) is socket_methods else 1)
+
+
+@pytest.mark.parametrize("kind", [socket.SOCK_STREAM, socket.SOCK_DGRAM])
+def test_every_socket_method_is_compared_with_the_real_one_or_unknown(kind):
+    compared = inspect.getsource(sys.modules[__name__])
+    names = [name for name in dir(socket.socket) if not name.startswith("_") and callable(getattr(socket.socket, name))]
+    refused_names = []
+
+    async def main(node):
+        sock = socket.socket(type=kind)
+        for name in names:
+            if hasattr(type(sock), name):
+                assert f".{name}" in compared or f"sock_{name}" in compared
+            else:
+                with pytest.raises(BaseException, match=rf"socket\.{name}"):
+                    getattr(sock, name)()
+                refused_names.append(name)
+
+    with pytest.raises(dscheck.SimulationUnknown):
+        explore_node(main)
+    assert {"dup", "makefile", "set_inheritable"} <= set(refused_names)
+
+
+def test_every_loop_method_accepts_the_standard_arguments():
+    for name, real in inspect.getmembers(asyncio.SelectorEventLoop, inspect.isfunction):
+        if not name.startswith("_"):
+            parameters = inspect.signature(real).parameters.values()
+            positional = [each.name for each in parameters if each.kind <= each.POSITIONAL_OR_KEYWORD]
+            keywords = {each.name: None for each in parameters if each.kind is each.KEYWORD_ONLY}
+            simulated = inspect.signature(getattr(SteppedLoop, name))
+            simulated.bind(*positional, **keywords)
+            simulated.bind(positional[0], **dict.fromkeys(positional[1:]), **keywords)
 
 
 class RacyVoter(asyncio.Protocol):

@@ -1,5 +1,6 @@
 """The search finds seeded bugs, accepts their fixes, and replays what it finds."""
 
+import json
 import os
 import re
 import shlex
@@ -13,6 +14,9 @@ import pytest
 
 import dscheck
 from tests.support.asyncio_systems import EXAMPLES, SYSTEMS
+
+pytestmark = pytest.mark.filterwarnings("ignore:the main function of")
+RELEASED_SCHEDULES = Path(__file__).with_name("schedules")  # saved by commit 2d2093d on Python 3.11
 
 
 @pytest.mark.parametrize("name", SYSTEMS)
@@ -28,6 +32,18 @@ def test_the_bug_is_found_and_replayed_and_the_fix_passes(name, monkeypatch):
     with pytest.warns(UserWarning, match="does not fail"):
         result = dscheck.assert_explored(partial(system, False), bound=0, samples=20, **options)
     assert str(result).startswith("no failure in 21 runs: all schedules with up to 0 deviations, and 20 samples")
+
+
+@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the loop's iterations depend on the version of Python")
+@pytest.mark.parametrize("name", SYSTEMS)
+def test_a_released_schedule_replays_exactly(name, monkeypatch):
+    system, options, phrase = SYSTEMS[name]
+    released = RELEASED_SCHEDULES / f"{name}.schedule"
+    monkeypatch.setenv("DSCHECK_REPLAY", str(released))
+    with pytest.raises(dscheck.SimulationFailure, match=rf"(?s){phrase}.*replayed exactly"):
+        dscheck.assert_explored(partial(system, True), **options)
+    saved_again = json.loads(next(Path().rglob("*.schedule")).read_text())
+    assert saved_again == json.loads(released.read_text()) | {"shared_origin": True, "early_timers": True}
 
 
 @pytest.mark.slow

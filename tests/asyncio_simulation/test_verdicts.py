@@ -7,6 +7,9 @@ import logging
 import os
 import queue
 import random
+import select
+import selectors
+import signal
 import socket
 import subprocess
 import sys
@@ -21,17 +24,14 @@ import pytest
 
 from dscheck import SimulationFailure, SimulationUnknown, assert_explored
 from dscheck.asyncio_simulation import cluster, watchdog
-from tests.support.asyncio_systems import udp
+from tests.support import discarded_assertions
+from tests.support.asyncio_systems import explore_node, udp
 
 COUNTER = itertools.count()
 
 
 def fail_assertion(*_):
     raise AssertionError
-
-
-def explore_node(main, **options):
-    return assert_explored(lambda world: world.node("a", main, finishes=True), **{"samples": 2, **options})
 
 
 @pytest.mark.parametrize(
@@ -43,8 +43,15 @@ def explore_node(main, **options):
         (lambda: asyncio.create_subprocess_exec(sys.executable, "-V"), "a subprocess"),
         (lambda real=socket.socket: real(), "a real socket"),
         (lambda: socket.socket().recv(1), "a blocking socket"),
-        (lambda: datetime.now(), "real clock"),
-        (lambda clock=time.monotonic: clock(), "real clock"),
+        (lambda: time.process_time(), "real clock"),
+        (lambda clock=os.times: clock(), "real clock"),
+        (lambda: os.read(socket.socket().fileno(), 1), "os.read"),
+        (lambda: select.select([], [], [], 1), "select.. that blocks"),
+        (lambda: selectors.DefaultSelector().register(socket.socket(), 1) and select.select([0], [], []), "cannot be"),
+        (lambda: socket.socket().recv(1, socket.MSG_OOB), "socket flag"),
+        (lambda: socket.socket().setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, 9), "socket option"),
+        (lambda: socket.getaddrinfo("a", 1, socket.AF_INET6), "IPv4"),
+        (lambda: socket.getaddrinfo("a", "http"), "service name"),
     ],
 )
 def test_an_escape_is_unknown_even_if_it_is_swallowed(action, reason):
@@ -75,6 +82,10 @@ def test_patches_are_undone_after_an_interrupt():
     def snapshot():
         namespaces = [dict(vars(owner)) for owner in (time, os, random, socket, socket.socket, threading.Thread)]
         namespaces += [dict(vars(owner)) for owner in (logging, threading.Condition, asyncio.BaseEventLoop)]
+        namespaces += [
+            dict(vars(owner)) for owner in (datetime, AssertionError, type(threading.Lock()), logging.Logger)
+        ]
+        namespaces += [sys.stdout, time.time.__self__, datetime.__flags__ & 256, signal.getsignal(signal.SIGINT)]
         return namespaces, monotonic, random.getstate(), gc.isenabled(), sys.get_asyncgen_hooks()
 
     async def main(node):
@@ -141,7 +152,7 @@ async def connect_to_wrong_port(node):
 
 async def read_real_clock_if_ahead(node):
     if time.time() % 1 == 0.25:
-        datetime.now()
+        time.process_time()
 
 
 async def log_exception(error, node):
@@ -186,12 +197,32 @@ async def send_to_closed_port(node):
         (partial(log_exception, AssertionError), {}, SimulationFailure, "AssertionError"),
         (record_unknown_fields, {}, SimulationUnknown, "no check examined"),
         (follow, {"loss": 0.1}, ValueError, "loss must be a non-negative integer"),
+        (follow, {"ignore_assertions_in": [asyncio]}, ValueError, "names of modules"),
         (follow, {"crash": 1}, ValueError, "restart=True"),
     ],
 )
 def test_what_is_not_a_pass(main, options, error, phrase):
     with pytest.raises(error, match=phrase):
         explore_node(main, **options)
+
+
+@pytest.mark.parametrize("program", [*discarded_assertions.DISCARDING, discarded_assertions.in_callback])
+def test_a_discarded_assertion_is_a_failure(program):
+    with pytest.raises(SimulationFailure, match=r"at .*discarded_assertions.py|Failed at"):
+        explore_node(lambda node: program(), ignore_assertions_in="tests.support.discarded")
+
+
+def test_expected_and_ignored_assertions_pass():
+    async def run_all(programs, node):
+        for program in programs:
+            await program()
+
+    explore_node(partial(run_all, discarded_assertions.EXPECTING))
+    library = [program for program in discarded_assertions.DISCARDING if "pytest" not in program.__name__]
+    result = explore_node(partial(run_all, library), ignore_assertions_in=["tests.support"])
+    assert "discarded assertions ignored in: tests.support" in str(result)
+    with pytest.raises(SimulationFailure, match="wrong"):
+        explore_node(lambda node: discarded_assertions.fail_later(), ignore_assertions_in="tests.support")
 
 
 @pytest.mark.skipif(sys.version_info < (3, 12), reason="needs eager tasks")
@@ -282,7 +313,7 @@ def test_a_task_that_swallows_everything_does_not_hang_the_cleanup():
             with suppress(BaseException):
                 await asyncio.sleep(40)
 
-    assert assert_explored(lambda world: world.node("a", main), samples=0).runs == 1
+    assert assert_explored(lambda world: world.node("a", main, server=True), samples=0).runs == 1
 
 
 @pytest.mark.parametrize(

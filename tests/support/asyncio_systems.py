@@ -5,10 +5,16 @@ import time
 from functools import partial
 from pathlib import Path
 
+import dscheck
 from docs.examples.election import FixedVoter, Voter
 
 EXAMPLES = Path(__file__).parents[2] / "docs" / "examples"
 IP = [f"127.0.1.{i}" for i in range(1, 9)]
+
+
+def explore_node(main, **options):
+    """Explore one node that must finish."""
+    return dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), **{"samples": 2, **options})
 
 
 async def udp(handler):

@@ -1,0 +1,125 @@
+"""The standard library's ways to read a clock. Each one is simulated, or else makes the result unknown."""
+
+import gc
+import os
+import sys
+import time
+import uuid
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from datetime import UTC, date, datetime, tzinfo
+from functools import partial
+from types import BuiltinFunctionType
+from typing import Any
+
+from dscheck.asyncio_simulation.cluster import Cluster
+from dscheck.asyncio_simulation.isolation import Redirected, report_unknown
+from dscheck.asyncio_simulation.jobs import sleep
+from dscheck.host.patching import diverted, replaced
+
+_WALL_CLOCKS = ("CLOCK_REALTIME", "CLOCK_TAI")
+_MONOTONIC_CLOCKS = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME", "CLOCK_UPTIME", "CLOCK_UPTIME_RAW")
+
+
+def _now(run: Cluster, kind: type[datetime], tz: tzinfo | None = None) -> datetime:
+    return kind.fromtimestamp(run.wall_clock(), tz)
+
+
+_CONSTRUCTORS: dict[str, Callable[..., Any]] = {
+    "now": _now,
+    "utcnow": lambda run, kind: _now(run, kind, UTC).replace(tzinfo=None),
+    "today": lambda run, kind: kind.fromtimestamp(run.wall_clock()),
+}
+
+
+def clock_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
+    """Yield the functions that read a clock, each with its simulation."""
+    clocks: dict[str, Callable[..., Any]] = {
+        "time": Cluster.wall_clock,
+        "monotonic": Cluster.monotonic,
+        "perf_counter": Cluster.monotonic,
+        "clock_gettime": _clock_gettime,
+        "process_time": partial(_real_clock, "time.process_time"),
+        "thread_time": partial(_real_clock, "time.thread_time"),
+    }
+    for name, read in clocks.items():
+        yield time, name, read
+        yield time, f"{name}_ns", partial(_in_nanoseconds, read)
+    yield time, "sleep", sleep
+    for name in ("gmtime", "localtime", "ctime"):
+        yield time, name, partial(_convert_now, name)
+    yield time, "asctime", lambda _, *given: NotImplemented if given else time.asctime(time.localtime())
+    yield time, "strftime", lambda _, text, *given: NotImplemented if given else time.strftime(text, time.localtime())
+    yield os, "times", partial(_real_clock, "os.times")
+    yield sys.modules.get("resource"), "getrusage", partial(_real_clock, "resource.getrusage")
+    yield uuid, "_generate_time_safe", partial(_real_clock, "uuid.uuid1")
+
+
+def _in_nanoseconds(read: Callable[..., Any], *args: Any) -> Any:
+    seconds = read(*args)
+    return seconds if seconds is NotImplemented else round(seconds * 1e9)
+
+
+def _convert_now(name: str, run: Cluster, seconds: float | None = None) -> Any:
+    return getattr(time, name)(run.wall_clock()) if seconds is None else NotImplemented
+
+
+def _clock_gettime(run: Cluster, clock: int) -> Any:
+    for names, read in ((_WALL_CLOCKS, run.wall_clock), (_MONOTONIC_CLOCKS, run.monotonic)):
+        if any(clock == getattr(time, name, None) for name in names):
+            return read()
+    return _real_clock("time.clock_gettime", run)
+
+
+def _real_clock(name: str, run: Cluster, *_: object) -> Any:
+    if not run.limits.allow_real_clock:
+        report_unknown(
+            f"{name}() reads the real clock here; call time.time() or time.monotonic(), "
+            "or pass allow_real_clock=True if the value affects no decision"
+        )
+    return NotImplemented
+
+
+@contextmanager
+def simulated_datetimes() -> Iterator[None]:
+    """Redirect `datetime.now` and its relatives, including the bound methods that the program already holds."""
+    with ExitStack() as undo:
+        for method in _bound_constructors.find():
+            simulated = partial(_call_bound, _CONSTRUCTORS[method.__name__], method.__self__)
+            undo.enter_context(diverted(method, partial(Redirected, simulated)))
+        for owner, name in ((datetime, "now"), (datetime, "utcnow"), (date, "today")):
+            replacement: Any = classmethod(Redirected(_CONSTRUCTORS[name], vars(owner)[name]))
+            undo.enter_context(replaced(owner, name, replacement))
+        yield
+
+
+def _call_bound(constructor: Callable[..., Any], kind: object, run: Cluster, /, *args: Any, **kwargs: Any) -> Any:
+    return constructor(run, kind, *args, **kwargs)
+
+
+class _BoundConstructors:
+    """Finds objects such as the one in `default_factory=datetime.now`. Every evaluation of that creates a new one."""
+
+    def __init__(self) -> None:
+        self._frozen: list[Any] = []
+        self._freeze_count = 0
+
+    def find(self) -> list[Any]:
+        # The collector hides frozen objects. They are searched once, because there can be very many.
+        if gc.get_freeze_count() > self._freeze_count:
+            gc.collect()
+            gc.unfreeze()
+            self._frozen = self._visible()
+            gc.freeze()
+            self._freeze_count = gc.get_freeze_count()
+        return list({id(method): method for method in (*self._frozen, *self._visible())}.values())
+
+    def _visible(self) -> list[Any]:
+        kinds = [date]
+        for kind in kinds:
+            kinds += kind.__subclasses__()
+        methods = (method for method in gc.get_referrers(*kinds) if type(method) is BuiltinFunctionType)
+        return [method for method in methods if method.__name__ in _CONSTRUCTORS]
+
+
+_bound_constructors = _BoundConstructors()

@@ -1,0 +1,318 @@
+"""Executor jobs. They run on real threads, but only one thread of a simulation runs at a time.
+
+The scheduler hands control to a job and waits until it ends, sleeps or finds a lock taken. So a job is atomic between
+these points, and the schedule determines everything else. The start of a job and each resumption is a packet.
+"""
+
+import asyncio
+import ctypes
+import math
+import threading
+from _thread import LockType
+from collections import deque
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import field
+from functools import partial, wraps
+from typing import Any
+
+from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
+from dscheck.asyncio_simulation.network import Packet
+from dscheck.asyncio_simulation.sockets import SocketTable
+from dscheck.record import mutable
+
+DEFAULT_WORKERS = 32  # the most that asyncio's default executor has on any machine
+REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the simulation
+UNLIMITED = object()  # an executor that starts a thread whenever none is idle
+_POLL_SECONDS = 0.1
+_MAX_UNWINDINGS = 50
+_acquire = LockType.acquire  # The hand-over of control must bypass the replacement.
+
+
+class _Worker:
+    """A thread of a pool.
+
+    Attributes:
+        task: what it executes when it is next resumed.
+        packet: resumes it, while it is suspended.
+        lock: what it waits for, while it is suspended; None if it sleeps.
+    """
+
+    def __init__(self, table: SocketTable) -> None:
+        self.table = table
+        self.task: Callable[[], None] | None = None
+        self.packet: Packet | None = None
+        self.lock: Any = None
+        self.is_initialized = False
+        self._unwindings = 0
+        self._is_ending = False
+        self._is_abandoned = False
+        self._proceed = threading.Lock()
+        self._yielded = threading.Lock()
+        _acquire(self._proceed)
+        _acquire(self._yielded)
+        run = active_run()
+        with entered(None):
+            self._thread = threading.Thread(target=self._serve, args=(run,), name="dscheck job", daemon=True)
+            self._thread.start()
+
+    def _serve(self, run: Any) -> None:
+        _state.worker = self
+        with entered(run), run.assertions.active(), suppress(Escape):
+            _acquire(self._proceed)
+            while self.task is not None and not self._is_ending:
+                self.task()
+                if not self._is_ending:
+                    self._yield()
+        self._yielded.release()
+
+    def _yield(self) -> None:
+        self._yielded.release()
+        _acquire(self._proceed)
+
+    def resume(self) -> None:
+        """Let the thread run until its job ends or is suspended."""
+        self._proceed.release()
+        try:
+            while not _acquire(self._yielded, True, _POLL_SECONDS):  # The watchdog cannot interrupt an endless wait.
+                pass
+        except BaseException:
+            self._is_abandoned = self._is_ending = True
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(
+                ctypes.c_ulong(self._thread.ident or 0), ctypes.py_object(Escape)
+            )
+            raise
+
+    def suspend(self, seconds: float, lock: Any = None) -> None:
+        """On the thread itself, wait for some seconds of its host's clock, or until a lock is free."""
+        if not self._is_ending:
+            host = self.table.host
+            suspended = active_run().suspended_jobs
+            self.lock = lock
+            self.packet = self.table.network.send("job", host, host, self._wake, after=seconds / host.rate)
+            deadline = self.table.network.deadline(host, seconds)
+            suspended.append(self)
+            self._yield()
+            suspended.remove(self)
+            if lock is None and not self._is_ending:
+                host.reached = max(host.reached, deadline)
+        if self._is_ending:
+            self._unwindings += 1
+            if self._unwindings > _MAX_UNWINDINGS:  # It has a bare `except:` in a loop, so leak the thread.
+                self._is_abandoned = True
+                self._yield()
+            raise Escape
+
+    def _wake(self, _packet: Packet) -> None:
+        if self.table.alive:
+            self.resume()
+
+    def wake_if_unlocked(self) -> None:
+        """Let the job try again if the lock that it waits for is free."""
+        if self.packet is not None and self.lock is not None and self.lock.acquire(blocking=False):
+            self.lock.release()
+            self.lock = None
+            self.table.network.hasten(self.packet)
+
+    def end(self) -> None:
+        """Unwind the job, if there is one, and end the thread."""
+        self._is_ending = True
+        if not self._is_abandoned:
+            self.resume()
+        if not self._is_abandoned:
+            with entered(None):
+                self._thread.join()
+
+
+class _ThreadState(threading.local):
+    worker: _Worker | None = None
+
+
+_state = _ThreadState()
+
+
+def is_job_thread() -> bool:
+    """Return whether the calling thread executes the jobs of a simulation."""
+    return _state.worker is not None
+
+
+@mutable
+class _Job:
+    function: Callable[[], object]
+    future: asyncio.Future[Any]
+    is_pure: bool  # whether it is one of our own functions, which needs no thread
+
+
+@mutable
+class _Pool:
+    """An executor, as one incarnation of a node sees it."""
+
+    size: float
+    initialize: Callable[[], object] | None = None
+    idle: list[_Worker] = field(default_factory=list)
+    backlog: deque[_Job] = field(default_factory=deque)
+    running: int = 0
+    unfinished: int = 0
+    is_shut_down: bool = False
+
+
+class Jobs:
+    """The executors of one incarnation of a node."""
+
+    def __init__(
+        self, table: SocketTable, finish: Callable[[asyncio.Future[Any], object, BaseException | None], None]
+    ) -> None:
+        """`finish` receives the future of each job with its result or exception."""
+        self._table = table
+        self._finish = finish
+        self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS)}
+        self._unlimited = _Pool(math.inf)
+        self._workers: list[_Worker] = []
+
+    def submit(self, executor: Any, future: asyncio.Future[Any], function: Any, args: tuple[Any, ...]) -> None:
+        """Start a job at a moment that the schedule chooses. `executor` may be None or `UNLIMITED`."""
+        pool = self._unlimited if executor is UNLIMITED else self._pool_of(executor)
+        if pool.is_shut_down:
+            raise RuntimeError("cannot schedule new futures after shutdown")
+        pool.unfinished += 1
+        job = _Job(partial(function, *args), future, isinstance(function, Redirected))
+        self._send(partial(self._arrive, pool, job), lane=executor if pool.size == 1 else None)
+
+    def shut_down(self, executor: ThreadPoolExecutor, *, needs_idle: bool) -> None:
+        """Refuse further jobs. The real executor stays usable, because other nodes and runs may share it."""
+        pool = self._pool_of(executor)
+        if needs_idle and pool.unfinished and self._table.alive:
+            escape("shutting down an executor that has unfinished jobs")
+        pool.is_shut_down = True
+
+    def dispose(self) -> None:
+        """End all threads."""
+        for worker in self._workers:
+            worker.end()
+
+    def _pool_of(self, executor: Any) -> _Pool:
+        if executor not in self._pools:
+            if getattr(type(executor), "submit", None) is not ThreadPoolExecutor.submit or not _has_threads(executor):
+                escape("a subprocess or custom executor")
+            self._pools[executor] = _Pool(executor._max_workers, _initializer_of(executor))
+            self._pools[executor].is_shut_down = executor._shutdown
+        return self._pools[executor]
+
+    def _send(self, effect: Callable[[], None], lane: object = None) -> None:
+        table = self._table
+        table.network.send("job", table.host, table.host, lambda _: effect() if table.alive else None, lane=lane)
+
+    def _arrive(self, pool: _Pool, job: _Job) -> None:
+        if pool.running < pool.size:
+            pool.running += 1
+            self._start(pool, job)
+        else:
+            pool.backlog.append(job)
+
+    def _start(self, pool: _Pool, job: _Job) -> None:
+        if job.is_pure and pool.initialize is None:
+            self._execute(pool, job, None)
+            return
+        if not pool.idle:
+            self._workers.append(_Worker(self._table))
+            pool.idle.append(self._workers[-1])
+        worker = pool.idle.pop()
+        worker.task = partial(self._execute, pool, job, worker)
+        worker.resume()
+
+    def _execute(self, pool: _Pool, job: _Job, worker: _Worker | None) -> None:
+        try:
+            if worker is not None and not worker.is_initialized and pool.initialize is not None:
+                worker.is_initialized = True
+                _initialize(pool.initialize)
+            result = job.function()
+        except BaseException as error:  # noqa: BLE001 - it belongs to the task that awaits the job
+            self._finish(job.future, None, error)
+        else:
+            self._finish(job.future, result, None)
+        pool.unfinished -= 1
+        if worker is not None:
+            pool.idle.append(worker)
+        self._start_next(pool)
+
+    def _start_next(self, pool: _Pool) -> None:
+        """Pass the place of a finished job to the oldest waiting one, so that no later job overtakes it."""
+        while pool.backlog and pool.backlog[0].future.cancelled():
+            pool.backlog.popleft()
+            pool.unfinished -= 1
+        if pool.backlog:
+            self._send(partial(self._start, pool, pool.backlog.popleft()))
+        else:
+            pool.running -= 1
+
+
+def _has_threads(executor: Any) -> bool:
+    """Exclude `InterpreterPoolExecutor`, which inherits `submit`."""
+    return all(kind.__name__ != "InterpreterPoolExecutor" for kind in type(executor).__mro__)
+
+
+def _initializer_of(executor: Any) -> Callable[[], object] | None:
+    if hasattr(executor, "_create_worker_context"):  # Python 3.14
+        return lambda: executor._create_worker_context().initialize()
+    return None if executor._initializer is None else partial(executor._initializer, *executor._initargs)
+
+
+def _initialize(initializer: Callable[[], object]) -> None:
+    try:
+        initializer()
+    except AssertionError:
+        raise
+    except Exception as error:  # noqa: BLE001 - it breaks a real executor, with all its jobs
+        escape(f"an executor whose initializer raises {error!r}")
+
+
+def sleep(_run: object, seconds: float) -> None:
+    """Simulate `time.sleep`, which only a job may call."""
+    if _state.worker is None:
+        escape("time.sleep() outside an executor job")
+    if not seconds >= 0:
+        raise ValueError("sleep length must be non-negative")
+    _state.worker.suspend(seconds)
+
+
+def job_replacements() -> Iterator[tuple[Any, str, Any]]:
+    """Yield the methods through which code waits for a job, each with its replacement."""
+    for kind in (LockType, type(threading.RLock())):
+        acquire = _cooperative(kind.acquire)
+        yield kind, "acquire", acquire
+        yield kind, "__enter__", acquire
+    original = ThreadPoolExecutor.shutdown
+
+    @wraps(original)
+    def shutdown(executor: ThreadPoolExecutor, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        run = active_run()
+        if run is None or run.current is None:
+            original(executor, wait, cancel_futures=cancel_futures)
+        else:
+            run.current.loop.jobs.shut_down(executor, needs_idle=wait or cancel_futures)
+
+    yield ThreadPoolExecutor, "shutdown", shutdown
+
+
+def _cooperative(original: Callable[..., bool]) -> Callable[..., bool]:
+    """Wrap the `acquire` of a lock. Really waiting for a suspended job would hang, because it could never resume."""
+
+    def acquire(lock: Any, blocking: bool = True, timeout: float = -1) -> bool:
+        run = active_run()
+        if run is None or not blocking or timeout == 0:
+            return original(lock, blocking, timeout)
+        if original(lock, False):
+            return True
+        if not run.suspended_jobs:
+            return original(lock, True, REAL_LOCK_SECONDS) or escape("waiting for a threading lock that no job holds")
+        if _state.worker is None:
+            escape("an event loop that waits for a job's threading lock")
+        deadline = math.inf if timeout < 0 else run.monotonic() + timeout
+        while (seconds := deadline - run.monotonic()) > 1e-9:
+            _state.worker.suspend(seconds, lock)
+            if original(lock, False):
+                return True
+        return False
+
+    return acquire

@@ -1,0 +1,195 @@
+"""The replacements that direct the standard library to a simulated run, or detect code that leaves it."""
+
+import asyncio
+import os
+import select
+import socket
+import ssl
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from functools import cache, partial, wraps
+from multiprocessing.process import BaseProcess
+from types import BuiltinFunctionType, ModuleType
+from typing import Any
+
+from dscheck.asyncio_simulation.anyio_threads import anyio_replacements
+from dscheck.asyncio_simulation.clocks import clock_functions, simulated_datetimes
+from dscheck.asyncio_simulation.cluster import Cluster
+from dscheck.asyncio_simulation.descriptors import descriptor_functions
+from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
+from dscheck.asyncio_simulation.jobs import job_replacements
+from dscheck.asyncio_simulation.signals import signal_functions
+from dscheck.asyncio_simulation.sockets import Socket
+from dscheck.host.failed_assertions import assertion_hooks
+from dscheck.host.patching import diverted, replaced
+
+_REAL_SOCKET = socket.socket
+_SOCKET = "a real socket"
+_SUBPROCESS = "a subprocess"
+_THREAD = "a thread"
+_FORBIDDEN_AUDIT_EVENTS = {
+    **{f"socket.{name}": _SOCKET for name in ("__new__", "bind", "connect", "sendmsg", "sendto")},
+    **{f"socket.get{name}": "a real name lookup" for name in ("addrinfo", "hostbyaddr", "hostbyname", "nameinfo")},
+    **{f"os.{name}": _SUBPROCESS for name in ("exec", "fork", "forkpty", "posix_spawn", "spawn", "system")},
+    "subprocess.Popen": _SUBPROCESS,
+    "_thread.start_new_thread": _THREAD,
+    "_thread.start_joinable_thread": _THREAD,
+}
+_patch_lock = threading.Lock()
+
+
+@contextmanager
+def patched() -> Iterator[None]:
+    """Install the replacements, also where a module has imported a function by name, and remove them afterwards.
+
+    Raises:
+        RuntimeError: they are already installed.
+    """
+    if not _patch_lock.acquire(blocking=False):
+        raise RuntimeError("only one simulation can run in a process at a time")
+    with ExitStack() as undo:
+        undo.callback(_patch_lock.release)
+        _install_audit_hook()
+        attributes = list(_attributes())
+        undo.enter_context(assertion_hooks())
+        undo.enter_context(simulated_datetimes())
+        for module, name, simulated in _functions():
+            function = getattr(module, name, None)  # Not every platform has every function.
+            if isinstance(function, BuiltinFunctionType):
+                undo.enter_context(diverted(function, partial(Redirected, simulated)))
+            elif function is not None:
+                attributes.append((module, name, Redirected(simulated, function)))
+        pairs = [(getattr(owner, name), new) for owner, name, new in attributes if isinstance(owner, ModuleType)]
+        for owner, name, replacement in attributes:
+            undo.enter_context(replaced(owner, name, replacement))
+        # Any module that is first imported during the simulation can pick up a replacement.
+        originals = {id(replacement): original for original, replacement in pairs}
+        undo.callback(_rebind_globals, originals, lambda module_name: module_name != __name__)
+        _rebind_globals({id(original): replacement for original, replacement in pairs}, is_user_module)
+        yield
+
+
+def _rebind_globals(by_identity: dict[int, Any], is_selected: Callable[[str], bool]) -> None:
+    for module_name, module in list(sys.modules.items()):
+        if type(module) is ModuleType and is_selected(module_name):
+            for name, value in list(vars(module).items()):
+                if id(value) in by_identity:
+                    setattr(module, name, by_identity[id(value)])
+
+
+@cache
+def _install_audit_hook() -> None:
+    """Block the routes that bypass the patches. Python cannot remove the hook, but it is inert outside a run."""
+
+    def audit(event: str, _arguments: object) -> None:
+        if event in _FORBIDDEN_AUDIT_EVENTS and active_run() is not None:
+            escape(_FORBIDDEN_AUDIT_EVENTS[event])
+
+    sys.addaudithook(audit)
+
+
+def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
+    """Yield functions of modules, each with its simulation as `Redirected` expects it."""
+    yield from clock_functions()
+    yield from descriptor_functions()
+    yield from signal_functions()
+    yield os, "urandom", Cluster.random_bytes
+    yield os, "getrandom", lambda run, size, flags=0: run.random_bytes(size)  # noqa: ARG005 - may be a keyword
+    yield socket, "gethostbyname", Cluster.address_of
+    yield socket, "getaddrinfo", _getaddrinfo
+
+
+def _attributes() -> Iterator[tuple[Any, str, Any]]:
+    """Yield attributes of modules and classes, each with its replacement."""
+    yield from job_replacements()
+    yield from anyio_replacements()
+    yield socket, "socket", _RedirectedSocket
+    yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]
+    yield threading.Condition, "notify", _forbidden_with_waiters(threading.Condition.notify)
+    methods: list[tuple[type, str, str]] = [
+        # Every method that schedules work calls this one. The simulated loop overrides it.
+        (asyncio.BaseEventLoop, "_check_closed", "an event loop that was created outside the simulation"),
+        (threading.Thread, "start", _THREAD),
+        (threading.Condition, "wait", "waiting for a thread"),
+        (ThreadPoolExecutor, "submit", _THREAD),
+        (ProcessPoolExecutor, "submit", _SUBPROCESS),
+        (BaseProcess, "start", _SUBPROCESS),
+        # A socket that was opened before the run raises no audit event when it is used.
+        *((_REAL_SOCKET, name, _SOCKET) for name in ("send", "sendall", "sendfile", "shutdown", "accept")),
+        *((_REAL_SOCKET, name, _SOCKET) for name in ("recv", "recv_into", "recvfrom", "recvfrom_into")),
+        *((ssl.SSLSocket, name, _SOCKET) for name in ("send", "write", "read", "do_handshake")),
+    ]
+    for name, method in (("epoll", "register"), ("devpoll", "register"), ("kqueue", "control")):
+        if isinstance(poller := getattr(select, name, None), type):
+            methods.append((poller, method, f"select.{name}"))
+    if hasattr(select, "poll"):
+        methods.append((type(select.poll()), "register", "a poll object that was created outside the simulation"))
+    for owner, name, what in methods:
+        yield owner, name, _forbidden(getattr(owner, name), what)
+
+
+def _fail_gather(future: Any, error: BaseException) -> None:
+    """Follow an exception that `gather` moves from a task to a future, which the program may never await."""
+    if active_run() is not None:
+        future.get_loop().watch_future(future)
+    asyncio.Future.set_exception(future, error)
+
+
+def _getaddrinfo(
+    run: Cluster,
+    host: str | bytes | None,
+    port: str | bytes | int | None,
+    family: int = 0,
+    type: int = 0,  # noqa: A002 - callers pass these by keyword
+    proto: int = 0,
+    flags: int = 0,
+) -> list[tuple[Any, ...]]:
+    if family not in (socket.AF_UNSPEC, socket.AF_INET):
+        escape("a name lookup for a family other than IPv4")
+    if port and not isinstance(port, int) and not port.isdigit():
+        escape(f"the service name {port!r}")
+    address = run.address_of(host)
+    if flags & socket.AI_NUMERICHOST and host not in (None, "0.0.0.0", address, address.encode()):  # noqa: S104
+        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+    return [(socket.AF_INET, type or socket.SOCK_STREAM, proto, "", (address, int(port or 0)))]
+
+
+def _forbidden(original: Callable[..., Any], what: str) -> Callable[..., Any]:
+    @wraps(original)
+    def method(*args: Any, **kwargs: Any) -> Any:
+        if active_run() is not None:
+            escape(what)
+        return original(*args, **kwargs)
+
+    return method
+
+
+def _forbidden_with_waiters(notify: Callable[..., None]) -> Callable[..., None]:
+    @wraps(notify)
+    def method(condition: Any, n: int = 1) -> None:
+        if active_run() is not None and condition._waiters:
+            escape("waking a thread")
+        notify(condition, n)
+
+    return method
+
+
+class _SocketFactory(type):
+    def __call__(cls, *args: Any, **kwargs: Any) -> Any:
+        if cls is not _RedirectedSocket:
+            return super().__call__(*args, **kwargs)
+        if active_run() is None:
+            return _REAL_SOCKET(*args, **kwargs)
+        return active_run().sockets().open(*args, **kwargs)
+
+    def __instancecheck__(cls, instance: Any) -> bool:
+        if cls is _RedirectedSocket:
+            return isinstance(instance, _REAL_SOCKET | Socket)
+        return super().__instancecheck__(instance)
+
+
+class _RedirectedSocket(socket.socket, metaclass=_SocketFactory):
+    """Replaces `socket.socket`. It is a class, so that `isinstance` and subclassing keep working."""

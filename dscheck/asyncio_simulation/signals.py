@@ -1,0 +1,51 @@
+"""The signal handlers of nodes. They are never installed in the process, whose own handlers stay in effect."""
+
+import os
+import signal
+import sys
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from dscheck.asyncio_simulation.cluster import Cluster
+from dscheck.asyncio_simulation.isolation import entered, escape
+
+_builtin = sys.modules["_signal"]  # The functions of `signal` only convert between enums and integers.
+
+
+def signal_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
+    """Yield the functions that install handlers or raise signals, each with its simulation."""
+    yield _builtin, "signal", _install
+    yield _builtin, "getsignal", _handler
+    yield signal, "raise_signal", _raise
+    yield os, "kill", lambda run, pid, number: _raise(run, number) if pid == os.getpid() else NotImplemented
+    yield signal, "alarm", _set_timer
+    yield signal, "setitimer", _set_timer
+
+
+def _handler(run: Cluster, number: int) -> Any:
+    with entered(None):
+        return run.signal_handlers().get(number, _builtin.getsignal(number))
+
+
+def _install(run: Cluster, number: int, handler: object) -> Any:
+    previous = _handler(run, number)
+    run.signal_handlers()[number] = handler
+    return previous
+
+
+def _raise(run: Cluster, number: int) -> Any:
+    """Deliver a signal that a node sends to itself."""
+    handler = run.signal_handlers().get(number)
+    if handler is None:
+        return NotImplemented
+    if callable(handler):
+        handler(number, sys._getframe())
+    elif handler != signal.SIG_IGN:
+        escape("the default action of a signal")
+    return None
+
+
+def _set_timer(run: Cluster, *_: object) -> Any:
+    if run.signal_handlers().keys() & {signal.SIGALRM, signal.SIGVTALRM, signal.SIGPROF}:
+        escape("an alarm signal")
+    return NotImplemented

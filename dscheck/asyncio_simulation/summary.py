@@ -1,0 +1,102 @@
+"""What the passing runs of a simulation have covered, and the result that states it."""
+
+import sys
+
+from dscheck.asyncio_simulation.output import Output
+from dscheck.asyncio_simulation.runner import Run, Runner
+from dscheck.record import record
+from dscheck.report.text.status import count
+
+
+@record
+class SimulationResult:
+    """A simulation that found no failure. `str(result)` states its bounds.
+
+    Attributes:
+        runs: the number of runs, not counting repetitions.
+        checks: the trace checks that applied.
+        text: the statement of the bounds.
+        schedules: the number of distinct schedules among the runs. The others differ only in their random numbers.
+        unfinished: the nodes whose main function returned in no run.
+    """
+
+    runs: int
+    checks: tuple[str, ...]
+    text: str
+    schedules: int = 0
+    unfinished: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        return self.text
+
+
+class Summary:
+    """Accumulates passing runs.
+
+    Attributes:
+        unfinished: the nodes whose `main` has returned in no run, each with the line at which it waits by default.
+    """
+
+    def __init__(self, default: Run) -> None:
+        self.runs = 0
+        self.unfinished = default.unfinished
+        self.servers = default.servers
+        self.output: Output = []
+        self._truncated = 0
+        self._shared_origin = False
+        self._interleavings: set[int] = set()
+        self._verbs: set[str] = set()
+        self._traffic: set[str] = set()
+        self._logged: set[str] = set()
+
+    def has_new_deviation(self, run: Run) -> bool:
+        """Return whether a run has a kind of deviation that no earlier one had."""
+        return not _verbs_of(run) <= self._verbs
+
+    def add(self, run: Run) -> None:
+        """Count a run."""
+        self.runs += 1
+        self.unfinished = {name: place for name, place in self.unfinished.items() if name in run.unfinished}
+        self.output += run.output
+        self._truncated += not run.quiescent
+        self._shared_origin |= run.schedule.shared_origin
+        self._interleavings.add(run.interleaving)
+        self._verbs |= _verbs_of(run)
+        self._traffic |= run.traffic
+        self._logged |= run.logged
+
+    def missing_traffic(self) -> str | None:
+        """Return a reason if the nodes tried to communicate and never did."""
+        if {"listen", "connect"} <= self._traffic and "accept" not in self._traffic:
+            return "no run accepted a connection; check the ports, and start servers first"
+        if "send" in self._traffic and "recv" not in self._traffic:
+            return "messages were sent, but no run delivered one; check the ports"
+        return None
+
+    def result(self, runner: Runner, seed: int, bound: int, samples: int) -> SimulationResult:
+        """State the bounds of the search, and what it left out."""
+        checks = tuple(sorted(runner.checks.accepted))
+        schedules = len(self._interleavings)
+        lines = [
+            (
+                f"no failure in {count(self.runs, 'run')}: all schedules with up to {count(bound, 'deviation')}, "
+                f"and {count(samples, 'sample')} (seed {seed}); {count(schedules, 'distinct schedule')}"
+            ),
+            f"faults: {runner.limits.describe_faults(self._verbs)}",
+            f"faults off: {runner.limits.describe_missing_faults(self._traffic)}",
+            f"trace checks: {', '.join(checks) or 'none'}",
+            f"runs stopped at {runner.limits.until:g} s of virtual time: {self._truncated:,}",
+            f"event loop: the selector loop of Python {sys.version_info.major}.{sys.version_info.minor}",
+        ]
+        for name, place in self.unfinished.items():
+            lines.append(f"returned in no run: {name}{' (a server)' * (name in self.servers)}, which waits at {place}")
+        if self._shared_origin:
+            lines.append("monotonic clocks: one origin for all hosts, because the scenario or a condition reads one")
+        if runner.ignored_modules:
+            lines.append(f"discarded assertions ignored in: {', '.join(runner.ignored_modules)}")
+        lines += [f"caught and logged: {signature}" for signature in sorted(self._logged)]
+        return SimulationResult(self.runs, checks, "\n".join(lines), schedules, tuple(self.unfinished))
+
+
+def _verbs_of(run: Run) -> set[str]:
+    return {verb for _, (verb, _) in run.schedule.deviations}

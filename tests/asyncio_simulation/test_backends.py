@@ -1,0 +1,225 @@
+"""httpx against FastAPI on uvicorn, and redis.asyncio, run unmodified. They need the `backend-tests` extra."""
+
+import asyncio
+import threading
+import time
+from contextlib import nullcontext, suppress
+from datetime import UTC, datetime
+from functools import partial
+
+import pytest
+
+import dscheck
+
+anyio = pytest.importorskip("anyio")
+fastapi = pytest.importorskip("fastapi")
+httpx = pytest.importorskip("httpx")
+pydantic = pytest.importorskip("pydantic")
+redis = pytest.importorskip("redis.asyncio")
+uvicorn = pytest.importorskip("uvicorn")
+pytestmark = pytest.mark.slow
+RUNS = 2_000
+
+
+def serve(world, app, **options):
+    def main(node):
+        return uvicorn.Server(uvicorn.Config(app, host=node.ip, port=80, **options)).serve()
+
+    world.node("shop", main, server=True)
+
+
+def connect():
+    return httpx.AsyncClient(base_url="http://shop", verify=False, trust_env=False, timeout=2)
+
+
+def explore_client(app, requests, server_options=(), **options):
+    async def client(node):
+        await asyncio.sleep(1)
+        async with connect() as http:
+            await requests(http)
+
+    def scenario(world):
+        serve(world, app, **dict(server_options))
+        world.node("client", client, finishes=True)
+
+    return dscheck.assert_explored(scenario, **{"until": 2, "samples": 5, "bound": 0, **options})
+
+
+def shop(bug, world):
+    """A plain `def` endpoint reads the stock, waits for its database, and writes the stock without a lock."""
+    app = fastapi.FastAPI()
+    stock = [1]
+    sold = []
+    lock = nullcontext() if bug else threading.Lock()
+
+    @app.post("/buy")
+    def buy():
+        with lock:
+            left = stock[0]
+            time.sleep(0.05)
+            stock[0] = max(0, left - 1)
+        return left > 0
+
+    async def buyer(start, node):
+        await asyncio.sleep(start)
+        async with connect() as http:
+            with suppress(httpx.TransportError):
+                if (await http.post("/buy")).json():
+                    sold.append(node.name)
+
+    serve(world, app)
+    world.node("ann", partial(buyer, 0.2), finishes=True)
+    world.node("bob", partial(buyer, 0.3), finishes=True)
+    world.always(lambda: len(sold) <= 1)
+
+
+def test_a_lost_update_in_a_fastapi_endpoint_is_found_and_its_fix_passes():
+    options = {"delay": 0.1, "reset": 1, "until": 2}
+    with pytest.raises(dscheck.SimulationFailure, match="invariant"):
+        dscheck.assert_explored(partial(shop, True), **options)
+    result = dscheck.assert_explored(partial(shop, False), samples=RUNS, **options)
+    assert result.schedules > RUNS // 2
+    assert "never injected" not in str(result)
+
+
+def test_httpx_reuses_a_connection_until_the_server_closes_it():
+    app = fastapi.FastAPI()
+
+    @app.get("/port")
+    async def port(request: fastapi.Request):
+        return request.client.port
+
+    async def requests(http):
+        ports = [(await http.get("/port")).json() for _ in range(2)]
+        await asyncio.sleep(2)
+        assert ports[0] == ports[1] != (await http.get("/port")).json()
+
+    explore_client(app, requests, {"timeout_keep_alive": 1}, until=4)
+
+
+def test_an_assertion_in_an_endpoint_fails_with_logging_off():
+    app = fastapi.FastAPI()
+
+    @app.get("/")
+    def broken():
+        raise AssertionError("the balance is wrong")
+
+    with pytest.raises(dscheck.SimulationFailure, match="the balance is wrong"):
+        explore_client(app, lambda http: http.get("/"), {"log_level": "critical"})
+
+
+class Order(pydantic.BaseModel):
+    amount: int
+    created: datetime = pydantic.Field(default_factory=partial(datetime.now, UTC))
+
+    @pydantic.field_validator("amount")
+    @classmethod
+    def require_positive(cls, amount):
+        assert amount > 0
+        return amount
+
+
+def test_pydantic_validates_by_assertion_and_reads_virtual_time():
+    app = fastapi.FastAPI()
+
+    @app.post("/")
+    def age(order: Order):
+        return time.time() - order.created.timestamp()
+
+    async def requests(http):
+        assert (await http.post("/", json={"amount": 0})).status_code == 422
+        assert (await http.post("/", json={"amount": 1})).json() == 0
+
+    explore_client(app, requests)
+
+
+def test_anyio_jobs_obey_the_limiter_and_are_shielded():
+    async def main(node):
+        limiter = anyio.CapacityLimiter(2)
+        await asyncio.gather(*(anyio.to_thread.run_sync(time.sleep, 1, limiter=limiter) for _ in range(3)))
+        assert time.monotonic() == pytest.approx(2)
+        for abandon, end in ((False, 3), (True, 3.3)):
+            with anyio.move_on_after(0.1 + 0.2):
+                await anyio.to_thread.run_sync(time.sleep, 1, abandon_on_cancel=abandon)
+            assert time.monotonic() == pytest.approx(end)
+
+    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), samples=20)
+
+
+def test_calling_the_loop_from_an_anyio_job_is_unknown():
+    def main(node):
+        return anyio.to_thread.run_sync(anyio.from_thread.run, anyio.sleep, 1)
+
+    with pytest.raises(dscheck.SimulationUnknown, match="waiting for a thread"):
+        dscheck.assert_explored(lambda world: world.node("a", main, finishes=True))
+
+
+async def redis_server(counters, node):
+    """Speaks enough of the Redis protocol for INCRBY and SADD."""
+
+    async def session(reader, writer):
+        with suppress(ConnectionError):
+            while header := await reader.readline():
+                lines = [await reader.readline() for _ in range(2 * int(header[1:]))]
+                command, *arguments = (line.strip() for line in lines[1::2])
+                if command == b"INCRBY":
+                    counters.append(len(counters))
+                elif command == b"SADD" and arguments[1] not in counters:
+                    counters.append(arguments[1])
+                writer.write(b"+OK\r\n" if command == b"CLIENT" else b":%d\r\n" % len(counters))
+        writer.close()
+
+    await asyncio.start_server(session, node.ip, 6379)
+
+
+def visits(bug, world):
+    """The client retries a command whose reply was lost, which is safe only if the command is idempotent."""
+    counted = []
+
+    async def visitor(node):
+        await asyncio.sleep(1)
+        async with redis.Redis(host="redis", protocol=2) as client:
+            await (client.incr("visits") if bug else client.sadd("visits", node.name))
+
+    world.node("redis", partial(redis_server, counted))
+    for name in "ann", "bob":
+        world.node(name, visitor, finishes=True)
+    world.at_end(lambda: len(counted) == 2)
+
+
+def test_a_repeated_redis_command_is_found_and_its_fix_passes():
+    options = {"delay": 0.1, "reset": 1, "split": 1}
+    with pytest.raises(dscheck.SimulationFailure, match=r"(?s)final condition.*reset (ann|bob)>redis"):
+        dscheck.assert_explored(partial(visits, True), **options)
+    result = dscheck.assert_explored(partial(visits, False), samples=RUNS, **options)
+    assert result.schedules > RUNS // 2
+
+
+def test_pytest_timeout_works_during_and_after_a_simulation(pytester):
+    pytest.importorskip("pytest_timeout")
+    pytester.makepyfile("""
+        import asyncio, dscheck, time
+
+        def spin():
+            while True:
+                pass
+
+        async def swallow(node):
+            try:
+                spin()
+            except BaseException:
+                pass
+
+        def test_during():
+            dscheck.assert_explored(lambda world: world.node("a", swallow))
+
+        def test_during_a_job():
+            dscheck.assert_explored(lambda world: world.node("a", lambda node: asyncio.to_thread(spin)))
+
+        def test_after():
+            dscheck.assert_explored(lambda world: world.node("a", lambda node: asyncio.sleep(1)), samples=0)
+            time.sleep(100)
+    """)
+    result = pytester.runpytest_subprocess("--timeout=3", timeout=90)
+    result.assert_outcomes(failed=3)
+    result.stdout.fnmatch_lines(["E * Failed: Timeout*"] * 3)

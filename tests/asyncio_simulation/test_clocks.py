@@ -1,0 +1,130 @@
+"""Every clock shows virtual time, and a timer's time has come when it fires."""
+
+import asyncio
+import math
+import random
+import threading
+import time
+from contextlib import nullcontext
+from dataclasses import dataclass, field
+from datetime import UTC, date, datetime
+from functools import partial
+
+import pytest
+
+from dscheck import SimulationFailure, assert_explored
+from tests.support.asyncio_systems import explore_node
+
+DAY = 86_400
+now_in_utc = partial(datetime.now, UTC)
+
+
+class Moment(datetime):
+    pass
+
+
+@dataclass
+class Lease:
+    start: datetime = field(default_factory=datetime.now)
+
+
+CLOCKS = [
+    lambda: datetime.now(tz=UTC).timestamp(),
+    lambda: datetime.today().timestamp(),
+    lambda: date.today().toordinal() * DAY,
+    lambda: Lease().start.timestamp(),
+    lambda: now_in_utc().timestamp(),
+    lambda now=datetime.utcnow: now().replace(tzinfo=UTC).timestamp(),
+    lambda now=Moment.now: now().timestamp() * (type(now()) is Moment),
+    lambda clock=time.monotonic: clock(),
+    lambda clock=time.time_ns: clock() / 1e9,
+    partial(time.perf_counter),
+    lambda: time.clock_gettime(time.CLOCK_MONOTONIC) if hasattr(time, "clock_gettime") else time.time(),
+    lambda: time.mktime(time.localtime()),
+    lambda: int(time.strftime("%d")) * DAY,
+    lambda: int(time.ctime().split()[2]) * DAY,
+    lambda: time.gmtime(None).tm_yday * DAY,
+]
+
+
+def test_every_clock_follows_virtual_time_and_is_restored():
+    async def main(node):
+        before = [read() for read in CLOCKS]
+        await asyncio.sleep(DAY)
+        assert [read() - start for read, start in zip(CLOCKS, before, strict=True)] == [DAY] * len(CLOCKS)
+
+    start = Lease().start
+    explore_node(main, until=DAY)
+    assert start <= Lease().start <= datetime.now()
+
+
+def test_another_thread_keeps_the_real_clock():
+    def observe():
+        asked.acquire()
+        years.append(datetime.now().year)
+
+    async def main(node):
+        if not years:
+            asked.release()
+            while not years:
+                pass
+
+    years = []
+    asked = threading.Lock()
+    asked.acquire()
+    year = datetime.now().year
+    threading.Thread(target=observe, daemon=True).start()
+    explore_node(main)
+    assert years[0] >= year
+
+
+@pytest.mark.parametrize("sign", [1, -1])
+@pytest.mark.parametrize("clock", [time.monotonic, time.time])
+def test_monotonic_times_of_two_hosts_are_not_comparable(clock, sign):
+    def scenario(world):
+        times = {}
+
+        async def main(node):
+            times[node.name] = clock()
+
+        world.node("a", main)
+        world.node("b", main)
+        world.at_end(lambda: sign * (times["a"] - times["b"]) < 60)
+
+    with pytest.raises(SimulationFailure) if clock is time.monotonic else nullcontext():
+        assert_explored(scenario, samples=10)
+
+
+@pytest.mark.parametrize("reader", ["scenario", "condition"])
+def test_hosts_share_an_origin_if_the_clock_is_read_outside_a_node(reader):
+    def scenario(world):
+        times = [time.monotonic()] if reader == "scenario" else []
+
+        async def main(node):
+            times.append(time.monotonic())
+            assert reader == "condition" or times[0] == times[-1]
+
+        world.node("a", main)
+        world.node("b", main)
+        if reader == "condition":
+            world.at_end(lambda: set(times) == {time.monotonic()})
+
+    assert "one origin for all hosts" in str(assert_explored(scenario, samples=4))
+
+
+def test_a_timer_never_fires_before_its_time():
+    async def wait(seconds):
+        loop = asyncio.get_running_loop()
+        start = loop.time()
+        await asyncio.sleep(seconds)
+        assert loop.time() - start >= seconds
+        deadline = math.nextafter(loop.time() + 0.2, random.choice([0, math.inf]))
+        loop.call_at(deadline, (fired := loop.create_future()).set_result, None)
+        await fired
+        assert time.monotonic() >= deadline
+
+    def scenario(world):
+        for name in "ab":
+            world.node(name, lambda node: asyncio.gather(*(wait(n / 10) for n in range(1, 6))), finishes=True)
+
+    assert_explored(scenario, drift=0.03, bound=0, samples=20)

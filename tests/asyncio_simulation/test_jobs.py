@@ -1,0 +1,149 @@
+"""Executor jobs behave as on a real thread pool, and their sleeps take virtual time."""
+
+import asyncio
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext, suppress
+
+import pytest
+
+from dscheck import SimulationFailure, SimulationUnknown, assert_explored
+from tests.support.asyncio_systems import explore_node
+
+
+async def initializer_and_thread_state():
+    local = threading.local()
+    loop = asyncio.get_running_loop()
+    with ThreadPoolExecutor(1, initializer=setattr, initargs=(local, "log", [])) as pool:
+        await loop.run_in_executor(pool, lambda: local.log.append("first"))
+        return await loop.run_in_executor(pool, lambda: local.log), hasattr(local, "log")
+
+
+async def queueing_and_cancellation():
+    order = []
+
+    def job(number):
+        order.append(number)
+        time.sleep(0.05 * (number == 0))
+        order.append(number)
+
+    with ThreadPoolExecutor(1) as pool:
+        jobs = [asyncio.get_running_loop().run_in_executor(pool, job, number) for number in range(4)]
+        jobs.pop(2).cancel()
+        await asyncio.gather(*jobs)
+    return order
+
+
+async def job_after_shutdown():
+    pool = ThreadPoolExecutor()
+    pool.shutdown()
+    try:
+        await asyncio.get_running_loop().run_in_executor(pool, int)
+    except RuntimeError as error:
+        return str(error)
+
+
+async def lock_with_timeout():
+    lock = threading.RLock()
+    loop = asyncio.get_running_loop()
+    held = asyncio.Event()
+
+    def hold():
+        with lock:
+            loop.call_soon_threadsafe(held.set)
+            time.sleep(0.2)
+
+    holder = loop.run_in_executor(None, hold)
+    await held.wait()
+    results = await asyncio.to_thread(lambda: [lock.acquire(timeout=0.01), lock.acquire(timeout=30), lock.release()])
+    await holder
+    return results
+
+
+@pytest.mark.parametrize(
+    "program", [initializer_and_thread_state, queueing_and_cancellation, job_after_shutdown, lock_with_timeout]
+)
+def test_every_schedule_gives_the_real_result(program):
+    expected = asyncio.run(program())
+
+    async def main(node):
+        assert await program() == expected
+
+    explore_node(main, samples=10)
+
+
+@pytest.mark.parametrize("make_lock", [nullcontext, threading.Lock])
+def test_a_race_across_a_sleep_is_found_unless_a_lock_prevents_it(make_lock):
+    async def main(node):
+        def increment():
+            with lock:
+                value = node.disk.get("n", 0)
+                time.sleep(5)
+                node.disk["n"] = value + 1
+
+        lock = make_lock()
+        await asyncio.gather(*(asyncio.to_thread(increment) for _ in range(3)))
+        assert (node.disk["n"], time.monotonic()) == (3, 15)
+
+    with pytest.raises(SimulationFailure) if make_lock is nullcontext else nullcontext():
+        explore_node(main)
+
+
+def test_a_crash_ends_a_sleeping_job_and_no_thread_is_left():
+    def scenario(world):
+        def job(token):
+            time.sleep(1)
+            assert token is node.disk["token"]
+            with suppress(BaseException):
+                time.sleep(100)
+
+        async def main(node):
+            node.disk["token"] = object()
+            await asyncio.to_thread(job, node.disk["token"])
+
+        node = world.node("a", main, restart=True, server=True)
+
+    threads = threading.active_count()
+    assert "never injected" not in str(assert_explored(scenario, crash=1, samples=4))
+    assert threading.active_count() <= threads
+
+
+class CustomExecutor(ThreadPoolExecutor):
+    def submit(self, function, /, *args):
+        return super().submit(function, *args)
+
+
+async def use_custom_executor(node):
+    await asyncio.get_running_loop().run_in_executor(CustomExecutor(), int)
+
+
+async def break_initializer(node):
+    await asyncio.get_running_loop().run_in_executor(ThreadPoolExecutor(initializer=int, initargs=("x",)), int)
+
+
+async def shut_down_while_busy(node):
+    with ThreadPoolExecutor() as pool:
+        asyncio.get_running_loop().run_in_executor(pool, int)
+
+
+async def block_loop_on_lock(node):
+    lock = threading.Lock()
+    asyncio.get_running_loop().run_in_executor(None, lambda: lock.acquire() and time.sleep(2))
+    await asyncio.sleep(1)
+    lock.acquire()
+
+
+@pytest.mark.parametrize(
+    ("main", "reason"),
+    [
+        (use_custom_executor, "custom executor"),
+        (break_initializer, "initializer raises ValueError"),
+        (shut_down_while_busy, "unfinished jobs"),
+        (block_loop_on_lock, "waits for a job's threading lock"),
+        (lambda node: asyncio.to_thread(threading.Thread().start), "a thread"),
+    ],
+)
+def test_what_is_not_modelled_is_unknown(main, reason):
+    with pytest.raises(SimulationUnknown, match=reason):
+        explore_node(main)

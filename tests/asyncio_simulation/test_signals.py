@@ -1,0 +1,70 @@
+"""The process's signal handlers work during a simulation, and are unchanged afterwards."""
+
+import asyncio
+import signal
+import sys
+import threading
+from contextlib import suppress
+
+import pytest
+
+from dscheck import SimulationUnknown, assert_explored
+from tests.support.asyncio_systems import explore_node
+
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX signals")
+
+
+def interrupt_from_outside(number):
+    signal.pthread_kill(threading.main_thread().ident, number)
+    while True:
+        pass
+
+
+@pytest.mark.parametrize("in_job", [False, True])
+@pytest.mark.parametrize("error", [KeyboardInterrupt(), pytest.fail.Exception("time is up"), TimeoutError()])
+def test_the_exception_of_an_outer_handler_ends_the_simulation(error, in_job):
+    def outer(*_):
+        raise error
+
+    async def main(node):
+        runs.append(node)
+        signal.signal(signal.SIGUSR1, signal.SIG_IGN)
+        with suppress(BaseException):
+            if in_job:
+                await asyncio.to_thread(interrupt_from_outside, signal.SIGUSR1)
+            else:
+                interrupt_from_outside(signal.SIGUSR1)
+
+    runs = []
+    previous = signal.signal(signal.SIGUSR1, outer)
+    try:
+        with pytest.raises(type(error)) as raised:
+            explore_node(main)
+        assert (raised.value, len(runs), signal.getsignal(signal.SIGUSR1)) == (error, 1, outer)
+    finally:
+        signal.signal(signal.SIGUSR1, previous)
+
+
+def test_each_node_has_its_own_handlers():
+    async def main(node):
+        calls = []
+        signal.signal(signal.SIGINT, lambda number, frame: calls.append(number))
+        asyncio.get_running_loop().add_signal_handler(signal.SIGUSR2, calls.append, "loop")
+        await asyncio.sleep(1)
+        signal.raise_signal(signal.SIGINT)
+        signal.raise_signal(signal.SIGUSR2)
+        await asyncio.sleep(1)
+        assert calls == [signal.SIGINT, "loop"]
+
+    before = signal.getsignal(signal.SIGINT)
+    assert_explored(lambda world: [world.node(name, main, finishes=True) for name in "ab"], samples=2)
+    assert signal.getsignal(signal.SIGINT) is before
+
+
+def test_an_alarm_for_the_handler_of_a_node_is_unknown():
+    async def main(node):
+        signal.signal(signal.SIGALRM, print)
+        signal.alarm(100)
+
+    with pytest.raises(SimulationUnknown, match="an alarm signal"):
+        explore_node(main)
