@@ -1,68 +1,191 @@
-"""The real-time order of the operations of a history.
+"""The real-time order of the operations of a history, which its checks read from the order of the events.
 
-The lines of a history are assumed to be in real-time order, unless their timestamps disagree, as in concatenated
-client logs. Then they are sorted, and with clock skew the result is only one of the possible orders.
+The lines of one file are assumed to be in real-time order, unless timestamps, sequence numbers, messages or vector
+clocks disagree, as in concatenated client logs. Then the events are sorted, which may give only one of several possible
+orders. A rejection must hold in all of them, so it is confirmed on a history that has only the known order.
 """
 
-from collections.abc import Sequence
 from dataclasses import replace
-from itertools import groupby
 
-from dscheck.traces.event import Event, Trace
-from dscheck.traces.packed_events import kinds_of, marks_of, times_of
+from dscheck.traces.arrays import Marks, Numbers, np
+from dscheck.traces.causality.columns import columns_of, once_per_trace
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
+from dscheck.traces.causality.time_intervals import FOREVER
+from dscheck.traces.event import Trace
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.packed_events import kinds_of, marks_of, packed, times_of
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
 SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."
-
+BY_CAUSES = (
+    "The operations are sorted by their sequence numbers, messages and vector clocks, which contradict the lines."
+)
 OF_LINES = (
     "The operations lack timestamps, so their lines are assumed to be in real-time order, as if the header "
     "said `order`: `total`."
 )
 
 
-def in_real_time(trace: Trace) -> Trace:
-    """Sort a history without a declared order by timestamp, unless some are missing or decrease within a process."""
-    if trace.header.order != "per-node" or not _is_timed(trace.events):
+def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
+    """Apply the `order` option, put the events of a history in real-time order, and note all assumptions."""
+    header = trace.header
+    if options.reading.order is not None and not trace.files:  # The option describes the lines of a single file.
+        other = {name: value for name, value in header.other.items() if name != "sort"}
+        header = replace(header, order=options.reading.order, other=other)
+    elif header_value(header, "sort") == "time":  # Sorted lines say no more than their timestamps.
+        header = replace(header, order="per-node")
+    trace = replace(trace, header=header, notes=(*trace.notes, *_backwards(trace)))
+    if header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
         return trace
-    times = times_of(trace.events)
-    if (times[:-1] < times[1:] if trace.files else times[:-1] <= times[1:]).all():
+    trace = _sorted_by_time(trace)
+    if _lines_contradict_causes(trace) and isinstance(order := known_order(trace), KnownOrder):
+        return _reordered(trace, order.linear_extension, BY_CAUSES)
+    return replace(trace, notes=(*trace.notes, OF_LINES)) if _rests_on_lines(trace) else trace
+
+
+def _reordered(trace: Trace, order: Numbers, note: str) -> Trace:
+    return replace(trace, events=packed(trace.events).reordered(order), notes=(*trace.notes, note))
+
+
+def _backwards(trace: Trace) -> tuple[str, ...]:
+    """Return a note if the timestamps of a node decrease in program order."""
+    fall = _first_fall(trace, marks_of(trace.events, "time"))
+    if fall is None:
+        return ()
+    before, event = (trace.events[at] for at in fall)
+    detail = f"{event.time} ({event.place}) comes after {before.time} ({before.place}), by the order of its events."
+    return (f"The times of {event.node} run backwards: {detail}",)
+
+
+def _first_fall(trace: Trace, chosen: Marks) -> tuple[int, int] | None:
+    """Return the first two of some timed events that follow each other at a node and have decreasing timestamps."""
+    if not chosen.any():
+        return None
+    columns = columns_of(trace)
+    rows = np.flatnonzero(chosen[columns.index])
+    index = columns.index[rows]
+    timestamps = times_of(trace.events)[index]
+    falls = np.flatnonzero((np.diff(columns.node[rows]) == 0) & (timestamps[1:] < timestamps[:-1]))
+    if not len(falls):
+        return None
+    at = falls[np.argmin(index[falls + 1])]
+    return int(index[at]), int(index[at + 1])
+
+
+def _is_timed(trace: Trace) -> bool:
+    """Whether every event of an operation has a timestamp. Other events need none."""
+    return not (kinds_of(trace.events, _OF_HISTORIES) & ~marks_of(trace.events, "time")).any()
+
+
+def _lines_are_recorded(trace: Trace) -> bool:
+    """Whether the events are in the order in which one file recorded them."""
+    return not (trace.files or header_value(trace.header, "sort") or {SORTED, BY_CAUSES} & set(trace.notes))
+
+
+def _sorted_by_time(trace: Trace) -> Trace:
+    """Sort a history by timestamp, unless some are missing or decrease within a process."""
+    if not _is_timed(trace):
         return trace
-    last: dict[str, int] = {}
-    for event in trace.events:
-        assert event.time is not None
-        if event.time < last.get(event.node, event.time):
-            return trace
-        last[event.node] = event.time
-    ordered: list[Event] = []
-    for _, found in groupby(sorted(trace.events, key=lambda event: event.time or 0), key=lambda event: event.time):
-        begin: list[Event] = []
-        rest: list[Event] = []
-        ended: set[str] = set()
-        for event in found:  # at equal timestamps, invocations go first, so that the operations count as concurrent
-            (begin if event.kind == "invoke" and event.node not in ended else rest).append(event)
-            ended.add(event.node)
-        ordered += begin + rest
-    return replace(trace, events=tuple(ordered), notes=(*trace.notes, SORTED))
+    of_history = kinds_of(trace.events, _OF_HISTORIES)
+    times = times_of(trace.events)[of_history]
+    in_order = times[:-1] <= times[1:] if _lines_are_recorded(trace) else times[:-1] < times[1:]
+    if in_order.all() or _first_fall(trace, of_history) is not None:
+        return trace
+    columns = columns_of(trace)
+    program_order = HappensBefore(columns, None, "program order")
+    time = program_order.greatest_in_past(np.where(of_history, times_of(trace.events), -FOREVER)[columns.index])
+    # At equal timestamps, invocations go first where program order allows, so that the operations are concurrent.
+    is_first = np.concatenate([[True], (time[1:] != time[:-1]) | (np.diff(columns.node) != 0)])
+    goes_first = is_first & kinds_of(trace.events, ("invoke",))[columns.index]
+    line = program_order.greatest_in_past(columns.index)
+    return _reordered(trace, columns.index[np.lexsort((line, ~goes_first, time))], SORTED)
+
+
+def _has_causes(trace: Trace) -> bool:
+    """Whether happens-before may say more than the lines of each node."""
+    events = packed(trace.events)
+    return bool(events.marks("msg").any() or events.marks("vector").any() or not events.are_numbered_consecutively())
+
+
+def _lines_contradict_causes(trace: Trace) -> bool:
+    order = happens_before(trace) if _has_causes(trace) else None
+    if not isinstance(order, HappensBefore):
+        return False
+    of_history = kinds_of(trace.events, _OF_HISTORIES)[order.columns.index]
+    position = np.where(of_history, order.columns.index, -1)
+    return bool((order.greatest_in_past(position) > position)[of_history].any())
+
+
+def _rests_on_lines(trace: Trace) -> bool:
+    """Whether only the order of the lines relates the operations of different processes."""
+    if trace.files or trace.header.order != "per-node" or _is_timed(trace):
+        return False
+    return len({row.node for row in packed(trace.events).rows() if row.kind == "invoke"}) > 1
+
+
+@once_per_trace
+def in_known_order(trace: Trace) -> Trace | None:
+    """Return a history in which an operation precedes another only if that is known; None if there is no order.
+
+    Each invocation moves to just before the first return that is not known to precede it. Operations of one process
+    may then overlap, which only allows more.
+    """
+    order = known_order(trace)
+    if isinstance(order, KnownOrder) and order.contradiction is not None:
+        order = certain_order(trace)
+    if isinstance(order, NoOrder) or order.contradiction is not None:
+        return None
+    columns = order.columns
+    position = np.argsort(order.linear_extension)[columns.index]
+    returns = np.where(kinds_of(trace.events, ("ok",))[columns.index], position, len(position))
+    calls = np.flatnonzero(kinds_of(trace.events, ("invoke",))[columns.index])
+    moved = position[calls]
+    for node, start, end in columns.spans():
+        next_return = np.minimum.accumulate(np.append(returns[start:end], len(position))[::-1])[::-1]
+        np.minimum(moved, next_return[order.known_of(node, calls)], out=moved)
+    key = 2 * position + 1
+    key[calls] = 2 * moved
+    events = columns.events.reordered(columns.index[np.lexsort((position, key))])
+    other = {name: value for name, value in trace.header.other.items() if name != "sort"}
+    return replace(trace, events=events, header=replace(trace.header, order="total", other=other))
 
 
 def order_is_uncertain(trace: Trace) -> bool:
-    """Return whether clock error makes the real-time order of the operations uncertain."""
-    errors = trace.header.skew or marks_of(trace.events, "time_error").any()
-    return trace.header.order == "per-node" and bool(errors) and _is_timed(trace.events)
+    """Return whether the order of the events puts one operation before another, although that is not known."""
+    if trace.header.order == "total":
+        return False
+    has_errors = trace.header.skew or marks_of(trace.events, "time_error").any()
+    if _lines_are_recorded(trace) and not (has_errors and _is_timed(trace)):
+        return False
+    known = in_known_order(trace)
+    return known is None or _ordered_pairs(known) < _ordered_pairs(trace)
+
+
+def _ordered_pairs(trace: Trace) -> int:
+    """Count the pairs of a return and a later invocation."""
+    return int(kinds_of(trace.events, ("ok",)).cumsum()[kinds_of(trace.events, ("invoke",))].sum())
 
 
 def why_unordered(trace: Trace, *, accepted: bool) -> str:
     """Return the reason why the real-time order of a history is unknown, with a remedy, or an empty string.
 
     Args:
-        trace: the history, sorted by timestamp where that was possible.
+        trace: the result of `with_known_facts`.
         accepted: whether it is valid in this order. In a single file, a faulty clock does not excuse a violation.
     """
-    if _is_spread_over_files(trace):
+    if trace.header.order == "total":
+        return ""
+    if _has_causes(trace) and isinstance(order := happens_before(trace), NoOrder):
+        return f"The operations cannot be ordered: {order.reason}."
+    if BY_CAUSES in trace.notes:
+        return _why_causes_do_not_suffice(trace)
+    if _is_spread_over_files(trace) and (not _has_causes(trace) or order_is_uncertain(trace)):
         return "The operations are in several files, and nothing orders them. Record timestamps in `ts`."
     if not _lines_contradict_timestamps(trace):
         return ""
-    if not marks_of(trace.events, "time").all():
+    if not _is_timed(trace):
         return "Some events lack timestamps, and the others contradict the order of the lines. Record `ts` for all."
     if len(trace.header.nodes) > 1 and (accepted or len(trace.files) > 1):
         return (
@@ -72,9 +195,20 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
     return ""
 
 
+def _why_causes_do_not_suffice(trace: Trace) -> str:
+    order = known_order(trace)
+    is_consistent = isinstance(order, KnownOrder) and order.contradiction is None
+    if (is_consistent and _is_timed(trace)) or not order_is_uncertain(trace):
+        return ""
+    return (
+        "Sequence numbers, messages or vector clocks contradict the order of the lines or timestamps, and do not order "
+        "all operations themselves. Record `ts` for all, and pass --skew with the largest error of a clock."
+    )
+
+
 def _is_spread_over_files(trace: Trace) -> bool:
-    """Return whether a history spans several files and lacks timestamps, so that its real-time order is unknown."""
-    if len(trace.files) < 2 or trace.header.order != "per-node" or marks_of(trace.events, "time").all():
+    """Return whether a history spans several files and lacks timestamps."""
+    if len(trace.files) < 2 or _is_timed(trace):
         return False
     of_histories = kinds_of(trace.events, _OF_HISTORIES).nonzero()[0]
     return len({trace.events[int(at)].place.file for at in of_histories}) > 1
@@ -82,21 +216,5 @@ def _is_spread_over_files(trace: Trace) -> bool:
 
 def _lines_contradict_timestamps(trace: Trace) -> bool:
     """Return whether a history could not be sorted, although its timestamps require it."""
-    if trace.header.order != "per-node":
-        return False
     times = times_of(trace.events)[marks_of(trace.events, "time") & kinds_of(trace.events, _OF_HISTORIES)]
     return bool((times[1:] < times[:-1]).any())
-
-
-def line_order_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note if only the order of the lines relates the operations of different processes."""
-    alone = len(trace.header.nodes) == 1
-    if alone or trace.files or trace.header.order != "per-node" or marks_of(trace.events, "time").all():
-        return ()
-    invocations = kinds_of(trace.events, ("invoke",)).nonzero()[0]
-    first = trace.events[int(invocations[0])].node if len(invocations) else None
-    return (OF_LINES,) if any(trace.events[int(at)].node != first for at in invocations) else ()
-
-
-def _is_timed(events: Sequence[Event]) -> bool:
-    return bool(kinds_of(events, _OF_HISTORIES).any() and marks_of(events, "time").all())

@@ -13,18 +13,15 @@ refutes the assumption, the contradicted intervals are widened, and all other ti
 
 from dataclasses import replace
 from functools import cached_property
-from itertools import pairwise
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
-from dscheck.traces.causality.history_order import in_real_time, line_order_notes
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_declared_error, recorded_intervals
-from dscheck.traces.event import Event, Trace
+from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import placed
-from dscheck.traces.formats.header_fields import header_value, header_with_field
-from dscheck.traces.options import VerifyOptions
+from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.packed_events import marks_of, times_of
 
 IF_CLOCKS_AGREE = "if the clocks of the nodes agree"
@@ -76,11 +73,22 @@ class KnownOrder:
         if self.times is None:
             return self.causal.known
         require_memory(len(self.columns.index), len(self.columns.nodes))
-        known = self.causal.known.copy()
-        for node, start, end in self.columns.spans():
-            ended = np.searchsorted(self.times.latest[start:end], self.times.earliest)
-            np.maximum(known[:, node], ended, out=known[:, node])
+        known = np.zeros((len(self.columns.index), len(self.columns.nodes)), np.int64)
+        for node, _, _ in self.columns.spans():
+            known[:, node] = self.known_of(node, np.arange(len(known)))
         return known
+
+    def known_of(self, node: int, rows: Numbers) -> Numbers:
+        """Return some rows of one column of `known`, without allocating the matrix."""
+        columns = self.columns
+        start, end = columns.starts[node : node + 2]
+        if self.causal.matrix is not None:
+            known = self.causal.matrix[rows, node]
+        else:
+            known = np.where(columns.node[rows] == node, rows - start + 1, 0)
+        if self.times is None:
+            return known
+        return np.maximum(known, np.searchsorted(self.times.latest[start:end], self.times.earliest[rows]))
 
     @cached_property
     def linear_extension(self) -> Numbers:
@@ -150,56 +158,6 @@ def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
     cause = causes[causal.before_all(causes, np.full(len(causes), columns.index[effect]))][-1]
     times = recorded.reconciled(narrowed).narrowed(causal)
     return KnownOrder(causal, times, contradiction=(int(cause), int(columns.index[effect])), recorded=recorded)
-
-
-def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
-    """Apply the `order` option, sort the events if timestamps determine their order, and note all assumptions."""
-    header = trace.header
-    if options.reading.order is not None and not trace.files:  # The option describes the lines of a single file.
-        header = replace(header, order=options.reading.order)
-    known = replace(trace, header=header)
-    known = replace(known, notes=(*trace.notes, *_backwards(trace), *line_order_notes(known)))
-    by_time = header_value(header, "sort") == "time" and (options.reading.order is None or bool(trace.files))
-    if header.skew is None and not marks_of(known.events, "time_error").any():
-        # Without a declared clock error, all timestamps are assumed to come from one clock.
-        return replace(known, header=replace(header, order="total")) if by_time else in_real_time(known)
-    if by_time:
-        known = replace(known, header=replace(header, order="per-node"))
-    if known.header.order != "per-node" or not marks_of(known.events, "time").all():
-        return known
-    happened = in_causal_order(known)
-    apart = all(_surely_before(first, second, header.skew or 0) for first, second in pairwise(happened.events))
-    if happened is known or not apart:
-        return in_real_time(known)
-    sorted_header = header_with_field(replace(happened.header, order="total"), "sort", "time")
-    return replace(happened, header=sorted_header)
-
-
-def _backwards(trace: Trace) -> tuple[str, ...]:
-    """Return a note if the timestamps of a node decrease in program order."""
-    timed = marks_of(trace.events, "time")
-    if not timed.any():
-        return ()
-    columns = columns_of(trace)
-    index = columns.index[timed[columns.index]]
-    node = columns.node[columns.row[index]]
-    timestamps = times_of(trace.events)[index]
-    falls = np.flatnonzero((node[1:] == node[:-1]) & (timestamps[1:] < timestamps[:-1]))
-    if not len(falls):
-        return ()
-    at = falls[np.argmin(index[falls + 1])]
-    before = trace.events[int(index[at])]
-    event = trace.events[int(index[at + 1])]
-    detail = f"{event.time} ({event.place}) comes after {before.time} ({before.place}), by the order of its events."
-    return (f"The times of {event.node} run backwards: {detail}",)
-
-
-def _surely_before(first: Event, second: Event, skew: int) -> bool:
-    assert first.time is not None
-    assert second.time is not None
-    if first.node == second.node:
-        return first.time <= second.time
-    return first.time + (first.time_error or 0) + skew < second.time - (second.time_error or 0) - skew
 
 
 def in_causal_order(trace: Trace) -> Trace:

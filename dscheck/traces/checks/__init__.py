@@ -7,7 +7,7 @@ from types import ModuleType
 from dscheck.diagnostics import Complaint
 from dscheck.record import record
 from dscheck.spelling import hint
-from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
+from dscheck.traces.causality.history_order import in_known_order, order_is_uncertain, why_unordered
 from dscheck.traces.checks import (
     causality,
     clock_bounds,
@@ -36,9 +36,10 @@ from dscheck.traces.options import DELIVERY_WORDS, ISOLATION_LEVELS, VerifyOptio
 
 CONFORMANCE = "conformance"
 _DEFAULT_SEARCH_SECONDS = 60.0  # the time limit of a search without --timeout
-
-
-_LONG_HISTORY = 5_000  # events, from which transactions are too many for the linearizability search
+_CONFIRMATION_SECONDS = (
+    10.0  # that of the second search, in the known order alone, where more operations are concurrent
+)
+_LONG_HISTORY = 5_000  # events, from which the dependency graph of transactions is tried before the search
 MODELS = tuple(entry.name for entry in OBJECTS)
 _LOCKS = (LOCK.name, OWNED_LOCK.name)
 
@@ -135,6 +136,25 @@ def _require_known_model(finding: TraceFinding, trace: Trace, options: VerifyOpt
     )
 
 
+def _in_real_time(
+    decide: Callable[[Trace, VerifyOptions], TraceFinding],
+) -> Callable[[Trace, VerifyOptions], TraceFinding]:
+    """Adapt a check of histories. If it is unsure of their order, a violation in the known order still rejects."""
+
+    def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+        finding = decide(trace, options)
+        if finding.outcome is not TraceOutcome.UNKNOWN or finding.kind not in ("clocks", "order"):
+            return finding
+        known = in_known_order(trace)
+        if known is None:
+            return finding
+        seconds = options.timeout if options.timeout is not None else _CONFIRMATION_SECONDS
+        confirmed = decide(known, replace(options, timeout=seconds))
+        return confirmed if confirmed.outcome is TraceOutcome.REJECTED else finding
+
+    return run
+
+
 def _isolation(trace: Trace, options: VerifyOptions) -> TraceFinding:
     finding = _check_dependency_graph(trace, options)
     if finding.kind != isolation.UNTRACEABLE:
@@ -154,8 +174,8 @@ def _check_dependency_graph(trace: Trace, options: VerifyOptions) -> TraceFindin
     )
 
 
-def _has_many_transactions(trace: Trace, options: VerifyOptions) -> bool:
-    if len(trace.events) < _LONG_HISTORY or _model(trace, options) not in (None, MULTI_REGISTER.name):
+def _has_only_transactions(trace: Trace, options: VerifyOptions) -> bool:
+    if _model(trace, options) not in (None, MULTI_REGISTER.name):
         return False
     conventions = _conventions(trace, options)
     names = {name.lower() for name in operation_names(trace.events, built_in_words(conventions))}
@@ -164,15 +184,25 @@ def _has_many_transactions(trace: Trace, options: VerifyOptions) -> bool:
 
 
 def _linearizability(trace: Trace, options: VerifyOptions) -> TraceFinding:
-    if _has_many_transactions(trace, options):
-        finding = _check_dependency_graph(trace, replace(options, isolation=STRICT))
-        if finding.outcome is not TraceOutcome.UNKNOWN and finding.evidence and not finding.evidence.omissions:
-            data = {"object": MULTI_REGISTER.name, "methods": ["dependency graph"], **finding.data}
-            counts = {"operations": finding.counts["transactions"], "objects": 1, **finding.counts}
-            del counts["transactions"]
-            finding = replace(finding, check=linearizability.CHECK, counts=counts, data=data)
-            return _require_known_model(finding, trace, options)
-    return _search_linearization(trace, options)
+    """Search, or use the dependency graph of transactions. The length decides only which is tried first."""
+    is_long = len(trace.events) >= _LONG_HISTORY
+    finding = (_by_dependency_graph(trace, options) if is_long else None) or _search_linearization(trace, options)
+    if not is_long and finding.outcome is TraceOutcome.UNKNOWN and finding.kind == "budget":
+        return _by_dependency_graph(trace, options) or finding
+    return finding
+
+
+def _by_dependency_graph(trace: Trace, options: VerifyOptions) -> TraceFinding | None:
+    """Decide the linearizability of transactions as strict serializability, if possible."""
+    if not _has_only_transactions(trace, options):
+        return None
+    finding = _check_dependency_graph(trace, replace(options, isolation=STRICT))
+    if finding.outcome is TraceOutcome.UNKNOWN or not finding.evidence or finding.evidence.omissions:
+        return None
+    data = {"object": MULTI_REGISTER.name, "methods": ["dependency graph"], **finding.data}
+    counts = {"operations": finding.counts["transactions"], "objects": 1, **finding.counts}
+    del counts["transactions"]
+    return _require_known_model(replace(finding, check=linearizability.CHECK, counts=counts, data=data), trace, options)
 
 
 def _search_linearization(trace: Trace, options: VerifyOptions) -> TraceFinding:
@@ -188,7 +218,7 @@ def _search_linearization(trace: Trace, options: VerifyOptions) -> TraceFinding:
     )
     unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
     if unclear and _sequential(trace, options).outcome is not TraceOutcome.REJECTED:
-        reason = f"{finding.reason}\nHowever, clock skew may have reordered the operations."
+        reason = f"{finding.reason}\nHowever, clock skew or equal timestamps may have reordered the operations."
         finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="clocks")
     accepted = finding.outcome is TraceOutcome.ACCEPTED
     if (accepted or finding.outcome is TraceOutcome.REJECTED) and (reason := why_unordered(trace, accepted=accepted)):
@@ -246,14 +276,14 @@ CHECKS: tuple[TraceCheck, ...] = (
         linearizability.CHECK,
         "Some legal order of the operations respects real time.",
         ("model", "initial", "timeout"),
-        _linearizability,
+        _in_real_time(_linearizability),
         in_real_time=True,
     ),
     TraceCheck(
         isolation.CHECK,
         "The transactions have no anomaly that the isolation level forbids.",
         ("isolation", "initial", "timeout"),
-        _isolation,
+        _in_real_time(_isolation),
         by_name=True,
         in_real_time=True,
     ),

@@ -15,6 +15,7 @@ from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, message_cycle
+from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
@@ -154,7 +155,7 @@ def _versions(trace: Trace, columns: Columns, edges: SendOf) -> tuple[Fault | No
 
 def _before(trace: Trace, columns: Columns) -> Callable[[int, int], bool]:
     """Return a test of whether one event precedes another. The happens-before relation is computed on first use."""
-    total = trace.header.order == "total"
+    total = is_declared_total(trace)
     order: list[HappensBefore | NoOrder] = []
 
     def before(first: int, second: int) -> bool:

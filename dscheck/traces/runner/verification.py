@@ -14,7 +14,8 @@ from dscheck.internal_errors import describe_internal_error
 from dscheck.progress import Observer, Progress, quiet
 from dscheck.search.watchdog import LimitReached
 from dscheck.spelling import closest
-from dscheck.traces.causality.known_order import in_causal_order, with_known_facts
+from dscheck.traces.causality.history_order import with_known_facts
+from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.possible_runs import outline_of
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, chosen_checks, names_a_spec
