@@ -138,7 +138,10 @@ def in_known_order(trace: Trace) -> Trace | None:
     if isinstance(order, NoOrder) or order.contradiction is not None:
         return None
     columns = order.columns
-    position = np.argsort(order.linear_extension)[columns.index]
+    ranked = order.linear_extension
+    if order.times is not None:  # With the returns in the order of their latest times, no pair of intervals is lost.
+        ranked = ranked[np.argsort(order.times.latest[columns.row[ranked]], kind="stable")]
+    position = np.argsort(ranked)[columns.index]
     returns = np.where(kinds_of(trace.events, ("ok",))[columns.index], position, len(position))
     calls = np.flatnonzero(kinds_of(trace.events, ("invoke",))[columns.index])
     moved = position[calls]

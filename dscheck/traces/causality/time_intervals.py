@@ -3,12 +3,14 @@
 K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 """
 
+from collections.abc import Mapping
+
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, int64_array
 from dscheck.traces.causality.happens_before import HappensBefore
-from dscheck.traces.event import Trace
-from dscheck.traces.packed_events import marks_of, times_of
+from dscheck.traces.event import TimeBase, Trace
+from dscheck.traces.packed_events import marks_of, nodes_in, times_of
 
 FOREVER = (1 << 63) - 1  # the end of an unbounded interval; its negation is the start
 _MAX_ERROR = 1 << 61  # A larger error makes the interval unbounded, so that sums of errors fit in 64 bits.
@@ -39,14 +41,16 @@ def has_declared_error(trace: Trace) -> Marks:
     return timed if trace.header.skew is not None else timed & marks_of(trace.events, "time_error")
 
 
-def truncations(trace: Trace, columns: Columns) -> Numbers:
-    """Return for each row the resolution to which its timestamp is truncated, or 0 if it counts as exact.
+def truncated_clocks(trace: Trace) -> Mapping[str, TimeBase]:
+    """Return the nodes whose timestamps are truncated: dates and whole seconds. Integers in a finer unit are exact."""
+    in_seconds = nodes_in(trace.events) if trace.header.unit == "s" else ()
+    return {**dict.fromkeys(in_seconds, TimeBase()), **trace.time_bases}
 
-    Dates and whole seconds are truncated. Plain integers in a finer unit are exact.
-    """
-    otherwise = int(trace.header.unit == "s")
-    bases = trace.time_bases
-    by_node = [bases[node].resolution if node in bases else otherwise for node in columns.nodes]
+
+def truncations(trace: Trace, columns: Columns) -> Numbers:
+    """Return for each row the resolution to which its timestamp is truncated, or 0 if it is exact."""
+    bases = truncated_clocks(trace)
+    by_node = [bases[node].resolution if node in bases else 0 for node in columns.nodes]
     return np.minimum(int64_array(by_node), _MAX_ERROR)[columns.node]
 
 

@@ -5,6 +5,7 @@ A. Duda, G. Harrus, Y. Haddad, G. Bernard: Estimating global time in distributed
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 from enum import Enum
 from fractions import Fraction
 from math import lcm
@@ -78,6 +79,8 @@ class TimeSystem:
         start: the solver's initial values: each timestamp, or just over its latest real time if its error is
             bounded.
         omissions: the evidence that the constraints lack.
+        strict: the indices of the strict upper bounds of truncated timestamps, which are stored as 1 less. This decides
+            satisfiability exactly, because a simple cycle passes the time origin only once.
     """
 
     columns: Columns
@@ -87,6 +90,7 @@ class TimeSystem:
     origin: int
     start: tuple[int, ...]
     omissions: tuple[Omission, ...] = ()
+    strict: tuple[int, ...] = ()
 
     def solved(self) -> Times | NegativeCycle:
         """Return real times that satisfy the constraints, or a contradictory cycle."""
@@ -135,7 +139,8 @@ def time_system(
     if isinstance(order, NoOrder):
         reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
         omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them."),)
-    return TimeSystem(columns, bounds, why, scale, clocks.origin, _start(columns, clocks, scale), omissions)
+    strict = tuple((2 * np.flatnonzero(truncated[clocks.bounded])).tolist())  # `_skew` comes first, in pairs
+    return TimeSystem(columns, bounds, why, scale, clocks.origin, _start(columns, clocks, scale), omissions, strict)
 
 
 @record
@@ -190,7 +195,7 @@ def _skew(clocks: _Clocks, scale: int) -> _Part:
     off = clocks.off[at]
     return _part(
         np.concatenate([at, at]),
-        (zero, at, (shown + off + clocks.truncated[at]) * scale, BoundKind.NOT_LATER),
+        (zero, at, (shown + off + clocks.truncated[at]) * scale - (clocks.truncated[at] > 0), BoundKind.NOT_LATER),
         (at, zero, (off - shown) * scale, BoundKind.NOT_EARLIER),
     )
 
@@ -289,7 +294,10 @@ class RealTime:
 
     def __init__(self, system: TimeSystem, times: Times) -> None:
         self.system = system
-        self._distances = Distances(system.bounds, times)
+        most = list(system.bounds.most)
+        for at in system.strict:  # A difference can be positive exactly if its least upper bound is.
+            most[at] += 1
+        self._distances = Distances(replace(system.bounds, most=most), times)
 
     def most_between(self, first: int, second: int) -> Fraction | None:
         """Return the maximum time from event `first` to event `second`, or None if it is unbounded."""

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
+from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import EVERYWHERE, Event, Trace
@@ -34,6 +35,7 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     unit = exact_units[-1]
     factor = NANOSECONDS[trace.header.unit] // NANOSECONDS[unit]
     header = trace.header
+    bases = truncated_clocks(trace)
     declared = {
         "skew": header.skew,
         "delay_min": header.delay_min,
@@ -50,7 +52,7 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     trace = replace(trace, header=replace(header, **changes))
     if factor == 1:
         return trace
-    bases = {node: replace(base, resolution=base.resolution * factor) for node, base in trace.time_bases.items()}
+    bases = {node: replace(base, resolution=base.resolution * factor) for node, base in bases.items()}
     return _map_events(replace(trace, time_bases=bases), lambda event: _rescale(event, factor))
 
 
