@@ -59,6 +59,7 @@ def check(
 
     Returns:
         The report, which prints as it does on the command line. Errors in a spec are reported, not raised.
+        It is true only if every expectation is met.
 
     Raises:
         PlaceError: `disk` or `cluster` cannot be used.
@@ -94,7 +95,12 @@ def check_text(
     limits = Limits(max_states=max_states, max_depth=max_depth, timeout=timeout, max_memory=max_memory)
     native = NativeOptions(workers=workers, store=store, disk=None if disk is None else Path(disk), cluster=cluster)
     options = _options(checks, constants, engine, limits, native, reduce, SearchMode(search, seed))
-    return _printable(pipeline.check_text(source, options), options)
+    report = pipeline.check_text(source, options)
+    (file,) = report.files
+    # There is no file for a command to name.
+    results = tuple(replace(result, replay="") for result in file.checks)
+    blocks = tuple(replace(block, replay="") for block in file.blocks)
+    return _printable(replace(report, files=(replace(file, checks=results, blocks=blocks),)), options)
 
 
 def _options(

@@ -66,7 +66,7 @@ def schedule(files: tuple[str, ...], blocks: tuple[str, ...], constants: Mapping
     def evaluate_blocks(observer: Observer) -> Report:
         report = pipeline.evaluate_blocks_in(files, options, observer=observer)
         require_names(report, blocks, pipeline.block_names, "block")
-        if not report.blocks and not any(file.diagnostics for file in report.files):
+        if not report.blocks and report.ok:
             raise Complaint(
                 f"{', '.join(file.path for file in report.files)} has no schedule and no timing block", _EXAMPLE
             )

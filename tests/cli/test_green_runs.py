@@ -79,6 +79,12 @@ def test_every_toml_spelling_of_the_table_is_read(dscheck, write, table):
     assert dscheck("check", write("idle.dsc", VACUOUS))[0] == 1
 
 
+def test_a_warning_does_not_hide_that_there_is_no_block(dscheck, write):
+    code, out, _ = dscheck("check", write("unused.dsc", LAMP + "message Unused\n"))
+    assert (code, "warning" in out) == (0, True)
+    assert dscheck("schedule", "unused.dsc")[0] == 2
+
+
 # --- One verdict ---
 
 
@@ -141,6 +147,10 @@ def test_assert_holds_includes_the_blocks(write, protocol):
 def test_the_next_command_opens_the_file(dscheck, write, name):
     arguments = printed("explore", dscheck("check", write(name, VIOLATED))[1])
     assert arguments[1] == name
+
+
+def test_a_spec_given_as_text_has_no_next_command():
+    assert "dscheck check" not in str(api.check_text(VIOLATED))
 
 
 # --- Limits ---

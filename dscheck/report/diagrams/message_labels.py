@@ -17,6 +17,7 @@ _COVERS_LINE = 3.0
 _COVERS_LANE = 70.0
 _OFF_MIDDLE = 60.0
 _DOT = 9.0
+_MAX_CROSSINGS = 48  # Among more routes than this, no position is clear, and measuring them all is slow.
 
 
 def place_names(
@@ -61,7 +62,7 @@ def place_names(
         best = (math.inf, *costs[0][1:])
         for cost, at, box in costs:  # Crossings are expensive to measure and can only raise the cost.
             if cost <= best[0]:
-                near = route_index.between(box.top - _DOT, box.bottom + _DOT)
+                near = route_index.between(box.top - _DOT, box.bottom + _DOT)[:_MAX_CROSSINGS]
                 others = [other for other in near if other is not route or other.end != "arrives"]
                 best = min(best, (_with_crossings(cost, box, others), at, box))
         box = best[2]

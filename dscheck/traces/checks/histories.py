@@ -5,6 +5,7 @@ from dataclasses import field, replace
 from itertools import islice
 from typing import Any
 
+from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, listed
@@ -154,7 +155,8 @@ def _unknown_operations(functions: set[str], model: ObjectType | None) -> str:
     missing = sorted(functions - nearest.functions)
     if model is not None:
         return (
-            f"The model {model.name} has no operation {listed(missing)}. Rename it with --word {missing[0]}=OPERATION; "
+            f"The model {model.name} has no operation {listed(missing)}. Rename it with "
+            f"--word {shell_command([missing[0]])}=OPERATION; "
             f"the model has {', '.join(sorted(model.functions))}."
         )
     return (
@@ -202,7 +204,7 @@ def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
                 "unchecked result",
                 f"Every result of `{name}` equals its argument, as in {describe_with_location(operation)}. If these "
                 "are the new counts, updates may have been lost.",
-                f"If they only echo the argument, pass --ignore-result {name}.",
+                f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
             )
 
 
@@ -224,7 +226,8 @@ def _unchecked_results(model: ObjectType, function: str, groups: Sequence[tuple[
     )
     remedy = "Record a result that matches the invocation, in the form that the model defines."
     if function in model.updates:
-        remedy = f"Define their meaning in --model FILE.dsc, or leave them unchecked with --ignore-result {function}."
+        option = shell_command(["--ignore-result", function])
+        remedy = f"Define their meaning in --model FILE.dsc, or leave them unchecked with {option}."
     return Omission("unchecked result", reason, remedy)
 
 

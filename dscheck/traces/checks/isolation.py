@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, assumptions_of, built_in_words
 from dscheck.traces.event import Trace
@@ -115,7 +116,7 @@ def _require_transactions(table: OperationTable) -> None:
     if others:
         raise Untraceable(
             f"Isolation applies to transactions, but the history has {listed(others)}. Record each transaction as one "
-            f"operation `txn`, or rename it with --word {others[0]}=txn."
+            f"operation `txn`, or rename it with --word {shell_command([others[0]])}=txn."
         )
     for operation in table.irregular_operations():
         raise Untraceable(

@@ -1,12 +1,12 @@
 """The single-leader check: in each group, at most one leader per term or, if no terms are recorded, at a time."""
 
-import shlex
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
 
+from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.checks.elections import Election, Leadership, Status, elections_in, statuses_in
 from dscheck.traces.checks.roles import is_leader, is_resignation
@@ -74,7 +74,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
 def _role_omissions(leads: Mapping[str, bool | None], elections: Sequence[Election]) -> Iterator[Omission]:
     unclear = [role for role, verdict in leads.items() if verdict is None]
     if unclear:
-        role = shlex.quote(unclear[0].strip())
+        role = shell_command([unclear[0].strip()])
         yield Omission(
             "unclear role",
             f"It is unclear whether these roles denote a leader: {listed(unclear)}.",

@@ -15,6 +15,7 @@ from functools import partial
 from itertools import chain
 from typing import Any, Literal
 
+from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.errors import TraceError, shortened
@@ -103,7 +104,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
         raise TraceError(
             _place(part),
             f"its header names no spec, so the fields that {spec} needs were not kept",
-            f"name it for all files: --spec {spec}",
+            f"name it for all files: --spec {shell_command([spec])}",
         )
     return Part(part.file, replace(part.trace, events=events))
 

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from dscheck.host.terminal import shell_command
 from dscheck.traces.history import Operation
 from dscheck.traces.linearizability.budget import WorkBudget
 from dscheck.traces.linearizability.checker import decide
@@ -44,7 +45,7 @@ def _previous_value_hint(part: Partition, budget: WorkBudget) -> str:
     )
     if not words or not _is_linearizable(renamed, COUNTER, part.assumed, budget):
         return ""
-    options = " ".join(f"--word {name}={word}" for name, word in words.items())
+    options = shell_command(part for name, word in words.items() for part in ("--word", f"{name}={word}"))
     return f"Updates were assumed to return the new value. If they return the previous value, pass {options}."
 
 

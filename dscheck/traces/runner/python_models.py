@@ -5,6 +5,7 @@ from dataclasses import replace
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 
+from dscheck.host.terminal import shell_command
 from dscheck.spelling import hint
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.options import VerifyOptions
@@ -22,7 +23,7 @@ def with_python_model(options: VerifyOptions) -> VerifyOptions:
         return options
     classes = _classes_in(path)
     if name not in classes:
-        choices = f"pass --model {path}:CLASS; it defines {', '.join(classes) or 'no class'}"
+        choices = f"pass --model {shell_command([path])}:CLASS; it defines {', '.join(classes) or 'no class'}"
         raise WrongQuestion(
             f"{path} has no class `{name}`" if name else f"--model {path} does not name a class",
             hint(name, classes, choices),
@@ -40,7 +41,7 @@ def _classes_in(path: str) -> dict[str, type]:
         exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))  # noqa: S102
     except (Exception, SystemExit) as error:
         message = f"the model {path} cannot be loaded: {type(error).__name__}: {error}"
-        raise WrongQuestion(message, f"check that `python {path}` runs") from error
+        raise WrongQuestion(message, f"check that `{shell_command(['python', path])}` runs") from error
     finally:
         sys.path.remove(folder)
     return {name: value for name, value in vars(module).items() if isinstance(value, type)}
