@@ -56,6 +56,7 @@ from dscheck.verdicts.expectations import (
 )
 from dscheck.verdicts.follow_up_searches import with_constant_mappings, with_hidden_branches, with_initial_tightness
 from dscheck.verdicts.pruning import after_pruning
+from dscheck.verdicts.restarted_timers import with_restart_assumptions
 from dscheck.version import version
 
 if TYPE_CHECKING:
@@ -393,6 +394,7 @@ def _check(
 
             exploration = with_shortened_runs(searched, exploration, limits.after(time.monotonic() - start_time))
         exploration = with_initial_tightness(system, exploration, follow_up)
+        exploration = with_restart_assumptions(system, exploration, follow_up)
         if any(stops(assumption.name) for assumption in system.assumed):
             from dscheck.verdicts.suppressed_timeouts import with_suppressed_timeouts
 

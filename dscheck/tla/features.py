@@ -103,6 +103,10 @@ class Features:
         has_late_timer = not settings.early and any(isinstance(node, syntax.Timer) and node.after for node in used)
         observes_silence = has_late_timer or bool(words & {"quiet", "silence"})
         self.tracks_pending = self.has_liveness or self.may_deadlock or observes_silence or bool(self.assumptions)
+        # The search needs this for `always reachable`, and the numbers of states are compared.
+        self.tracks_pending |= bool(settings.cut) and any(
+            isinstance(node, syntax.Eventually) for node in self.properties
+        )
         self.verified = verified_kinds(spec)
         if self.tracks_pending:
             self.said |= self.verified

@@ -146,3 +146,15 @@ def test_a_node_acts_only_on_votes_that_it_has_received(senders, code, apart, or
     (tmp_path / "run.jsonl").write_text("\n".join(map(json.dumps, events)))
     assert run(["verify", str(tmp_path / "run.jsonl"), "--spec", str(tmp_path / "votes.dsc")]) == code
     assert ("needs a quorum" in capsys.readouterr().out) == bool(code) or (order, apart) == ("fifo", False)
+
+
+def test_only_a_verdict_that_needs_a_restarted_timer_lists_it():
+    report = dscheck.check(CASES / "restarted_timer.dsc", checks=["stopped", "only_started", "stopped_once_in_a_loop"])
+    assumption = "timer Node.deadline expires even if `start` keeps restarting it (expires needs this)"
+    assert [check.assumptions for check in report.checks] == [(), (assumption,), (assumption,)]
+    text = (
+        (CASES / "restarted_timer.dsc")
+        .read_text("utf-8")
+        .replace("WAY == 1:", "WAY == 1 and restarts == 0:\n        restarts = 1")
+    )
+    assert dscheck.check_text(text, checks="only_started").checks[0].assumptions == ()

@@ -277,11 +277,19 @@ class Lowering:
         )
 
     @cached_property
+    def checks_traps(self) -> bool:
+        """Whether a selected property is `always reachable`, which depends on where executions branch."""
+        items = self.selected_properties.values()
+        return any(isinstance(item, syntax.Eventually) and item.form == "always reachable" for item in items)
+
+    @cached_property
     def tracks_due_messages(self) -> bool:
         """Whether the check needs to know which persistent messages are still in flight."""
         checked = self.checked
         may_end_anywhere = checked.final is not None and checked.final.condition == syntax.Name("true")
-        return self.checks_liveness or (self.configuration.deadlock and not may_end_anywhere) or self.uses_quiescence
+        may_deadlock = self.configuration.deadlock and not may_end_anywhere
+        may_trap_votes = self.checks_traps and bool(self.configuration.cut)
+        return self.checks_liveness or may_deadlock or may_trap_votes or self.uses_quiescence
 
     @cached_property
     def uses_quiescence(self) -> bool:

@@ -15,7 +15,13 @@ from dscheck.model.lowering.calls import is_linked, links
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.lowering.deliveries import deliverable, delivery_parameters, ends_of, is_kind, take_from_channel
 from dscheck.model.lowering.expressions import lower_expression
-from dscheck.model.lowering.persistent_messages import after_healing, all_mailboxes, clear_mailboxes, expiry_rules
+from dscheck.model.lowering.persistent_messages import (
+    after_cutting,
+    after_healing,
+    all_mailboxes,
+    clear_mailboxes,
+    expiry_rules,
+)
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
@@ -385,6 +391,7 @@ def _cut(lowering: Lowering, a: str, b: str) -> Rule:
     whole = negation(_cut_read(a, b, x, y))
     guard = conjunction(once, whole, is_left(lowering, "cuts left"), faults_left(lowering))
     effects: list[Effect] = [*_write_cut(a, b, x, y, TRUE), *spending(lowering, "cuts left", "faults in total")]
+    effects.extend(after_cutting(lowering, x, y))
     for_ever = negation(can_heal(lowering))
     if for_ever != FALSE:
         effects.append(If(for_ever, _clear_link(lowering, a, b, x, y), ()))

@@ -17,8 +17,8 @@ from dscheck.language import syntax, types
 from dscheck.language.checked import LiteralMeaning, OwnVariableMeaning
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.domains import Id, Set, holds_stamps
-from dscheck.model.effects import Effect, Effects, ForEach, If, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Literal, Quantified, Read
+from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Write
+from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal, Quantified, Read
 from dscheck.model.lowering.calls import cut_variable, is_linked
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.system import Parameter, Rule, Variable
@@ -217,6 +217,27 @@ def _mark_due(receipts: Iterable[DeliveryStatus], ends: Ends, message: Expressio
             *status.repeated.take(ends, message),
             *status.spent.take(ends, message),
         )
+
+
+def after_cutting(lowering: Lowering, one: Expression, other: Expression) -> Effects:
+    """Let a link fail before the votes on it that no quorum has counted were delivered.
+
+    Otherwise a later quorum step decides whether they arrived in time. That gives the same executions, but would hide
+    a trap from `always reachable`. Withholding all of them is the worst case, because votes only enable steps.
+    """
+    effects: list[Effect] = []
+    for mail in all_mailboxes(lowering) if lowering.checks_traps else ():
+        for ends in ((one, other), (other, one)):
+            if mail.counted.stored and (ends[0].domain, ends[1].domain) == mail.counted.variable.indices:
+                missing = Apply("difference", (mail.kept.at(ends), mail.counted.at(ends)), mail.kept.variable.domain)
+                effects += (*mail.held.change("union", ends, missing), *mail.kept.change("difference", ends, missing))
+    if not effects:
+        return ()
+    is_early = Bound("votes withheld!", BOOL)
+    both = Literal(frozenset((False, True)), Set(BOOL))
+    return (
+        Choose(is_early.name, both, (If(is_early, tuple(effects), ()),), Failure("choice", "nothing to choose from")),
+    )
 
 
 def after_healing(lowering: Lowering, one: Expression, other: Expression) -> Iterator[Effect]:

@@ -13,14 +13,17 @@ from tests.support.generator.specs import (
     random_markov_spec,
     random_spec,
 )
+from tests.support.generator.voting import random_enrolment_spec, random_voting_spec
 
 __all__ = [
     "EVERYTHING",
     "FEATURE_SETS",
     "Features",
+    "random_enrolment_spec",
     "random_formulas",
     "random_guards",
     "random_liveness_spec",
     "random_markov_spec",
     "random_spec",
+    "random_voting_spec",
 ]

@@ -48,9 +48,11 @@ class Evaluator:
     previous: dict | None = None  # the state before the step, in a step property
     system: Any = None  # decides `quiet` and `silence`
     counted: tuple = ()  # the counter increments that a `bound` is evaluated for
+    forged: frozenset | None = None  # in a guard, the new Byzantine signatures; elsewhere, all exist
 
     def bind(self, name, value):
-        return Evaluator(self.program, self.state, self.pid, {**self.names, name: value}, self.previous, self.system)
+        names = {**self.names, name: value}
+        return Evaluator(self.program, self.state, self.pid, names, self.previous, self.system, forged=self.forged)
 
     def required(self, node):
         return present(self.value(node))
@@ -300,7 +302,9 @@ class Evaluator:
         kind, arguments = _head_and_arguments(claim)
         fields = self.stored(arguments, self.program.messages[kind].fields)
         pid = self.required(signer)
-        return (pid, kind, fields) in self.state["said"] or (function == "signed" and pid in self.state["byzantine"])
+        signature = (pid, kind, fields)
+        is_forged = pid in self.state["byzantine"] if self.forged is None else signature in self.forged
+        return signature in self.state["said"] or (function == "signed" and is_forged)
 
     # --- happens-before --------------------------------------------------------------------------
 

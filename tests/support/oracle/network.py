@@ -1,8 +1,14 @@
 """Channels and fault budgets, as functions of the oracle's states."""
 
+from itertools import product
 from math import inf
 
+from dscheck.language import syntax
 from tests.support.oracle.values import distinct
+
+VOTE = (
+    "vote for "  # Followed by a kind of message, this names the copy that an unordered network delivers to the tally.
+)
 
 
 def _budgets_of(fault, process):
@@ -61,3 +67,46 @@ def signed(program, state, sender, message):
     if not program.reads_signatures:
         return state
     return {**state, "said": state["said"] | {(sender, message.kind, message.fields)}}
+
+
+def forgeable(program, state):
+    """The signatures that Byzantine processes could add, for the kinds of message that guards test."""
+    return [
+        (signer, kind, fields)
+        for signer, kind in product(state["byzantine"], program.verified)
+        for fields in every_payload(program, kind)
+        if (signer, kind, fields) not in state["said"]
+    ]
+
+
+def every_payload(program, kind):
+    return product(*(program.values_of(field.type) for field in program.messages[kind].fields))
+
+
+def handlers_for(program, sender, receiver, kind, *, quorum):
+    """The quorum handlers, or the ordinary handlers, of a receiver that accept this kind of message from a sender."""
+    return [
+        handler
+        for handler in program.members(receiver.process, syntax.Handler)
+        if handler.message.name == kind and (handler.threshold is not None) == quorum
+        if handler.sender_process is None or handler.sender_process.name == sender.process
+    ]
+
+
+def with_persistent(program, state, sender, receiver, message):
+    """Return the state after a persistent message is sent. An equal copy that is still waiting absorbs it."""
+    channel = ("channel", sender, receiver)
+    if program.word("order") == "fifo":
+        return state if state[channel][-1:] == (message,) else {**state, channel: (*state[channel], message)}
+    copies = [
+        copy
+        for copy, quorum in ((message, False), (message._replace(kind=VOTE + message.kind), True))
+        if handlers_for(program, sender, receiver, message.kind, quorum=quorum)
+    ]
+    kept = state["kept"] | {(sender, receiver, copy) for copy in copies}
+    return {**state, "kept": kept, channel: tuple(distinct([*state[channel], *copies]))}
+
+
+def delivery_obligation(program, sender, receiver, message):
+    """The fairness obligation of the head of a queue, or of a message in a bag."""
+    return ("delivery", sender, receiver, None if program.word("order") == "fifo" else message)

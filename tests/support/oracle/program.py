@@ -24,6 +24,7 @@ class Program:
         self.spec = checked.spec
         self.traffic = sorted({pair for pairs in checked.senders.values() for pair in pairs})
         self.probed = checked.linked_sets()
+        self._routes = checked.senders
         self.constants = _by_name(self.declared(syntax.Constant))
         self.enums = _by_name(self.declared(syntax.EnumType))
         self.records = _by_name(self.declared(syntax.RecordType))
@@ -41,8 +42,7 @@ class Program:
             size = 1 if process.size is None else self.constant(process.size)
             self.ids[name] = [ProcessId(name, number) for number in range(size)]
         self.all_ids = [pid for ids in self.ids.values() for pid in ids]
-        if self.budget("duplicate") == inf or any(message.kept for message in self.messages.values()):
-            raise Undecided("persistent messages")
+        self.persistent = {kind for kind, item in self.messages.items() if item.kept or self.budget("duplicate") == inf}
         if self.declared(syntax.Refines | syntax.Linearizable):
             raise Undecided("properties that refer to another specification")
         if self.declared(syntax.Assume):
@@ -56,6 +56,10 @@ class Program:
 
     def member(self, process, node_type, name):
         return _by_name(self.members(process, node_type)).get(name)
+
+    def sending_set(self, kind, receiver):
+        """The process set that sends a kind of message to another, if there is only one."""
+        return next((sender for sender, to in self._routes[kind] if to == receiver), receiver)
 
     def hook(self, process, event):
         return next((hook.body for hook in self.members(process, syntax.Hook) if hook.event == event), ())
@@ -150,6 +154,15 @@ class Program:
         return any(
             isinstance(node, syntax.Call) and node.function.name in {"signed", "said"} for node in walk(self.spec)
         )
+
+    @cached_property
+    def verified(self):
+        """The kinds of message whose signatures a process tests."""
+        nodes = walk((*self.processes.values(), *self.functions.values()))
+        claims = [
+            node.arguments[0] for node in nodes if isinstance(node, syntax.Call) and node.function.name == "signed"
+        ]
+        return sorted({claim.function.name if isinstance(claim, syntax.Call) else claim.name for claim in claims})
 
     # --- types -----------------------------------------------------------------------------------
 

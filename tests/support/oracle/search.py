@@ -31,7 +31,10 @@ class Node:
 
 def explore(text, max_states):
     """Return the `StateGraph` of a spec, or raise `Undecided`."""
-    return StateGraph(Program(text), max_states)
+    program = Program(text)
+    if program.persistent:
+        raise Undecided("the steps of persistent messages; see `behaviours.verdicts`")
+    return StateGraph(program, max_states)
 
 
 class StateGraph:

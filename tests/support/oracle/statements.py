@@ -21,7 +21,11 @@ from tests.support.oracle.values import (
     item,
     make_map,
     present,
+    subsets,
 )
+
+FORGED = ("forged", None)
+TRANSMITS = ("transmits", None)  # a `send` of a persistent message has run
 
 
 class Path(NamedTuple):
@@ -32,6 +36,10 @@ class Path(NamedTuple):
     failure: str = ""
     returned: bool = False
     choices: tuple = ()  # one (weight, value) per choice; the weight is 0 if the choice is nondeterministic
+    facts: frozenset = frozenset()  # what fairness and fault status depend on; see `behaviours.py`
+
+    def noting(self, *facts):
+        return self._replace(facts=self.facts.union(facts))
 
     def chose(self, value, weight=0):
         return self._replace(choices=(*self.choices, (weight, value)))
@@ -83,6 +91,21 @@ class Executor:
         stores = (extend([path.chose(option)], partial(self._store, variable, option)) for option in options)
         return [result for results in stores for result in results]
 
+    def require(self, condition, path):
+        """Continue if a guard holds. If it needs new Byzantine signatures, fork for each minimal set of them."""
+        evaluator = self.evaluator(path)
+
+        def holds(forged):
+            return replace(evaluator, forged=forged).holds(condition)
+
+        if holds(frozenset()):
+            return [path]
+        if not path.state["byzantine"] or not self.program.reads_signatures or not holds(None):
+            return []
+        sufficient = filter(holds, subsets(network.forgeable(self.program, path.state)))
+        minimal = (forged for forged in sufficient if not any(holds(forged - {one}) for one in forged))
+        return [path.noting(FORGED).updated({"said": path.state["said"] | forged}) for forged in minimal]
+
     def _store(self, variable, value, path):
         return [path.updated({("var", self.pid, variable.name.name): self.program.store(value, variable.type)})]
 
@@ -107,13 +130,15 @@ class Executor:
             case syntax.Send():
                 return self._send(node, path)
             case syntax.StartTimer(timer) | syntax.StopTimer(timer):
-                return [path.updated({("timer", self.pid, timer.name): isinstance(node, syntax.StartTimer)})]
+                key = ("timer", self.pid, timer.name)
+                is_start = isinstance(node, syntax.StartTimer)
+                return [path.updated({key: is_start}).noting(("starts" if is_start else "discharges", key))]
             case syntax.EmitEvent(label):
                 return [self._emit((label.name, self.pid), path) if self.program.compares_events else path]
             case syntax.Assert(condition):
                 return [path if evaluator.holds(condition) else path._replace(failure="assertion")]
             case syntax.Require(condition):
-                return [path] if evaluator.holds(condition) else []
+                return self.require(condition, path)
             case syntax.Defer():
                 return []
             case syntax.Pass() | syntax.InvokeOperation() | syntax.Respond():
@@ -191,7 +216,7 @@ class Executor:
         fields = evaluator.stored(node.arguments, self.program.messages[kind].fields)
         target = evaluator.required(node.target)
         addresses = elements(target) if isinstance(target, frozenset) else [target]
-        paths = [path]
+        paths = [path.noting(TRANSMITS) if kind in self.program.persistent else path]
         for receiver in [self._receiver(kind, address) for address in addresses]:
             withheld = [before.chose("withheld") for before in paths if self.torn and not before.failure]
             paths = [before.chose("sent") for before in paths] if self.torn else paths
@@ -215,6 +240,8 @@ class Executor:
         path = path._replace(state=state, counted=(*path.counted, ("sent", message.kind)))
         if network.is_unreachable(program, path.state, self.pid, receiver):
             return [path]
+        if message.kind in program.persistent:
+            return self._transmit_persistent(message, receiver, path)
         channel = ("channel", self.pid, receiver)
         if len(path.state[channel]) >= program.budget("capacity"):
             if program.word("capacity") == "drop":
@@ -226,6 +253,15 @@ class Executor:
         message = message._replace(timestamps=tuple(path.state[clock_key(self.pid, name)] for name in shared))
         message = message._replace(known_events=path.state["knows", self.pid])
         return [path.updated({channel: (*path.state[channel], message)})]
+
+    def _transmit_persistent(self, message, receiver, path):
+        """Send a persistent message, or lose it. It cannot be lost later."""
+        program = self.program
+        state = network.with_persistent(program, path.state, self.pid, receiver, message)
+        paths = [path._replace(state=state).noting(("sends", (self.pid, receiver, message)))]
+        if network.is_allowed(program, path.state, "loss"):
+            paths.append(path._replace(state=network.charged(program, path.state, "loss")))
+        return paths
 
     def _emit(self, event, path):
         """Record an event. It replaces the previous occurrence, which everybody forgets."""

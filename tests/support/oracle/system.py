@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from dscheck.language import syntax
 from tests.support.oracle import network
-from tests.support.oracle.statements import Executor, Path, assigned_variable, extend
+from tests.support.oracle.statements import FORGED, Executor, Path, assigned_variable, extend
 from tests.support.oracle.values import (
     Failure,
     Message,
@@ -122,8 +122,10 @@ class System:
                 for value in distinct(elements(evaluator.value(parameters[0].over))):
                     bound = executor.bind(parameters[0].name.name, value)
                     yield from self._guarded(bound, member, state, start, parameters[1:])
-            elif evaluator.holds(member.when):
-                yield Step(executor, member.body, start)
+            else:
+                for passed in executor.require(member.when, Path(state)):
+                    signed = start.updated({"said": start.state["said"] | passed.state["said"]}).noting(*passed.facts)
+                    yield Step(executor, member.body, signed.noting(*_own_fairness(executor, member)))
         except Failure as failure:
             yield Step(executor, (), Path(state, failure=str(failure)))
 
@@ -136,28 +138,28 @@ class System:
 
     def _deliveries(self, state, pid):
         for sender, message, remainder in network.deliverable(self.program, state, pid):
-            yield from self._handlers(state, pid, sender, message, remainder)
+            takes = ("takes", network.delivery_obligation(self.program, sender, pid, message))
+            yield from self._handlers(state, pid, sender, message, remainder, takes)
 
-    def _byzantine_deliveries(self, state, pid):
+    def _fault_steps(self, state, pid):
+        """The handlers that run with the help of a fault: here, on a message from a Byzantine process."""
         program = self.program
-        for sender, (kind, declaration) in product(state["byzantine"], program.messages.items()):
+        for sender, kind in product(state["byzantine"], program.messages):
             if not network.is_cut(state, sender, pid):
-                for fields in product(*(program.values_of(field.type) for field in declaration.fields)):
+                for fields in network.every_payload(program, kind):
                     message = Message(kind, fields)
                     believed = network.signed(program, state, sender, message)
                     yield from self._handlers(state, pid, sender, message, believed)
 
-    def _handlers(self, state, pid, sender, message, remainder):
-        start = Path(remainder, (("delivered", message.kind),))
+    def _handlers(self, state, pid, sender, message, remainder, *facts):
+        start = Path(remainder, (("delivered", message.kind),)).noting(*facts)
         start = self._ticked(start, pid, (), message)
         start = start.updated({("knows", pid): state["knows", pid] | message.known_events})
-        for handler in self.program.members(pid.process, syntax.Handler):
-            accepts_sender = handler.sender_process is None or handler.sender_process.name == sender.process
-            if handler.message.name == message.kind and accepts_sender:
-                names = {name.name: value for name, value in zip(handler.parameters, message.fields, strict=True)}
-                if handler.sender:
-                    names[handler.sender.name] = sender
-                yield from self._guarded(Executor(self.program, pid, names), handler, state, start)
+        for handler in network.handlers_for(self.program, sender, pid, message.kind, quorum=False):
+            names = {name.name: value for name, value in zip(handler.parameters, message.fields, strict=True)}
+            if handler.sender:
+                names[handler.sender.name] = sender
+            yield from self._guarded(Executor(self.program, pid, names), handler, state, start)
 
     def _timeouts(self, state, pid):
         for timeout in self.program.members(pid.process, syntax.Timeout):
@@ -174,7 +176,11 @@ class System:
         return self.is_silent(state) and not any(state.get(("timer", peer, after.name)) for peer in peers)
 
     def _discards(self, state):
-        return [Path(rest) for pid in state["down"] for _, _, rest in network.deliverable(self.program, state, pid)]
+        return [
+            Path(rest).noting(("takes", network.delivery_obligation(self.program, sender, pid, message)))
+            for pid in state["down"]
+            for sender, message, rest in network.deliverable(self.program, state, pid)
+        ]
 
     # --- global predicates -----------------------------------------------------------------------
 
@@ -183,7 +189,7 @@ class System:
         steps = list(steps)
         if any(step.start.failure for step in steps):
             raise Undecided("it is unspecified whether a failing `when` makes `silence` or `quiet` fail")
-        return any(step.run() for step in steps)
+        return any(FORGED not in path.facts for step in steps for path in step.run())
 
     def is_silent(self, state):
         deliveries = (step for pid in self._running(state) for step in self._deliveries(state, pid))
@@ -206,10 +212,12 @@ class System:
         faults = [*self._message_faults(state), *self._link_faults(state)]
         for pid in self._running(state):
             steps = [*self._actions(state, pid), *self._deliveries(state, pid), *self._timeouts(state, pid)]
-            byzantine = list(self._byzantine_deliveries(state, pid))
-            protocol += [path for step in steps for path in step.run()]
-            faults += [path for step in byzantine for path in step.run()]
-            faults += [path for step in steps + byzantine for path in self._torn(step)]
+            helped = list(self._fault_steps(state, pid))
+            paths = [path for step in steps for path in step.run()]
+            protocol += [path for path in paths if FORGED not in path.facts]
+            faults += [path for path in paths if FORGED in path.facts]
+            faults += [path for step in helped for path in step.run()]
+            faults += [path for step in steps + helped for path in self._torn(step)]
             if self._may_crash(state, pid):
                 faults += self._crash(pid, Path(state).chose(("crash", pid)))
         for pid in state["down"]:
@@ -264,9 +272,14 @@ class System:
             for ends in program.channels if network.is_allowed(program, state, fault) else ():
                 messages = state["channel", *ends]
                 for index in network.distinct_positions(program, messages):
+                    if messages[index].kind.removeprefix(network.VOTE) in program.persistent:
+                        continue
                     changed = messages[:index] + messages[index : index + 1] * copies + messages[index + 1 :]
                     if len(changed) <= program.budget("capacity"):
-                        yield Path(self._after_fault(state, {("channel", *ends): changed}, fault))
+                        path = Path(self._after_fault(state, {("channel", *ends): changed}, fault))
+                        is_next = index == 0 or program.word("order") != "fifo"
+                        obligation = network.delivery_obligation(program, *ends, messages[index])
+                        yield path.noting(("discharges", obligation)) if fault == "loss" and is_next else path
                     elif program.word("capacity") is None:
                         yield Path(state, failure="capacity")
 
@@ -275,6 +288,13 @@ class System:
             fault = "heal" if link in state["cut"] else "cut"
             if network.is_allowed(self.program, state, fault):
                 yield Path(self._after_fault(state, {"cut": state["cut"] ^ {link}}, fault))
+
+
+def _own_fairness(executor, member):
+    if isinstance(member, syntax.Action) and member.fairness:
+        yield "takes", (member.fairness, executor.pid, member.name.name, tuple(executor.names.values()))
+    elif isinstance(member, syntax.Timeout):
+        yield "takes", ("timer", executor.pid, member.timer.name)
 
 
 def _causes_tick(node):

@@ -1,0 +1,48 @@
+"""Finds the timers whose expiry a liveness verdict assumes although `start` keeps restarting them.
+
+`start` does not postpone a running timer, so weak fairness makes it expire. Many real timers are postponed. The
+properties that hold are therefore checked again with each `start` discharging the timeout.
+"""
+
+from dataclasses import replace
+
+from dscheck.model.lowering.timers import timeout_obligations, with_starts_discharging
+from dscheck.model.system import System
+from dscheck.results.verdict import Outcome
+from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.verdicts.follow_up_searches import Search
+
+
+def with_restart_assumptions(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """List the restarted timers that a liveness property needs in order to hold."""
+    properties = tuple(
+        prop
+        for prop in system.properties
+        if prop.instances and prop.kind != "always reachable" and exploration.outcomes[prop.name] is Outcome.HOLDS
+    )
+    timers = [
+        timer
+        for timer in (timeout_obligations(system.rules) if properties else ())
+        if with_starts_discharging(system.rules, [timer]) != list(system.rules)
+    ]
+
+    def outcomes_without(postponed: list[str]) -> dict[str, Outcome]:
+        """Return the outcomes of the properties that do not hold if `start` postpones these timers."""
+        variant = replace(system, rules=tuple(with_starts_discharging(system.rules, postponed)), properties=properties)
+        result = search(variant, "")
+        if result.end is SearchEnd.INTERRUPTED:
+            raise KeyboardInterrupt
+        outcomes = {prop.name: result.outcomes[prop.name] for prop in properties}
+        return {name: outcome for name, outcome in outcomes.items() if outcome is not Outcome.HOLDS}
+
+    dependent = outcomes_without(timers) if timers else {}
+    if not dependent:
+        return exploration
+    alone = {timer: outcomes_without([timer]) for timer in timers} if len(timers) > 1 else {timers[0]: dependent}
+    texts = []
+    for name, outcome in dependent.items():
+        needed = [timer for timer in timers if name in alone[timer]]
+        subjects = [f"timer {timer}" for timer in needed] or [f"one of the timers {', '.join(timers)}"]
+        reason = f"{name} needs this" if outcome is Outcome.VIOLATED else f"{name} was not decided without this"
+        texts += [f"{subject} expires even if `start` keeps restarting it ({reason})" for subject in subjects]
+    return replace(exploration, assumptions=(*exploration.assumptions, *texts))

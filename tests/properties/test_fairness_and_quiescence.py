@@ -1,0 +1,146 @@
+"""Quorums, retries, signatures and timers have the verdicts of their translation in the oracle.
+
+The metamorphic tests add something unrelated to a generated spec, and expect the same verdicts.
+"""
+
+import pytest
+
+import dscheck
+from dscheck import Outcome
+from dscheck.engines.strategy import answer
+from dscheck.options import Limits
+from dscheck.search.exploration import SearchEnd
+from tests.support import oracle
+from tests.support.agreement import system_of
+from tests.support.generator import random_enrolment_spec, random_voting_spec
+from tests.support.sweeps import seed_blocks
+
+MAX_ORACLE_STATES = 400
+MAX_STATES = 50_000
+
+RETRYING_POLLER = """
+message Poll kept
+process Poller:
+    fair action poll:
+        send Poll to Target
+process Target:
+    on Poll:
+        pass
+"""
+BUSY_POLLER = """
+process Poller:
+    var waiting: bool = false
+    fair action poll:
+        waiting = not waiting
+"""
+UNUSED_MESSAGE = """
+message Unused kept
+process Nobody:
+    on Unused:
+        pass
+"""
+
+
+def verdicts(text, engine="auto"):
+    """Return whether each property holds, or None if the spec is too large."""
+    result = answer(system_of(text), engine, Limits(max_states=MAX_STATES))
+    if result.end is not SearchEnd.EXHAUSTED:
+        return None
+    assert Outcome.UNKNOWN not in result.outcomes.values(), text
+    return {name: outcome is Outcome.HOLDS for name, outcome in result.outcomes.items()}
+
+
+def assert_same_verdicts(seeds, variant_of, applies=lambda _: True):
+    compared = 0
+    for seed in seeds:
+        text = variant_of(seed)
+        expected, actual = verdicts(random_voting_spec(seed)), verdicts(text)
+        if expected and actual:
+            compared += 1
+            assert [name for name in expected if applies(name) and actual[name] != expected[name]] == [], text
+    assert compared > len(seeds) / 2
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=400))
+def test_verdicts_agree_with_the_translation(seeds):
+    compared = 0
+    for seed in seeds:
+        text = random_voting_spec(seed)
+        try:
+            expected = oracle.verdicts(text, MAX_ORACLE_STATES)
+        except oracle.Undecided:
+            continue
+        compared += 1
+        actual = verdicts(text, "reference" if seed % 5 == 0 else "auto")
+        assert {name: actual[name] for name in expected} == expected, text
+    assert compared > len(seeds) / 2
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+def test_a_ghost_variable_changes_no_verdict(seeds):
+    members = ["ghost var parity: bool = false"]
+    assert_same_verdicts(
+        seeds, lambda seed: random_voting_spec(seed, members=members, statement=["parity = not parity"])
+    )
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+def test_a_dead_send_changes_no_verdict(seeds):
+    def with_dead_send(seed):
+        statement = ["if never:", "    send Unused to Nobody"]
+        return random_voting_spec(seed, members=["var never: bool = false"], statement=statement) + UNUSED_MESSAGE
+
+    assert_same_verdicts(seeds, with_dead_send)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
+def test_a_process_that_polls_in_vain_changes_no_verdict(seeds):
+    assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + RETRYING_POLLER)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=2, slow=50))
+def test_a_busy_process_changes_only_quiescence_and_deadlock(seeds):
+    def applies(name):
+        return name != "deadlock" and "quiet" not in name
+
+    assert_same_verdicts(seeds, lambda seed: random_voting_spec(seed) + BUSY_POLLER, applies)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))
+def test_liveness_properties_change_no_other_verdict(seeds):
+    for seed in seeds:
+        text = random_voting_spec(seed)
+        alone = verdicts("".join(line for line in text.splitlines(keepends=True) if "eventually" not in line))
+        together = verdicts(text)
+        assert together is None or alone.items() <= together.items(), text
+
+
+@pytest.mark.slow
+def test_a_result_lists_the_restarted_timers_that_liveness_needs():
+    listed = 0
+    for text in filter(lambda text: "timer" in text, map(random_voting_spec, range(200))):
+        try:
+            fair, postponed = (oracle.verdicts(text, MAX_ORACLE_STATES, starts_postpone=flag) for flag in (False, True))
+        except oracle.Undecided:
+            continue
+        for name in (
+            name for name, holds in fair.items() if holds and name.startswith(("reaches", "leaves", "avoids"))
+        ):
+            (check,) = dscheck.check_text(f"{text}check one: only = {name}, deadlock = false expect holds\n").checks
+            is_listed = any("Chair.alarm expires" in assumption for assumption in check.assumptions)
+            assert is_listed == (not postponed[name]), f"{name}\n{text}"
+            listed += is_listed
+    assert listed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seeds", [range(start, start + 12) for start in (0, 12, 24)], ids=str)
+def test_every_size_proves_no_spec_that_fails_with_up_to_five_processes(seeds):
+    outcomes = set()
+    for seed in seeds:
+        text = random_enrolment_spec(seed)
+        holds = all(verdicts(text.replace("N = 2", f"N = {size}"))["claim"] for size in range(1, 6))
+        (check,) = dscheck.check_text(f"{text}check all: N = every expect holds\n").checks
+        assert holds or check.outcome is not Outcome.HOLDS, text
+        outcomes.add(check.outcome)
+    assert {Outcome.HOLDS, Outcome.VIOLATED} <= outcomes

@@ -1,0 +1,166 @@
+"""Verdicts on invariants, deadlock and liveness, from the state graph of the translated system.
+
+Fairness is read from the facts of each path:
+
+    ("takes", obligation)        a protocol step enables and satisfies the obligation; a fault only satisfies it
+    ("discharges", obligation)   the step satisfies it without enabling it
+    ("needs", sends)             the step can recur forever only if a step with ("sends", one of these) does
+
+Fair cycles are found by refining strongly connected components, which are computed by plain reachability.
+"""
+
+from typing import NamedTuple
+
+from dscheck.language import syntax
+from tests.support.oracle.expressions import Evaluator
+from tests.support.oracle.program import Program
+from tests.support.oracle.translation import TranslatedSystem
+from tests.support.oracle.values import Undecided
+
+
+class Edge(NamedTuple):
+    source: int
+    target: int
+    satisfies: frozenset
+    sends: frozenset
+    needs: frozenset | None
+
+
+def verdicts(text, max_states, *, starts_postpone=False):
+    """Return whether each property holds, by name, with `deadlock` for deadlock freedom. Raises `Undecided`.
+
+    With `starts_postpone`, `start` discharges the fairness of a timeout as `stop` does.
+    """
+    graph = _Graph(Program(text), max_states, {"takes", "discharges", *["starts"] * starts_postpone})
+    program = graph.program
+    result = {"deadlock": all(map(graph.may_end, graph.states))}
+    for item in program.declared(syntax.Invariant):
+        result[item.name.name] = graph.where(item.condition) == graph.everywhere
+    for item in program.declared(syntax.Progress | syntax.Eventually):
+        if item.binders:
+            raise Undecided("liveness properties with parameters")
+        result[item.name.name] = graph.is_live(item)
+    return result
+
+
+def _facts(path, *names):
+    return frozenset(value for name, value in path.facts if name in names)
+
+
+class _Graph:
+    def __init__(self, program, max_states, satisfying):
+        if program.initial_clocks or any(
+            handler.fairness and handler.threshold is None
+            for process in program.processes
+            for handler in program.members(process, syntax.Handler)
+        ):
+            raise Undecided("the fairness of timestamped messages and of single handlers")
+        self.program = program
+        self.system = TranslatedSystem(program)
+        self.states = []
+        self.edges = []
+        self.enabled = []
+        self._indices = {}
+        self.initial = {self._index(path) for path in self.system.initial_paths()}
+        for source, state in enumerate(self.states):
+            if len(self.states) > max_states:
+                raise Undecided("too many states")
+            protocol, faults = self.system.transitions(state)
+            self.enabled.append({obligation for path in protocol for obligation in _facts(path, "takes")})
+            self.edges += {
+                Edge(source, self._index(path), _facts(path, *satisfying), _facts(path, "sends"), *_needs(path))
+                for path in protocol + faults
+            }
+        self.everywhere = set(range(len(self.states)))
+
+    def _index(self, path):
+        if path.failure:
+            raise Undecided("a step fails")
+        state = self.system.canonical(path.state)
+        index = self._indices.setdefault(frozenset(state.items()), len(self.states))
+        if index == len(self.states):
+            self.states.append(state)
+        return index
+
+    def _holds(self, condition, state):
+        return Evaluator(self.program, state, system=self.system).holds(condition)
+
+    def where(self, condition):
+        return {index for index, state in enumerate(self.states) if self._holds(condition, state)}
+
+    def may_end(self, state):
+        finals = self.program.declared(syntax.Final)
+        is_final = self._holds(finals[0].condition, state) if finals else self.system.is_finished(state)
+        return is_final or not self.system.is_stuck(state)
+
+    def is_live(self, item):
+        goal = self.where(item.condition)
+        missed = self.everywhere - goal
+        form = "progress" if isinstance(item, syntax.Progress) else item.form
+        if form == "always reachable":
+            return _reachable(goal, _neighbours(self.edges, backwards=True)) == self.everywhere
+        if form == "eventually always":
+            return not any(component & missed for component in self._fair_components(self.everywhere, self.edges))
+        starts = self.where(item.left) if form == "progress" else self.initial if form == "eventually" else missed
+        edges = [edge for edge in self.edges if edge.source in missed and edge.target in missed]
+        return not any(self._fair_components(_reachable(starts & missed, _neighbours(edges)), edges))
+
+    def _fair_components(self, states, edges):
+        """Yield the sets of states that some fair run visits forever. A run may stutter."""
+        for component, inner in _components(states, edges):
+            sent = {send for edge in inner for send in edge.sends}
+            lasting = [edge for edge in inner if edge.needs is None or edge.needs & sent]
+            satisfied = {obligation for edge in inner for obligation in edge.satisfies}
+            unmet = [self.enabled[state] - satisfied for state in component]
+            starving = {state for state, left in zip(component, unmet, strict=True) if any(map(_is_strong, left))}
+            if starving or len(lasting) < len(inner):
+                yield from self._fair_components(component - starving, lasting)
+            elif not set.intersection(*unmet):
+                yield component
+
+
+def _needs(path):
+    return _facts(path, "needs") or [None]
+
+
+def _is_strong(obligation):
+    return obligation[0] == "strong fair"
+
+
+def _neighbours(edges, *, backwards=False):
+    result = {}
+    for edge in edges:
+        source, target = (edge.target, edge.source) if backwards else (edge.source, edge.target)
+        result.setdefault(source, set()).add(target)
+    return result
+
+
+def _reachable(starts, neighbours, within=None):
+    seen = set(starts)
+    waiting = list(seen)
+    for state in waiting:
+        new = {
+            other for other in neighbours.get(state, ()) if other not in seen and (within is None or other in within)
+        }
+        seen |= new
+        waiting += new
+    return seen
+
+
+def _components(states, edges):
+    """Yield each strongly connected component, with its edges, as the states on a cycle through a pivot."""
+    forwards, backwards = _neighbours(edges), _neighbours(edges, backwards=True)
+    outgoing = {}
+    for edge in edges:
+        outgoing.setdefault(edge.source, []).append(edge)
+    parts = [set(states)]
+    while parts:
+        if part := parts.pop():
+            pivot = sorted(part)[len(part) // 2]
+            after, before = _reachable([pivot], forwards, part), _reachable([pivot], backwards, part)
+            component = after & before
+            parts += [after - component, before - component, part - after - before]
+            yield (
+                component,
+                [edge for state in component for edge in outgoing.get(state, ()) if edge.target in component],
+            )
