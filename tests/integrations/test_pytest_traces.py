@@ -120,6 +120,12 @@ def test_another_format_has_a_sidecar_that_names_it(run, pytester):
     run("-v").stdout.fnmatch_lines(["n1.trace.toml::accepted PASSED*"])
 
 
+def test_a_sidecar_may_use_a_named_mapping(run, pytester):
+    (pytester.path / "etcd.log").write_text("a1 became leader at term 2\nb2 became leader at term 2\n")
+    (pytester.path / "etcd.trace.toml").write_text('trace = "etcd.log"\nmapping = "etcd"\nexpect = "rejected"\n')
+    run().assert_outcomes(passed=1)
+
+
 @pytest.mark.parametrize("names", ['["a.log", "b.log"]', '"*.log"'])
 def test_a_sidecar_may_name_all_files_of_a_run(run, pytester, names):
     (pytester.path / "a.log").write_text('{"node": "a", "kind": "send", "msg": "m"}\n')

@@ -44,9 +44,9 @@ def exported(entries):
     return b"".join(b"".join(field(*map(str.encode, pair)) for pair in entry.items()) + b"\n" for entry in entries)
 
 
-def table(rows, names):
+def table(rows, names, **dialect):
     text = io.StringIO()
-    writer = csv.DictWriter(text, names, extrasaction="ignore")
+    writer = csv.DictWriter(text, names, extrasaction="ignore", **dialect)
     writer.writeheader()
     writer.writerows(rows)
     return text.getvalue()
@@ -71,6 +71,7 @@ EXPORTS = {
     "cloudwatch insights json": json.dumps(ROWS, indent=4),
     "cloudwatch insights csv": table(ROWS, ["@timestamp", "@message", "@logStream"]),
     "cloudwatch csv": table(EVENTS, ["timestamp", "message", "logStreamName"]),
+    "cloudwatch csv from a spreadsheet": table(EVENTS, list(EVENTS[0]), delimiter=";", quoting=csv.QUOTE_ALL),
     "cloudwatch fluent bit": lines(
         event | {"message": json.dumps({"stream": "stdout", "log": event["message"]})} for event in EVENTS
     ),
@@ -87,6 +88,13 @@ def test_every_export_gives_the_same_events(name):
         ("b", "leader", 2, 2),
     ]
     assert single_leader.check(trace).outcome == "rejected"
+
+
+def test_batches_that_arrive_out_of_order_keep_the_order_within_a_millisecond():
+    events = [(9, "role=follower"), (5, "role=candidate"), (5, "role=leader")]
+    events = [EVENTS[0] | {"eventId": text, "timestamp": START + time, "message": text} for time, text in events]
+    trace = one(lines([*events, EVENTS[0] | {"timestamp": START + 7, "message": "role=resigned"}]))
+    assert [event.role for event in trace.events] == ["candidate", "leader", "resigned", "follower"]
 
 
 def test_services_of_one_host_are_different_nodes():

@@ -54,7 +54,7 @@ def with_second_patroni_leader(logs):
     leader = max(reports, key=lambda node: len(reports[node]))
     other = next(node for node in logs if node != leader)
     forged = reports[leader][0].replace(f"({leader})", f"({other})")
-    return logs | {other: sorted([*(line for line in logs[other] if " INFO: " in line), forged])}
+    return logs | {other: sorted([*(line for line in logs[other] if re.match(r"\d{4}-\S+ \S+ INFO: ", line)), forged])}
 
 
 def as_files(logs):

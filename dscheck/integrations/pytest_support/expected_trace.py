@@ -26,6 +26,7 @@ from dscheck.traces.event import Place, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.header_fields import resolve_spec_path
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
+from dscheck.traces.formats.named_mappings import mapping_names
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
@@ -131,6 +132,7 @@ def _expected(
         raise WrongSidecar(f'{shown}: `by` and `line` say what rejects the trace, so they need `expect = "rejected"`')
     spec = None if "spec" not in table else str(shown.parent / table["spec"])
     mapping = None if "mapping" not in table else shown.parent / table["mapping"]
+    name = table["mapping"] if mapping and table["mapping"] in mapping_names() and not mapping.is_file() else None
     if "model" in table:
         table = {**table, "model": _model_beside(shown, table["model"])}
     numbers: dict[str, Any] = {name: table.get(name) for name in _NUMBERS if name != "line"}
@@ -141,7 +143,7 @@ def _expected(
         checks=tuple(table.get("checks", ())),
         format=table.get("format"),
         reading=ReadOptions(
-            mapping=None if mapping is None else mapping.read_text("utf-8-sig"),
+            mapping=name or (None if mapping is None else mapping.read_text("utf-8-sig")),
             mapping_file=str(mapping or "mapping"),
             merge=len(traces) > 1 or None,
             times=times,
@@ -168,7 +170,7 @@ def _expected(
         table.get("by", ""),
         table.get("line", 0),
         files,
-        dscheck_command("verify", traces, *together, *_options(table, spec, mapping)),
+        dscheck_command("verify", traces, *together, *_options(table, spec, name or mapping)),
     )
 
 
@@ -242,7 +244,7 @@ def _headers_in(file: str) -> Iterator[TraceHeader]:
                 yield header
 
 
-def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | None) -> Iterable[str]:
+def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | str | None) -> Iterable[str]:
     """Yield the equivalent command-line options."""
     if spec is not None:
         yield from ("--spec", spec)

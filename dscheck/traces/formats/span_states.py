@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 
-_LOCK = r"(?:\w+[._])*(?:lock|mutex)"
+_LOCK = r"(?:[\w.]*[._])?(?:lock|mutex)"
 _ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
 # Where several attributes give one field, the first expression wins.
 _ATTRIBUTES = (

@@ -29,7 +29,8 @@ _JSON = re.compile(
     r'(?<!\\)"(?:ingestionTime"\s*:\s*\d|logEvents"\s*:\s*\[|(?:logStreamName|@logStream|@ptr)"\s*:|field"\s*:\s*"@message")'
     r'|\A\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"'
 )
-_CSV = re.compile(r"(?:timestamp,message(?:,logStreamName)?|@timestamp(?:,@\w+)*,@message(?:,@\w+)*)\n")
+_COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
+_SEPARATOR = re.compile(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _EVENT_LISTS = ("events", "logEvents", "results")
 
@@ -39,7 +40,9 @@ _Events = Iterator[tuple[int, dict[str, Any]]]
 def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file was exported from CloudWatch Logs, or None."""
     is_json = _JSON_START.match(head) and _JSON.search(head) and all(key.search(head) for key in _REQUIRED)
-    return "its records have the fields of CloudWatch log events" if is_json or _CSV.match(head) else None
+    columns = {name.strip('"') for name in _SEPARATOR.split(head.partition("\n")[0])}
+    is_csv = columns == {"timestamp", "message"} or any(required <= columns for required in _COLUMNS)
+    return "its records have the fields of CloudWatch log events" if is_json or is_csv else None
 
 
 def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -50,7 +53,8 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         identity = event.get("eventId") or event.get("@ptr") or (event.get("id") if "logStream" in event else None)
         messages.setdefault(str(identity) if identity else len(messages), _message(event, Place(source.name, line)))
     ordered = list(messages.values())
-    if ordered and ordered[0][1][TIME] > ordered[-1][1][TIME]:
+    times = [envelope[TIME] for _, envelope, _ in ordered]
+    if len(set(times)) > 1 and times == sorted(times, reverse=True):
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
     for message in sorted(ordered, key=lambda each: each[1][TIME]):
         yield from message_lines(*message)
@@ -122,11 +126,12 @@ def _listed_events(cursor: JsonCursor) -> _Events:
 
 
 def _csv_events(source: Source) -> _Events:
-    rows = csv.reader(io.StringIO(source.text()), strict=True)
+    separator = _SEPARATOR.search(source.head)
+    rows = csv.reader(io.StringIO(source.text()), delimiter=separator[0] if separator else ",", strict=True)
     try:
         names = next(rows, [])
-        for row in filter(None, rows):
+        for row in filter(any, rows):
             yield rows.line_num, dict(zip(names, row, strict=True))
-    except (csv.Error, ValueError):
-        message = "the row does not have the columns of the header"
+    except (csv.Error, ValueError) as error:
+        message = str(error) if isinstance(error, csv.Error) else "the row does not have the columns of the header"
         raise TraceError(Place(source.name, rows.line_num), message, "download the events again, or as JSON") from None
