@@ -24,7 +24,7 @@ from dscheck.model.values import as_json
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, message_events, rule_transitions
 from dscheck.traces.conformance.name_matching import NETWORK
-from dscheck.traces.conformance.steps import Actor, Steps, messages_of, process_set
+from dscheck.traces.conformance.steps import Actor, Steps, messages_of, persistent_kinds, process_set
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.writers.json_lines import event_record, header_record
 
@@ -146,6 +146,7 @@ class _Recorder:
         self._in_flight: dict[int, list[tuple[Value, str | None]]] = {}
         self._persistent_ids: dict[tuple[str, str, Value], str] = {}  # the latest id of each persistent message
         self._counted: set[tuple[str, str, Value, str | None]] = set()
+        self._repeatable = persistent_kinds(system)
         self._messages = 0
         self._steps = 0
         self._initial: dict[str, Any] = {}
@@ -212,9 +213,11 @@ class _Recorder:
         if observed.note.kind == "sent" and self._is_persistent(observed):
             self._persistent_ids[self._key(observed)] = msg
         elif observed.note.kind == "sent":
-            self._in_flight[self._slot(observed)].append(
-                (self._without_ghosts(observed.note.message.domain, observed.message), msg)
-            )
+            waiting = self._in_flight[self._slot(observed)]
+            content = self._without_ghosts(observed.note.message.domain, observed.message)
+            # A persistent message is not appended to a FIFO channel again if it is already last.
+            if not (content[0] in self._repeatable and waiting and waiting[-1][0] == content):
+                waiting.append((content, msg))
         peer = self._process(observed.note.receiver.domain, observed.receiver)
         other = {**other, "message": observed.message[0]}
         self._event(node, "send", action, self._fields(observed), other, msg, peer, {})
@@ -349,16 +352,8 @@ class _Recorder:
     def _forget(self, state: State) -> None:
         """Drop the messages that a crash or a link failure removed from the channels."""
         for slot, waiting in self._in_flight.items():
-            if len(waiting) > len(state[slot]):
-                left = [
-                    self._without_ghosts(messages_of(self._layout.slots[slot][0]), queued) for queued in state[slot]
-                ]
-                kept = []
-                for message, msg in waiting:
-                    if message in left:
-                        left.remove(message)
-                        kept.append((message, msg))
-                self._in_flight[slot] = kept
+            # A reset empties a channel, so whatever is in it was sent later in the same step.
+            del waiting[: max(0, len(waiting) - len(state[slot]))]
 
 
 def _short(name: str) -> str:

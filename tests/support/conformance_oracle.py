@@ -1,190 +1,342 @@
-"""A brute-force oracle for trace validation, built only on the reference semantics.
+"""A brute-force oracle for trace validation. It uses the reference semantics, and nothing of `dscheck.traces`.
 
-It searches the graph of (events matched, state), and compares steps with events field by field as JSON values.
-Traces must be totally ordered. A send without a `step` field may belong to the previous step of its node.
+It compares all pairs of events to find their order, and enumerates every interleaving of the steps that extends it.
+Each message of a run is a separate object, which a send event names and a delivery with that id must consume. Events
+are compared with steps field by field, as JSON values. Nodes, actions and messages must have the names of the spec.
+
+Quorum handlers, multicast ids and `step_of` are not supported.
 """
 
-from collections.abc import Callable, Collection, Iterator, Mapping
-from itertools import permutations
-from typing import Any
+from itertools import pairwise, permutations, product
+from typing import Any, NamedTuple
 
-from dscheck.model.domains import Message
-from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
+from dscheck.model.domains import List
+from dscheck.model.layout import layout_of
 from dscheck.model.values import as_json
-from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, transitions
-from dscheck.traces.event import Event, Trace
-
-_Sent = tuple[str, str, dict[str, Any], str]  # the rule, the kind, the fields and the receiver
+from dscheck.semantics.step import initial_states, transitions
 
 UNSEEN = {"loss", "duplicate", "discard"}
 
 
-def is_behaviour(
-    trace: Trace,
-    system: System,
-    hidden: Collection[str] = (),
-    keeps: Callable[[State | None, State], bool] = lambda before, after: True,
-) -> bool:
-    """Return whether some run of the system produces these events in this order.
+class Message(NamedTuple):
+    """A message in flight. `origins` has the recorded step and the position in it of each send that it stands for."""
+
+    sender: str
+    receiver: str
+    content: tuple
+    origins: frozenset = frozenset()
+
+
+class Sent(NamedTuple):
+    """A message of a recorded step. `fields` are pairs of a name and a JSON value as text."""
+
+    origin: tuple[int, int]
+    rule: str
+    kind: str
+    fields: tuple
+    receiver: str
+
+
+class Run(NamedTuple):
+    """The end of a run that matches the steps in `done`.
+
+    `ids` has pairs of an origin and the id that a send event gave it. `unmatched` has pairs of a node and a message of
+    its last step that no event has recorded.
+    """
+
+    done: frozenset
+    state: tuple
+    flight: tuple[Message, ...]
+    ids: frozenset = frozenset()
+    unmatched: frozenset = frozenset()
+
+
+def is_behaviour(trace, system, hidden=(), keeps=lambda before, after: True, *, skew=None):
+    """Return whether some run of the system produces the events in some order that the trace allows.
 
     Args:
         keeps: whether a run may take a step from the one state to the other, or begin in it.
+        skew: the error of each clock; None to ignore the timestamps.
     """
-    groups: dict[Any, list[Event]] = {}
-    for number, event in enumerate(trace.events):
-        groups.setdefault((event.node, event.other.get("step", -number)), []).append(event)
-    recorded = list(groups.values())
-    received = {event.other["message"] for event in trace.events if event.kind == "recv" and "message" in event.other}
-    names = set(hidden) | (UNSEEN - {event.action for event in trace.events})
-    begins = [state for state in initial_states(system)[0] if _begins(system, state, trace.header.initial)]
-    begins = [state for state in begins if keeps(None, state)]
-    nothing: tuple[tuple[str, tuple[_Sent, ...]], ...] = ()
-    todo = [(0, state, nothing) for state in begins]
-    seen = {str(each) for each in todo}
-    while todo:
-        number, state, last = todo.pop()
-        if number == len(recorded):
-            return True
-        events = recorded[number]
-        lone = events[0].kind == "send" and "step" not in events[0].other
-        following = []
-        if lone:
-            following += [(number + 1, state, left) for left in _of_the_last(system, state, last, events[0])]
-        for step in transitions(system, state):
-            rule = system.rules[step.rule]
-            if step.successor is None or not keeps(state, step.successor):
-                continue
-            node = _node(system, step)
-            others = tuple(each for each in last if each[0] != node)
-            if rule.name in names:
-                following.append((number, step.successor, others))
-            if lone and rule.kind == "arrival" and rule.name.removeprefix("on ") in received:
-                continue  # its delivery would be recorded
-            for left in _records(system, step, events):
-                following.append((number + 1, step.successor, (*others, (node, left))))
-        for each in following:
-            if str(each) not in seen:
-                seen.add(str(each))
-                todo.append(each)
-    return False
+    return _Oracle(trace, system, hidden, keeps, skew).search()
 
 
-def _of_the_last(
-    system: System, state: State, last: tuple[tuple[str, tuple[_Sent, ...]], ...], event: Event
-) -> Iterator[tuple[tuple[str, tuple[_Sent, ...]], ...]]:
-    """If the event is a send of its node's previous step, return the sends that remain to be matched."""
-    sent = dict(last).get(event.node, ())
-    if not sent or _differ(event.variables, {**_values(system, state, ""), **_values(system, state, event.node)}):
-        return
-    others = tuple(each for each in last if each[0] != event.node)
-    for at, message in enumerate(sent):
-        if _is_of(event, message):
-            yield (*others, (event.node, sent[:at] + sent[at + 1 :]))
+def _predecessors(trace, skew):
+    """Return the events that are known to precede each event."""
+    events = list(trace.events)
+    if trace.header.order == "total":
+        return [set(range(at)) for at in range(len(events))]
+
+    def directly(first, second):
+        if first.node == second.node and first.seq != second.seq:
+            return first.seq < second.seq
+        by_message = (first.kind, second.kind) == ("send", "recv") and first.msg is not None and first.msg == second.msg
+        by_clock = first.vector and second.vector and second.vector.get(first.node, 0) >= first.vector[first.node]
+        by_time = None not in (skew, first.time, second.time) and first.time + skew < second.time - skew
+        return first is not second and (by_message or by_clock or by_time)
+
+    before = [{at for at, first in enumerate(events) if directly(first, second)} for second in events]
+    for middle, last in product(range(len(events)), repeat=2):
+        if middle in before[last]:
+            before[last] |= before[middle]
+    return before
 
 
-def _begins(system: System, state: State, initial: Mapping[str, Any]) -> bool:
-    values = {
-        f"{owner}.{name}" if owner else name: value
-        for owner in (*_processes(system), "")
-        for name, value in _values(system, state, owner).items()
-    }
-    return all(values[name] == value for name, value in initial.items())
+class _Oracle:
+    def __init__(self, trace, system, hidden, keeps, skew):
+        self.trace, self.system, self.keeps = trace, system, keeps
+        self.slots = layout_of(system).slots
+        events = list(trace.events)
+        before = _predecessors(trace, skew)
+        self.is_cyclic = any(at in earlier for at, earlier in enumerate(before))
+        groups = {}
+        for at in sorted(range(len(events)), key=lambda at: len(before[at])):
+            groups.setdefault((events[at].node, events[at].other.get("step", -1 - at)), []).append(at)
+        self.steps = {group[0]: [events[at] for at in group] for group in groups.values()}
+        self.needs = {first: before[first] & self.steps.keys() for first in self.steps}
+        sends = {event.msg: event for event in events if event.kind == "send" and event.msg is not None}
+        deliveries = [event for event in events if event.kind == "recv"]
+        self.sent_ids = set(sends)
+        self.delivered_ids = {event.msg for event in deliveries} & self.sent_ids
+        self.received = {
+            event.other.get("message") or sends.get(event.msg, event).other.get("message") for event in deliveries
+        }
+        self.hidden = set(hidden) | (UNSEEN - {event.action for event in events})
+        self.persistent = {rule.about for rule in system.rules if rule.fault_variant == "repeat"}
+        self.persistent |= {of.domain.element.kinds[0].name for of in system.variables if of.role == "kept"}
+        self.is_fifo = any(of.role == "channel" and isinstance(of.domain, List) for of in system.variables)
+        self.transitions = {}
 
-
-def _node(system: System, step: Transition) -> str:
-    process = system.rules[step.rule].process
-    own = next((each.value for each in step.bindings if each.name == "self"), None)
-    return "network" if process is None else _name(system, process, own)
-
-
-def _records(system: System, step: Transition, events: list[Event]) -> Iterator[tuple[_Sent, ...]]:
-    """For each way in which the events can match the step, yield the step's unrecorded sends."""
-    rule = system.rules[step.rule]
-    assert step.successor is not None
-    node = _node(system, step)
-    values = _values(system, step.successor, node)
-    shared = _values(system, step.successor, "")
-    choices: dict[str, list[Any]] = {}
-    for each in step.bindings:
-        if each.shown:
-            choices.setdefault(each.name, []).append(as_json(each.value, each.domain, system.singletons))
-    arguments = {name: found[0] if len(found) == 1 else found for name, found in choices.items()}
-    received = [told for told in step.notes if told.note.kind == "received"]
-    sent = [
-        (rule.name, kind, fields, receiver)
-        for told in step.notes
-        if told.note.kind in ("sent", "dropped")
-        for kind, fields, _, receiver in [_message(system, told)]
-    ]
-    for event in events:
-        if event.node != node or event.action != rule.name or bool(event.other.get("torn")) != rule.torn:
-            return
-        if _differ(event.variables, {**shared, **values}):
-            return
-    first = events[0]
-    if first.kind == "recv":
-        if not received:
-            return
-        kind, fields, sender, _ = _message(system, received[0])
-        if kind != first.other["message"] or first.peer not in (None, sender):
-            return
-        if _differ(first.arguments, {**arguments, **fields}):
-            return
-    elif first.kind == "internal" and _differ(first.arguments, arguments):
-        return
-    told = events if first.kind == "send" else events[1:]
-    if any(event.kind != "send" for event in told):
-        return
-    for order in permutations(range(len(sent)), len(told)):
-        if all(_is_of(event, sent[at]) for event, at in zip(told, order, strict=True)):
-            yield tuple(each for at, each in enumerate(sent) if at not in order)
-
-
-def _is_of(event: Event, sent: _Sent) -> bool:
-    """Return whether the event records this message."""
-    rule, kind, fields, receiver = sent
-    if event.action != rule or event.other.get("message") != kind or event.peer not in (None, receiver):
+    def search(self):
+        if self.is_cyclic:
+            return False
+        todo = [
+            Run(frozenset(), state, tuple(self.in_channels(state)))
+            for state in initial_states(self.system)[0]
+            if self.agrees(self.trace.header.initial, state, "") and self.keeps(None, state)
+        ]
+        seen = set(todo)
+        while todo:
+            run = todo.pop()
+            if len(run.done) == len(self.steps):
+                return True
+            for after in self.successors(run):
+                if after not in seen:
+                    seen.add(after)
+                    todo.append(after)
         return False
-    return not _differ(event.arguments, fields)
 
+    def successors(self, run):
+        if run.state not in self.transitions:
+            steps = transitions(self.system, run.state)
+            self.transitions[run.state] = [s for s in steps if s.successor and self.keeps(run.state, s.successor)]
+        for step in self.transitions[run.state]:
+            if self.system.rules[step.rule].name in self.hidden:
+                yield from (after for after, _ in self.after(run, step, None))
+        for number, events in self.steps.items():
+            if number not in run.done and self.needs[number] <= run.done:
+                for after in self.matching(run, number, events):
+                    yield after._replace(done=run.done | {number})
 
-def _differ(recorded: Mapping[str, Any], values: Mapping[str, Any]) -> bool:
-    """Return whether a recorded value is wrong. Unrecorded values match anything."""
-    return any(name not in values or values[name] != value for name, value in recorded.items())
+    # Recorded steps
 
+    def matching(self, run, number, events):
+        first = events[0]
+        if first.other.get("observes"):
+            yield from [run] if self.agrees(first.variables, run.state, first.node) else ()
+            return
+        is_lone = first.kind == "send" and "step" not in first.other
+        if is_lone and self.agrees(first.variables, run.state, first.node):
+            yield from self.recording(run, first.node, events)
+        sends = events if first.kind == "send" else events[1:]
+        for step in self.transitions[run.state] if all(event.kind == "send" for event in sends) else ():
+            rule = self.system.rules[step.rule]
+            if is_lone and rule.kind == "arrival" and rule.about in self.received:
+                continue  # Its delivery would be recorded.
+            if self.describes(events, run.state, step):
+                for after, taken in self.after(run, step, number):
+                    if first.kind != "recv" or self.may_deliver(run, first.msg, taken):
+                        yield from self.recording(self.naming(after, first, taken), first.node, sends)
 
-def _message(system: System, told: EvaluatedNote) -> tuple[str, dict[str, Any], str, str]:
-    domain = told.note.message.domain
-    assert isinstance(domain, Message)
-    fields = {
-        name: as_json(value, of, system.singletons)
-        for (name, of), value in zip(domain.kind(told.message[0]).fields, told.message[1:], strict=True)
-        if name[0] not in "@·"
-    }
-    ends = (told.note.sender.domain, told.sender), (told.note.receiver.domain, told.receiver)
-    sender, receiver = (_name(system, getattr(of, "process", ""), index) for of, index in ends)
-    return told.message[0], fields, sender, receiver
+    def describes(self, events, before, step):
+        """Return whether the events have the node, action and values of a step, apart from those of its sends."""
+        rule = self.system.rules[step.rule]
+        node = self.node_of(step)
+        for event in events:
+            if event.node != node or event.action not in (None, rule.name):
+                return False
+            if bool(event.other.get("torn")) != rule.torn or not self.agrees(event.variables, step.successor, node):
+                return False
+        first = events[0]
+        choices = {}
+        for binding in step.bindings:
+            if binding.shown:
+                choices.setdefault(binding.name, []).append(self.json(binding.value, binding.domain))
+        arguments = {name: found[0] if len(found) == 1 else found for name, found in choices.items()}
+        if first.kind == "recv":
+            note = next((note for note in step.notes if note.note.kind in ("received", "discarded")), None)
+            if note is None or first.other.get("message", note.message[0]) != note.message[0]:
+                return False
+            if first.peer not in (None, self.message_of(note).sender):
+                return False
+            arguments |= self.fields(note)
+        return self.agrees(first.before, before, node) and (first.kind == "send" or _within(first.arguments, arguments))
 
+    def may_deliver(self, run, message_id, taken):
+        ids = {name for origin, name in run.ids if origin in taken.origins} - {None}
+        if message_id in self.sent_ids:
+            return message_id in ids
+        return message_id is None or not ids or taken.content[0] in self.persistent
 
-def _processes(system: System) -> Iterator[str]:
-    for process, size in system.processes.items():
-        yield from (_name(system, process, index) for index in range(size))
+    def naming(self, run, event, taken):
+        """Give a message the id of its delivery if no send has that id. No send event can then give it another."""
+        if event.kind != "recv" or event.msg in (None, *self.sent_ids) or taken.content[0] in self.persistent:
+            return run
+        return run._replace(ids=run.ids | {(origin, None) for origin in taken.origins})
 
+    def recording(self, run, node, events):
+        """Yield the run after send events, for each assignment of them to unmatched messages of their node."""
+        for chosen in permutations([sent for owner, sent in run.unmatched if owner == node], len(events)):
+            pairs = list(zip(events, chosen, strict=True))
+            if all(_records(event, sent) for event, sent in pairs):
+                ids = [(sent.origin, event.msg) for event, sent in pairs if event.msg is not None]
+                after = run._replace(
+                    ids=run.ids | set(ids), unmatched=run.unmatched - {(node, sent) for sent in chosen}
+                )
+                is_renamed = any((origin, None) in run.ids for origin, _ in ids)
+                if not is_renamed and (not self.is_fifo or self.is_in_order(after, node)):
+                    yield after
 
-def _name(system: System, process: str, index: Any) -> str:
-    return system.process_name(process, index)
+    def is_in_order(self, run, node):
+        """Return whether a node's messages whose ids get delivered are queued in the order of their send events."""
+        position = {event.msg: at for at, event in enumerate(self.in_program_order(node))}
+        ids = {origin: name for origin, name in run.ids if name in self.delivered_ids}
+        for receiver in {message.receiver for message in run.flight}:
+            queue = [message for message in run.flight if message[:2] == (node, receiver)]
+            sends = [
+                min(known) for message in queue if (known := [position[ids[at]] for at in message.origins & ids.keys()])
+            ]
+            if any(first > second for first, second in pairwise(sends)):
+                return False
+        return True
 
+    def in_program_order(self, node):
+        return [
+            event for events in self.steps.values() for event in events if (event.node, event.kind) == (node, "send")
+        ]
 
-def _values(system: System, state: State, owner: str) -> dict[str, Any]:
-    """Return the variables of a process by their local names, or the shared ones if there is no process."""
-    found = {}
-    for slot, (variable, indices) in enumerate(layout_of(system).slots):
-        if len(indices) == 1 and owner == _name(system, variable.indices[0].process, indices[0]):
+    # The network
+
+    def after(self, run, step, number):
+        """Yield the run after a step, and the message that the step takes, for each message that it may take."""
+        node = self.node_of(step)
+        rule = self.system.rules[step.rule]
+        sends = [note for note in step.notes if note.note.kind in ("sent", "dropped")]
+        unmatched = {entry for entry in run.unmatched if entry[0] != node}
+        for at, note in enumerate(sends if number is not None else ()):
+            fields = tuple((name, repr(value)) for name, value in self.fields(note).items())
+            receiver = self.message_of(note).receiver
+            unmatched.add((node, Sent((number, at), rule.name, note.message[0], fields, receiver)))
+        for flight, taken in self.taking(run.flight, step):
+            for at, note in enumerate(sends):
+                if note.note.kind == "sent":
+                    origins = frozenset(() if number is None else [(number, at)])
+                    self.add(flight, self.message_of(note)._replace(origins=origins))
+            yield (
+                Run(run.done, step.successor, self.surviving(flight, step.successor), run.ids, frozenset(unmatched)),
+                taken,
+            )
+
+    def taking(self, flight, step):
+        rule = self.system.rules[step.rule]
+        note = next((note for note in step.notes if note.note.kind not in ("sent", "dropped")), None)
+        if note is None or rule.fault_variant == "lie":
+            yield list(flight), note and self.message_of(note)
+            return
+        wanted = self.message_of(note)
+        positions = [at for at, message in enumerate(flight) if message[:2] == wanted[:2]]
+        if self.is_fifo:
+            positions = [positions[next((each.value for each in step.bindings if each.name == "place"), 0)]]
+        stays = rule.fault_variant == "repeat" or (not self.is_fifo and wanted.content[0] in self.persistent)
+        copies = 2 if note.note.kind == "duplicated" else int(stays)
+        for at in positions:
+            if flight[at].content == wanted.content:
+                yield [*flight[:at], *[flight[at]] * copies, *flight[at + 1 :]], flight[at]
+
+    def add(self, flight, message):
+        same_ends = [at for at, other in enumerate(flight) if other[:2] == message[:2]]
+        for at in same_ends[-1:] if self.is_fifo else same_ends:
+            if message.content[0] in self.persistent and flight[at].content == message.content:
+                flight[at] = message._replace(origins=message.origins | flight[at].origins)
+                return
+        flight.append(message)
+
+    def surviving(self, flight, state):
+        """Drop the messages that a reset removed, which are the oldest, and group the others by their ends."""
+        room = [message[:2] for message in self.in_channels(state)]
+        kept = []
+        for message in reversed(flight):
+            if not self.is_fifo and message.content[0] in self.persistent:
+                kept.append(message)
+            elif message[:2] in room:
+                room.remove(message[:2])
+                kept.append(message)
+        return tuple(sorted(kept[::-1], key=lambda message: message[:2]))
+
+    def in_channels(self, state):
+        for slot, (variable, indices) in enumerate(self.slots):
+            if variable.role in ("channel", "kept"):
+                ends = [
+                    self.system.process_name(of.process, at) for of, at in zip(variable.indices, indices, strict=True)
+                ]
+                yield from (Message(*ends, _content(message, variable.domain.element)) for message in state[slot])
+
+    # Values
+
+    def message_of(self, note):
+        ends = (note.note.sender.domain.process, note.sender), (note.note.receiver.domain.process, note.receiver)
+        return Message(
+            *(self.system.process_name(*end) for end in ends), _content(note.message, note.note.message.domain)
+        )
+
+    def fields(self, note):
+        declared = note.note.message.domain.kind(note.message[0]).fields
+        pairs = zip(declared, note.message[1:], strict=True)
+        return {name: self.json(value, of) for (name, of), value in pairs if name[0] not in "@·"}
+
+    def node_of(self, step):
+        process = self.system.rules[step.rule].process
+        own = next((binding.value for binding in step.bindings if binding.name == "self"), None)
+        return "network" if process is None else self.system.process_name(process, own)
+
+    def json(self, value, domain):
+        return as_json(value, domain, self.system.singletons)
+
+    def agrees(self, recorded, state, node):
+        """Return whether variables have their recorded values. Those of other nodes have qualified names."""
+        values = {}
+        for slot, (variable, indices) in enumerate(self.slots if recorded else ()):
             short = variable.name.partition(".")[2] or variable.name.partition(" ")[0]
-        elif not indices and not owner:
-            short = variable.name
-        else:
-            continue
-        found[short] = as_json(state[slot], variable.domain, system.singletons)
-    return found
+            names = [] if indices else [variable.name]
+            if len(indices) == 1:
+                owner = self.system.process_name(variable.indices[0].process, indices[0])
+                names = [f"{owner}.{short}", *([short] if owner == node else [])]
+            values |= {name: self.json(state[slot], variable.domain) for name in names if name in recorded}
+        return _within(recorded, values)
+
+
+def _content(message, domain):
+    """Strip the ghost fields, which change in flight."""
+    fields = zip(domain.kind(message[0]).fields, message[1:], strict=True)
+    return (message[0], *(value for (name, _), value in fields if name[0] != "·"))
+
+
+def _records(event, sent):
+    if event.action not in (None, sent.rule) or event.other.get("message", sent.kind) != sent.kind:
+        return False
+    fields = {name: repr(value) for name, value in event.arguments.items()}
+    return event.peer in (None, sent.receiver) and _within(fields, dict(sent.fields))
+
+
+def _within(recorded: dict[str, Any], values: dict[str, Any]) -> bool:
+    return all(name in values and values[name] == value for name, value in recorded.items())

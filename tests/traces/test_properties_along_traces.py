@@ -255,18 +255,13 @@ def test_an_order_that_was_chosen_proves_nothing_of_an_invariant(order: str, *, 
     assert (surely.outcome, surely.kind) == (REJECTED, "invariant"), "no order of these events avoids it"
 
 
-def test_orders_that_are_too_many_leave_it_open(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_violation_is_unknown_if_too_many_interleavings_remain() -> None:
     (of,) = systems_of(FREE)
-    events = [
-        Event(f"Node[{node}]", number, action=action, place=Place("log", 2 * node + number), vector=vector)
-        for node in range(2)
-        for number, action in enumerate(("enter", "leave"), start=1)
-        for vector in ({f"Node[{node}]": number},)
-    ]
+    actions = ("enter", "leave", "enter", "leave", "enter")
+    events = [Event(f"Node[{node}]", at, action=action) for node in range(2) for at, action in enumerate(actions, 1)]
     trace = trace_of(*events, order="per-node")
-    assert judged(trace, of).outcome is ACCEPTED
-    monkeypatch.setattr("dscheck.traces.conformance.checker._MAX_INTERLEAVED_STEPS", 3)
-    found = judged(trace, of)
+    assert judged(trace, of).outcome is REJECTED
+    found = judged(trace, of, effort=12)
     assert (found.outcome, found.kind) == (TraceOutcome.UNKNOWN, "too many")
     assert "alone" in found.reason
 

@@ -1,75 +1,61 @@
 """The conformance check.
 
-A trace conforms if some execution of the spec matches every recorded step, in an order consistent with
-happens-before, with only hidden steps in between. The caller names the hidden steps. Message loss, duplication
-and discarding are hidden too, unless the trace records them. If the header declares gaps and the caller names no
-hidden steps, any step may be hidden.
+A trace conforms if some execution of the spec matches every recorded step, in an order that extends the known order,
+with only hidden steps in between. The caller names the hidden steps. Message loss, duplication and discarding are
+hidden too, unless the trace records them. If the header declares gaps and the caller names no hidden steps, any step
+may be hidden.
 """
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import initial_states
-from dscheck.traces.causality.happens_before import NoOrder
+from dscheck.traces.arrays import np
+from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.conformance.coverage import coverage_of, unread_in_operations
 from dscheck.traces.conformance.event_classes import EventClasses
-from dscheck.traces.conformance.explanation import (
-    NAME,
-    explain_initial_mismatch,
-    explain_rejection,
-    rejected,
-    violation_finding,
-)
-from dscheck.traces.conformance.footprint import shared_variables
-from dscheck.traces.conformance.grouping import group_steps
+from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
+from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
-from dscheck.traces.conformance.name_matching import NETWORK, UnknownName, match_nodes, messages_named, rules_named
+from dscheck.traces.conformance.name_matching import NETWORK, UnknownName, match_nodes, rules_named
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.search import Search, SearchLimitExceeded
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.step_order import StepOrder, order_steps
-from dscheck.traces.conformance.steps import Steps
+from dscheck.traces.conformance.steps import Steps, messages_between
+from dscheck.traces.conformance.validation import Validation, undecided
 from dscheck.traces.event import EVERYWHERE, Event, Trace
-from dscheck.traces.event_descriptions import counted, witness
+from dscheck.traces.event_descriptions import listed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.long_runs import collector_paused
+from dscheck.traces.packed_events import sequence_numbers
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard"}  # no process can observe these
-_MAX_INTERLEAVED_STEPS = 2_000  # the longest trace whose interleavings are all searched to confirm a violation
 _HANDLER_KINDS = {"arrival", "quorum"}
 _RECORDED_KINDS = {"internal", "send", "recv"}
+_MAX_UNREAD = 8  # in the note; the data of the finding lists all
 
 
 @record
-class PreparedSearch:
-    """A prepared conformance search.
+class _Problem:
+    """The arguments of `conforms`, and the events to validate.
 
     Attributes:
-        every: builds the search over all interleavings, since a property may fail in one and hold in another.
-        initial: the initial states that agree with the header.
-        notes: sentences about assumptions and ignored fields.
-    """
-
-    search: Search
-    every: Callable[[], Search]
-    initial: list[State]
-    notes: tuple[str, ...]
-
-
-@record
-class _Selection:
-    """The events to validate.
-
-    Attributes:
-        indices: their positions in the trace.
+        chosen: their indices, in program order.
         distinct: the first event of each of their classes.
     """
 
+    trace: Trace
+    steps: Steps
+    nodes: Mapping[str, str]
+    words: Mapping[str, str]
+    hidden: Collection[str]
+    sends_only: bool
+    invariants: bool
+    effort: int
     classes: EventClasses
-    indices: list[int]
+    chosen: list[int]
     distinct: list[Event]
 
 
@@ -103,7 +89,7 @@ def conforms(
         effort: the number of search states per 1,000 recorded steps after which the result is unknown.
     """
     with collector_paused():
-        classes = EventClasses(trace.events)
+        classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
         event_class: event
         for event_class, event in classes.representatives.items()
@@ -112,106 +98,98 @@ def conforms(
     chosen = classes.members(distinct)
     if not chosen:
         return TraceFinding(NAME, TraceOutcome.NOT_ASKED, "the trace records no step of any process")
-    counts = {"events": len(chosen)}
-    notes: tuple[str, ...] = ()
+    if not is_declared_total(trace):
+        chosen = np.array(chosen)[np.argsort(sequence_numbers(trace.events)[chosen], kind="stable")].tolist()
+    steps = steps or Steps(system, make)
+    problem = _Problem(
+        trace, steps if sends_only else steps.with_receipts, nodes or {}, words or {}, hidden, sends_only, invariants,
+        effort, classes, chosen, list(distinct.values()),
+    )  # fmt: skip
+    skipped = (event for event in classes.representatives.values() if event.action not in ignored)
+    unread = list(unread_in_operations(skipped))
     try:
-        with collector_paused():
-            selection = _Selection(classes, chosen, list(distinct.values()))
-            prepared = _prepare(
-                trace, steps or Steps(system, make), nodes, words or {}, hidden, selection, invariants, sends_only
-            )
-        if isinstance(prepared, NoOrder):
-            events = tuple(witness(trace.events[index]) for index in prepared.cycle)
-            finding = rejected(prepared.reason, events, events[:4], "no order")
-        else:
-            notes = prepared.notes
-            finding = _run_search(trace, prepared, effort, counts)
+        return _with_flat_fields(problem, unread)
     except UnknownName as unknown:
-        finding = TraceFinding(NAME, TraceOutcome.UNKNOWN, str(unknown), kind="unknown node")
-        counts = {}
-    except SearchLimitExceeded as limit:
-        reason = (
-            f"more than {limit} candidate executions were explored without a result; record more variables or events"
-        )
-        finding = TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind="too many")
+        return TraceFinding(NAME, TraceOutcome.UNKNOWN, str(unknown), kind="unknown node")
+
+
+def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
+    """Validate a trace, also comparing the fields outside `vars` and `args` that are named like values of the spec.
+
+    A log may mean something else by such a field, so it cannot be the only reason for a rejection.
+    """
+    matcher = _matcher(problem, problem.classes.flat_names)
+    finding = _validate(problem, matcher, unread)
+    if finding.outcome is not TraceOutcome.REJECTED or not matcher.flat_fields:
+        return finding
+    plain = _validate(problem, _matcher(problem, ()), unread)
+    if plain.outcome is TraceOutcome.REJECTED:
+        return plain
+    fields = listed([f"`{field.partition('.')[2]}` as `{field}`" for field in matcher.flat_fields], 3)
+    remedy = "Record such a field under that name, or rename it if it means something else."
+    return undecided(finding, f"The trace is rejected if its fields are read as the spec names them: {fields}.", remedy)
+
+
+def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
+    system = problem.steps.system
+    events = problem.distinct
+    outside = {NETWORK, EVERYWHERE} if _may_be_anyone(system, events, problem.nodes) else {NETWORK}
+    names = match_nodes(system, [node for node in _nodes(problem.trace, events) if node not in outside], problem.nodes)
+    names = replace(names, actors={**names.actors, **dict.fromkeys(outside)})
+    return StepMatcher(system, names, problem.words, flat_names)
+
+
+def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) -> TraceFinding:
+    """Search for a matching execution, and say what was and was not compared."""
+    trace = problem.trace
+    system = matcher.system
+    with collector_paused():
+        grouped = group_steps(problem.classes, matcher, problem.chosen, ungrouped=problem.sends_only)
+    hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
+    if problem.sends_only:
+        hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
+    properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
+    pattern = matcher.initial(trace.header.initial)
+    initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
+    moves = Moves(problem.steps, matcher, hidden, grouped)
+    validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)
+    finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
+    finding = _with_coverage(finding, grouped, moves, properties)
+    notes = list(validation.notes)
+    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread))):
+        more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
+        notes.append(f"not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}")
+        finding = replace(finding, data={**finding.data, "not_compared": not_compared})
     reason = "\n".join((finding.reason, *(f"note: {note}" for note in notes)))
+    counts = {"events": len(problem.chosen), "steps": len(grouped.steps), **finding.counts}
     return replace(finding, reason=reason, counts=counts)
 
 
-def _run_search(trace: Trace, question: PreparedSearch, effort: int, counts: dict[str, int]) -> TraceFinding:
-    """Run the search and return its finding. Statistics are added to `counts`."""
-    search = question.search
-    matcher = search.moves.matcher
-    step_order = search.step_order
-    counts["steps"] = step_order.length
-    if not question.initial:
-        return rejected(explain_initial_mismatch(matcher, trace), kind="initial")
-    effort *= 1 + step_order.length // 1_000
-    found = search.run(question.initial, effort)
-    counts["explained"] = found.steps
-    counts["explanations"] = found.widest
-    if found.steps < step_order.length:
-        return explain_rejection(trace, search, found)
-    reason = f"{counted(found.steps, 'recorded step')}: a behaviour of {matcher.system.protocol}"
-    broken = violation_finding(trace, search, found)
-    if broken is not None and step_order.chosen:
-        try:
-            search = question.every()
-            found = search.run(question.initial, effort)
-        except SearchLimitExceeded:
-            reason = f"{reason}. In the interleaving that was checked, but perhaps not in all: {broken.reason}"
-            return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, broken.events, broken.core, "too many")
-        broken = violation_finding(trace, search, found)
-    return broken or TraceFinding(NAME, TraceOutcome.ACCEPTED, reason)
+def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, properties: Properties) -> TraceFinding:
+    """Add what was compared to an acceptance. A verdict that rests on missing information becomes unknown."""
+    if finding.outcome is TraceOutcome.REJECTED and finding.kind != "initial" and grouped.detached:
+        place = grouped.events[grouped.detached[0]].place
+        cause = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
+        return undecided(finding, cause, "Record the id of that delivery, or pass --sends-only.")
+    if finding.outcome is not TraceOutcome.ACCEPTED:
+        return finding
+    coverage = coverage_of(grouped)
+    if coverage.is_empty:
+        reason = (
+            "No event names an action, a message or a variable of the spec, so any steps would match. "
+            "Record `action`, `kind` or `vars`, or supply them with --mapping."
+        )
+        return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="nothing checked")
+    compared = coverage.describe(moves.steps.system, moves.hidden, properties=properties.count)
+    return replace(finding, reason=f"{finding.reason}\n{compared}")
 
 
-def _prepare(
-    trace: Trace,
-    steps: Steps,
-    nodes: Mapping[str, str] | None,
-    words: Mapping[str, str],
-    hidden: Collection[str],
-    selection: _Selection,
-    invariants: bool,
-    sends_only: bool,
-) -> PreparedSearch | NoOrder:
-    if not sends_only:
-        steps = steps.with_receipts
-    system = steps.system
-    events = selection.distinct
-    outside = {NETWORK, EVERYWHERE} if _may_be_anyone(system, events, nodes or {}) else {NETWORK}
-    names = match_nodes(system, [node for node in _nodes(trace, events) if node not in outside], nodes)
-    names = replace(names, actors={**names.actors, **dict.fromkeys(outside)})
-    matcher = StepMatcher(system, names, words)
-    shared = () if trace.header.order == "total" else shared_variables(system)
-    recorded = group_steps(selection.classes, matcher, selection.indices, ungrouped=sends_only)
-    step_order = order_steps(trace, recorded, shared)
-    if isinstance(step_order, NoOrder):
-        return step_order
-    rules = _hidden_rules(trace, system, hidden, events, words)
-    if sends_only:
-        _require_known_messages(events, matcher, words)
-        rules |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
-    matcher.receipts.read(
-        (item for lane in step_order.lanes for item in zip(lane.indices, lane.steps, strict=True)), rules
-    )
-    moves = Moves(steps, matcher, rules)
-    properties = Properties(system if invariants else replace(system, properties=()), steps.engine)
-    pattern = matcher.initial(trace.header.initial)
-    initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
-    ignored = tuple(matcher.ignored)
-    notes = [step_order.note] if step_order.note else []
-    if ignored:
-        notes.append(f"not compared: {', '.join(ignored[:4])}{', …' if len(ignored) > 4 else ''}")
-
-    def every() -> Search:
-        if step_order.length > _MAX_INTERLEAVED_STEPS:
-            raise SearchLimitExceeded
-        orders = order_steps(trace, recorded, shared, every=True)
-        assert isinstance(orders, StepOrder)
-        return Search(moves, orders, properties, sends_only)
-
-    return PreparedSearch(Search(moves, step_order, properties, sends_only), every, initial, tuple(notes))
+def _names_of_values(system: System) -> frozenset[str]:
+    """Return the unqualified names of the declared variables, the parameters and the message fields."""
+    variables = (one.name.rpartition(".")[2] for one in system.variables if one.role in ("variable", "shared"))
+    parameters = (one.name for rule in system.rules if rule.process for one in rule.parameters if one.shown)
+    kinds = (kind for messages in messages_between(system).values() for kind in messages.kinds)
+    return frozenset((*variables, *parameters, *(name for kind in kinds for name, _ in kind.fields)))
 
 
 def _is_validated(event: Event, ignored: Collection[str], *, sends_only: bool) -> bool:
@@ -224,23 +202,14 @@ def _is_validated(event: Event, ignored: Collection[str], *, sends_only: bool) -
     return event.kind == "send"
 
 
-def _require_known_messages(events: Sequence[Event], matcher: StepMatcher, words: Mapping[str, str]) -> None:
-    """Refuse a message name that the spec lacks, because it would match every message."""
-    for event in events:
-        name = event.other.get("message")
-        if event.kind != "send" or event.action or name is None:
-            continue
-        if not messages_named(words.get(str(name), str(name)), matcher.kinds):
-            known = ", ".join(matcher.kinds) or "none"
-            raise UnknownName(f"{event.place}: the spec has no message called `{name}`; it has {known}")
-
-
 def _nodes(trace: Trace, events: Sequence[Event]) -> list[str]:
     """Return the nodes of the header, followed by those that only appear in events or as peers."""
     peers = [event.peer for event in events if event.kind in ("send", "recv") and event.peer is not None]
     if NETWORK in peers:
         raise UnknownName(f"`{NETWORK}` is not a process, so it cannot send or receive a message")
-    named = [*trace.header.nodes, *(event.node for event in events), *peers]
+    nodes = list(dict.fromkeys((*trace.header.nodes, *(event.node for event in events))))
+    # Nodes may be matched by position, which must not depend on how the lines of a per-node trace are interleaved.
+    named = [*(sorted(nodes) if trace.header.order == "per-node" else nodes), *peers]
     return list(dict.fromkeys(named))
 
 

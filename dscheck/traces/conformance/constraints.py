@@ -2,21 +2,44 @@
 
 from collections.abc import Mapping
 from dataclasses import field
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.model.domains import Domain, Value
+from dscheck.model.layout import State
 from dscheck.record import mutable, record
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.event import EVERYWHERE, Event
 
+START = -1  # in place of a rule, for the messages that `on start` sends
+Ticket = int | str  # stands for a message id; see `message_links`
+
+
+class Link(NamedTuple):
+    """What the id of a send or delivery says.
+
+    Attributes:
+        tickets: the ticket for each receiver of the message. Empty if its other end is not recorded.
+        is_last: no later delivery at this node has the id.
+    """
+
+    tickets: tuple[tuple[Actor, Ticket], ...]
+    is_last: bool = False
+
 
 @record
 class SentMessage:
-    """A message that a transition sent and that has not been matched with a send event yet."""
+    """A message that a transition sent and that has not been matched with a send event yet.
+
+    Attributes:
+        number: its position among the messages of the transition.
+        origin: the state before the transition, if a send event may record it.
+    """
 
     rule: int
     message: Value
     receiver: tuple[str, int]
+    number: int = 0
+    origin: State | None = None
 
 
 @record
@@ -111,6 +134,7 @@ class RecordedStep:
         quiet: the observation also asserts quiescence, meaning that no hidden step is enabled.
         precedes_lone_send: the next step of the same node is a lone send.
         rules: the indices of the candidate rules.
+        links: the link of each of its events, or empty if none has one.
     """
 
     actor: Actor
@@ -122,6 +146,7 @@ class RecordedStep:
     quiet: bool = False
     precedes_lone_send: bool = False
     rules: frozenset[int] = frozenset()
+    links: tuple[Link | None, ...] = ()
 
     @property
     def of_anyone(self) -> bool:

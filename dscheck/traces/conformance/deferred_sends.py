@@ -6,6 +6,7 @@ could otherwise justify a step with a message that the implementation never sent
 """
 
 from collections.abc import Iterable, Iterator
+from typing import TypeVar
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
@@ -13,11 +14,12 @@ from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes
-from dscheck.traces.conformance.constraints import RecordedStep
+from dscheck.traces.conformance.constraints import START, RecordedStep
 from dscheck.traces.conformance.step_matcher import SENT_KINDS, StepMatcher
 from dscheck.traces.conformance.steps import Process, Steps, process_set
 
 Message = tuple[Process, Process, Value]  # sender, receiver, content
+_Item = TypeVar("_Item")
 
 
 @record
@@ -25,11 +27,11 @@ class SendLedger:
     """Two sorted multisets of the messages that the spec has sent.
 
     Attributes:
-        pending: those that no send event has matched yet.
+        pending: those that no send event has matched yet, each with the rule that sent it.
         released: those that were matched and are still in flight.
     """
 
-    pending: tuple[Message, ...] = ()
+    pending: tuple[tuple[Message, int], ...] = ()
     released: tuple[Message, ...] = ()
 
     def after_step(self, steps: Steps, state: State, step: Transition) -> "SendLedger | None":
@@ -48,23 +50,25 @@ class SendLedger:
                 released.append(message)
             elif message in released and not rule.handles_persistent and rule.fault_variant != "repeat":
                 released.remove(message)
-        return SendLedger(_sorted((*self.pending, *_sent(step.notes))), _sorted(released))
+        return SendLedger(_sorted((*self.pending, *_sent(step.notes, step.rule))), _sorted(released))
 
     def after_send(self, matcher: StepMatcher, item: RecordedStep) -> Iterator["SendLedger"]:
         """Yield the ledger after a send event, once for each pending message that the event matches."""
         pattern = item.first.message
         assert pattern is not None
-        for message in dict.fromkeys(self.pending):
+        for message, rule in dict.fromkeys(self.pending):
             sender, receiver, content = message
+            if item.first.rules is not None and rule not in item.first.rules:
+                continue
             if sender == item.actor and matcher.is_message(pattern, content, sender, receiver, receiver):
                 pending = list(self.pending)
-                pending.remove(message)
+                pending.remove((message, rule))
                 yield SendLedger(tuple(pending), _sorted((*self.released, message)))
 
     def _is_withheld(self, message: Message) -> bool:
         sender, receiver, _ = message
         # Implementations usually bypass the network for a message to the sender itself.
-        return sender != receiver and message in self.pending and message not in self.released
+        return sender != receiver and message not in self.released and any(message == one for one, _ in self.pending)
 
     def _has_quorum(self, steps: Steps, state: State, step: Transition) -> bool:
         """Return whether enough of the persistent messages that a step reads have really been sent."""
@@ -83,11 +87,11 @@ class SendLedger:
 def initial_ledgers(system: System) -> Iterator[tuple[State, SendLedger]]:
     """Yield each initial state with a ledger of the messages that `on start` sent."""
     for state, notes in initial_notes(system):
-        yield state, SendLedger(_sorted(_sent(notes)))
+        yield state, SendLedger(_sorted(_sent(notes, START)))
 
 
-def _sent(notes: Iterable[EvaluatedNote]) -> list[Message]:
-    return [_message(note) for note in notes if note.note.kind in SENT_KINDS]
+def _sent(notes: Iterable[EvaluatedNote], rule: int) -> list[tuple[Message, int]]:
+    return [(_message(note), rule) for note in notes if note.note.kind in SENT_KINDS]
 
 
 def _message(note: EvaluatedNote) -> Message:
@@ -96,5 +100,5 @@ def _message(note: EvaluatedNote) -> Message:
     return sender, receiver, note.message
 
 
-def _sorted(messages: Iterable[Message]) -> tuple[Message, ...]:
+def _sorted(messages: Iterable[_Item]) -> tuple[_Item, ...]:
     return tuple(sorted(messages, key=repr))

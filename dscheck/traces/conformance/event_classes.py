@@ -14,6 +14,14 @@ from dscheck.traces.packed_events import column_of
 # All that `StepMatcher.constraint` and `RecordedStep` take from an event, apart from its place in a step.
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")
 _COMPARED_OTHER_FIELDS = ("message", "torn", "observes")
+_GROUPING_FIELDS = ("step", "step_of")
+_NATIVE_FIELDS = ("role", "term", "lock", "key", "value")  # common names of variables, too
+
+
+def flat_value(event: Event, name: str) -> Any:
+    """Return the value of one of `EventClasses.flat_names`, or None if the event lacks it."""
+    native = getattr(event, name) if name in _NATIVE_FIELDS else None
+    return event.other.get(name) if native is None else native
 
 
 def fingerprint(value: Any) -> Hashable:
@@ -30,13 +38,19 @@ class EventClasses:
     Attributes:
         class_of: the class of each event.
         representatives: the first event of each class, in order of appearance.
+        flat_names: the names of the spec that events have as fields of their own, outside `vars` and `args`.
     """
 
-    def __init__(self, events: Sequence[Event]) -> None:
+    def __init__(self, events: Sequence[Event], names: frozenset[str] = frozenset()) -> None:
+        """Classify events. `names` are the variables, parameters and message fields of the spec."""
         self.events = events
         self._others = column_of(events, "other")
         columns = [column_of(events, name) for name in _COMPARED_FIELDS]
-        columns += map(self.other_field, _COMPARED_OTHER_FIELDS)
+        own = names & set().union(*self._others) - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
+        native = {name: column_of(events, name) for name in _NATIVE_FIELDS if name in names}
+        native = {name: column for name, column in native.items() if column.count(None) < len(column)}
+        self.flat_names = tuple(sorted({*own, *native}))
+        columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own)), *native.values()]
         first: dict[Hashable, int] = {}
         self.class_of = list(map(first.setdefault, map(fingerprint, zip(*columns, strict=True)), range(len(events))))
         self.representatives = {index: events[index] for index in first.values()}

@@ -19,11 +19,14 @@ from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.missing_messages import (
+    OUT_OF_ORDER,
     compare_lone_send,
     describe_node,
     explain_missing_delivery,
+    explain_other_message,
     explain_undeliverable,
 )
+from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.traces.conformance.nearest import matches_arguments, matches_message, nearest_bindings, nearest_values
 from dscheck.traces.conformance.properties import describe_violation, reason_lines
 from dscheck.traces.conformance.search import Explanation, Search, SearchResult
@@ -134,7 +137,8 @@ def violation_finding(trace: Trace, search: Search, found: SearchResult) -> Trac
         item = item or first_step
     event = item.first.event
     here = witness(event, "broken here")
-    before = [trace.events[index] for index in list(_earlier_at_node(trace, event))[-1:]]
+    earlier = _earlier_at_node(trace, event)
+    before = [trace.events[max(earlier, key=earlier.__getitem__)]] if earlier else []
     return rejected(
         describe_violation(search.moves.matcher, violation, item, hidden),
         (here,),
@@ -167,8 +171,7 @@ def _describe_prefix(explanations: int, steps: int) -> str:
 
 def _stuck(search: Search, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
     """Return the first unmatched step and the search states that precede it."""
-    first = found.furthest[0].read
-    item = search.step_order.step_after(first)
+    item, first = search.step_order.first_after({candidate.read for candidate in found.furthest})
     return item, [candidate for candidate in found.furthest if candidate.read == first][:200]
 
 
@@ -190,7 +193,7 @@ def _nearest(search: Search, item: RecordedStep, explanation: Explanation) -> _N
     if elsewhere is not None:
         return _NearMiss((7, 0), *elsewhere)
     misses = [
-        _refused(matcher, item, state, step)
+        _refused(search.moves, item, explanation.configuration, step)
         for index in rules
         for step in search.moves.steps.of_rule(
             index, state, nearest_values(matcher, item, matcher.system.rules[index], state)
@@ -214,21 +217,34 @@ def _nearest(search: Search, item: RecordedStep, explanation: Explanation) -> _N
     return min(blocked, key=lambda near: near.distance)
 
 
-def _refused(matcher: StepMatcher, item: RecordedStep, state: State, step: Transition) -> _NearMiss:
+def _refused(moves: Moves, item: RecordedStep, source: Configuration, step: Transition) -> _NearMiss:
     """Describe an enabled transition that differs from the recorded step."""
-    mismatches = list(matcher.mismatches(item, state, step))
+    matcher = moves.matcher
+    mismatches = list(matcher.mismatches(item, source.state, step))
     rule = matcher.system.rules[step.rule]
-    if not mismatches:  # Only the ledger of `deferred_sends` refuses a transition that matches.
-        return _NearMiss((0, 0), (f"`{rule.name}` needs a message that has not been sent yet",))
+    if not mismatches:
+        return _NearMiss((0, 0), (_refused_by_messages(moves, item, source, step),))
     differences = [matcher.difference(mismatch) for mismatch in mismatches[:_MAX_VALUES]]
     text = f"`{rule.name}` is enabled, but {'; '.join(differences)}"
     slots = tuple(mismatch.place for mismatch in mismatches if mismatch.place >= 0)
     structural = sum(mismatch.place < 0 for mismatch in mismatches)
-    if mismatches == [too_few := matcher.receipts.mismatch(item, state, step)] and too_few:
-        return _NearMiss(
-            (0, 0), (f"`{rule.name}` needs a quorum of {too_few.spec}, and {too_few.recorded} is recorded",)
-        )
     return _NearMiss((structural, len(mismatches)), (text,), slots, "values")
+
+
+def _refused_by_messages(moves: Moves, item: RecordedStep, source: Configuration, step: Transition) -> str:
+    """Explain why a transition with the recorded values does not fit the sends and deliveries before it."""
+    name = moves.matcher.system.rules[step.rule].name
+    if source.ledger is not None:
+        return f"`{name}` needs a message that has not been sent yet"
+    delivery = delivery_of(item)
+    # A quorum in a FIFO network counts messages that earlier transitions took from the channels.
+    is_counted = step.rule in moves.steps.queued_quorums
+    ways = moves.tags.after_step(source.tags, source.state, step, None if is_counted else delivery, marks=False)
+    if ways and (too_few := moves.missing_quorum(item, source.state, step, ways[0])):
+        return f"`{name}` needs a quorum of {too_few.spec}, and {too_few.recorded} is recorded"
+    if delivery is not None and (is_counted or not ways):
+        return explain_other_message(moves.matcher, item, delivery, moves.tags, source.tags)
+    return f"`{name}` is enabled, but {OUT_OF_ORDER}"
 
 
 # Disabled transitions
@@ -353,8 +369,8 @@ def _other_end(trace: Trace, item: RecordedStep) -> list[int]:
     message = item.first.event.msg
     if message is None:
         return []
-    messages = column_of(trace.events, "msg")
-    return [index for index, other in enumerate(messages) if other == message and index != item.index][:1]
+    ends = enumerate(zip(column_of(trace.events, "msg"), column_of(trace.events, "kind"), strict=True))
+    return [index for index, (other, kind) in ends if other == message and kind != item.first.event.kind][:1]
 
 
 def _truncate(line: str) -> str:

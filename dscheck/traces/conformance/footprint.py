@@ -1,7 +1,6 @@
 """Static independence analysis for the steps of different processes.
 
-Concurrent steps commute if each accesses only its own process and its own ends of channels. Then it suffices to
-validate one interleaving that is consistent with happens-before.
+Concurrent steps commute if each accesses only its own process and its own ends of channels.
 
 A. Mazurkiewicz: Trace theory. LNCS 255, 1987.
 """
@@ -11,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from dscheck.model.domains import Id
 from dscheck.model.effects import Assert, Choose, Count, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Apply, Expression, Invoke, Let, Literal, Read
-from dscheck.model.rewriting import parts_of, rewritten
+from dscheck.model.rewriting import children_of, effects_in, parts_of, rewritten, writes_in
 from dscheck.model.system import Rule, System
 
 # these commute: only decremented, private, and constant, respectively
@@ -22,6 +21,13 @@ def shared_variables(system: System) -> tuple[str, ...]:
     """Return the variables that may make steps of different processes dependent, in declaration order."""
     variables = {name for rule in system.rules for name in _Footprint(system, rule).names()}
     return tuple(variable.name for variable in system.variables if variable.name in variables)
+
+
+def variables_accessed(system: System, rule: Rule) -> frozenset[str]:
+    """Return the variables that a rule may read or write."""
+    operands = (operand for effect in effects_in(rule.body) for operand in children_of(effect))
+    read = variables_read(system, (rule.guard, *(parameter.over for parameter in rule.parameters), *operands))
+    return read | {write.variable for write in writes_in(rule.body)}
 
 
 def variables_read(system: System, expressions: Iterable[Expression]) -> frozenset[str]:

@@ -1,32 +1,49 @@
 """Grouping of events into recorded steps. Equal steps share one `RecordedStep`."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.record import record
 from dscheck.traces.causality.messages import matched_messages
 from dscheck.traces.conformance.candidates import CandidateRules
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
-from dscheck.traces.conformance.step_matcher import StepMatcher
+from dscheck.traces.conformance.message_links import MessageLinks
+from dscheck.traces.conformance.step_matcher import StepMatcher, switch_of
+from dscheck.traces.event import Event
 from dscheck.traces.packed_events import column_of
 
 # The class of an event, and that of its send if it is a delivery.
 _EventKey = tuple[int, int | None]
 
 
-def group_steps(
-    classes: EventClasses, matcher: StepMatcher, chosen: Sequence[int], *, ungrouped: bool
-) -> dict[int, RecordedStep]:
-    """Return the recorded steps by the index of their first event, in file order.
+@record
+class GroupedSteps:
+    """The recorded steps of a trace, each identified by the index of its first event.
+
+    Attributes:
+        groups: the indices of the events of each step.
+        detached: the sends whose `step_of` names no earlier delivery of their node.
+    """
+
+    events: Sequence[Event]
+    steps: Mapping[int, RecordedStep]
+    groups: Mapping[int, Sequence[int]]
+    links: MessageLinks
+    detached: Sequence[int]
+
+
+def group_steps(classes: EventClasses, matcher: StepMatcher, chosen: Sequence[int], *, ungrouped: bool) -> GroupedSteps:
+    """Group events into steps, which keep the order of their first events.
 
     Args:
-        chosen: the indices of the events to validate.
+        chosen: the indices of the events to validate, in program order.
         ungrouped: ignore the fields that tie an event to a step, so that each event is a step.
     """
     class_of = classes.class_of
     send_of = matched_messages(classes.events).send_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
-    groups = {index: [index] for index in chosen} if ungrouped else _groups(classes, chosen, labels)
+    groups, detached = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
     keys: list[_EventKey] = [(event_class, None) for event_class in class_of]
     for delivery, send in zip(send_of.deliveries.tolist(), send_of.sends.tolist(), strict=True):
         keys[delivery] = (class_of[delivery], class_of[send])
@@ -49,17 +66,22 @@ def group_steps(
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
     distinct = {index: replace(step, rules=candidates.of(step)) for index, step in distinct.items()}
-    return dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
+    steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
+    links = MessageLinks(classes.events, chosen, matcher.names.actors, send_of)
+    return GroupedSteps(classes.events, steps, groups, links, detached)
 
 
-def _groups(classes: EventClasses, chosen: Sequence[int], labels: Sequence[object]) -> dict[int, list[int]]:
-    """Return the events of each step by its first event. `labels` has the field `step` of each event."""
+def _groups(
+    classes: EventClasses, chosen: Sequence[int], labels: Sequence[object]
+) -> tuple[dict[int, list[int]], list[int]]:
+    """Return the events of each step by its first event, and the detached sends. `labels` has the field `step`."""
     nodes = column_of(classes.events, "node")
     kinds = column_of(classes.events, "kind")
     messages = column_of(classes.events, "msg")
     causes = classes.other_field("step_of")
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message
+    detached = []
     for index in chosen:
         label = labels[index]
         key: Hashable = index if label is None else (nodes[index], str(label))
@@ -67,16 +89,20 @@ def _groups(classes: EventClasses, chosen: Sequence[int], labels: Sequence[objec
             deliveries[nodes[index], messages[index]] = key
         elif kinds[index] == "send" and causes[index] is not None:
             key = deliveries.get((nodes[index], str(causes[index])), key)
+            if key == index:
+                detached.append(index)
         groups.setdefault(key, []).append(index)
-    return {group[0]: group for group in groups.values()}
+    return {group[0]: group for group in groups.values()}, detached
 
 
 def _recorded_step(
     matcher: StepMatcher, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
 ) -> RecordedStep:
     first, *sends = group
-    observation = first.event.other.get("observes")
-    observes = not sends and observation in (True, "quiet")
+    observation = switch_of(first.event, "observes", "quiet")
+    observes = not sends and bool(observation)
+    if observes:
+        matcher.ignore_all_but_variables(first.event)
     is_lone_send = not sends and first.event.kind == "send" and not is_labelled and not observes
     actor = matcher.names.actors[first.event.node]
     return RecordedStep(actor, index, first, tuple(sends), is_lone_send, observes, observation == "quiet")

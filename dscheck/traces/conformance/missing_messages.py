@@ -8,11 +8,14 @@ from dscheck.model.layout import State
 from dscheck.model.rewriting import effects_in
 from dscheck.semantics.evaluate import elements_of
 from dscheck.traces.conformance.candidates import kinds_sent
-from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep, SentMessage
+from dscheck.traces.conformance.constraints import START, MessagePattern, RecordedStep, SentMessage
 from dscheck.traces.conformance.footprint import variables_read
+from dscheck.traces.conformance.message_tags import Delivery, MessageTags, Tags
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import messages_of
+from dscheck.traces.event_descriptions import counted_with, shortened
 
+OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"
 _MAX_MESSAGES = 3
 _MAX_VALUES = 4
 
@@ -69,6 +72,27 @@ def explain_undeliverable(
     return (head, *(line for *_, line in others[:_MAX_MESSAGES]), *more), tuple(slots)
 
 
+def explain_other_message(
+    matcher: StepMatcher, item: RecordedStep, delivery: Delivery, tags: MessageTags, state: Tags
+) -> str:
+    """Explain that the message with a delivery's id is not the one that would match the rest of the event."""
+    assert item.actor is not None
+    name = shortened(item.first.event.msg)
+    if not delivery.link.tickets:
+        return f"no send has the id {name}, and the messages that match were sent with other ids"
+    found = tags.locate(state, delivery.link)
+    if found is None:
+        return (
+            f"{name} is not in flight to {matcher.system.process_name(*item.actor)}: "
+            "it was sent elsewhere or later, dropped, or already delivered"
+        )
+    sender, content, ahead = found
+    text = f"{name} is {matcher.content_text(content, sender, item.actor)} from {matcher.system.process_name(*sender)}"
+    if ahead:
+        return f"{text}, and {counted_with(ahead, 'message', 'is', 'are')} ahead of it in the FIFO channel"
+    return f"{text}, but only the delivery of another message matches this event"
+
+
 def compare_lone_send(
     matcher: StepMatcher, item: RecordedStep, state: State, mine: tuple[SentMessage, ...]
 ) -> Iterator[tuple[int, int, tuple[str, ...], tuple[int, ...]]]:
@@ -85,15 +109,15 @@ def compare_lone_send(
     if pattern is None or item.actor is None:
         return
     for sent in dict.fromkeys(mine):
-        of_values = list(matcher.values(item.first.after, state))
+        of_values = [*matcher.earlier_values(item.first, sent.origin, state), *matcher.values(item.first.after, state)]
         mismatches = list(matcher.differences(pattern, sent.message, item.actor, sent.receiver, sent.receiver))
         if item.first.rules is not None and sent.rule not in item.first.rules:
             continue
-        rule = matcher.system.rules[sent.rule]
-        differences = "; ".join(map(matcher.difference, (*mismatches, *of_values)))
-        lines = [f"the previous step, `{rule.name}`, sends {matcher.message_text(item.actor, sent)}: {differences}"]
+        name = "on start" if sent.rule == START else matcher.system.rules[sent.rule].name
+        differences = "; ".join(map(matcher.difference, (*mismatches, *of_values))) or OUT_OF_ORDER
+        lines = [f"the previous step, `{name}`, sends {matcher.message_text(item.actor, sent)}: {differences}"]
         slots = tuple(mismatch.place for mismatch in of_values)
-        if mismatches:
+        if mismatches and sent.rule != START:
             slots = tuple(_decisive(matcher, item, sent.rule))
             plain = [slot for slot in slots if not isinstance(matcher.layout.slots[slot][0].domain, List | Map | Bag)]
             context = ", ".join(

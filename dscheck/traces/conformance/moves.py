@@ -4,19 +4,23 @@ Configurations are created once and cache their successors, so a step that recur
 compared with the spec only the first time.
 """
 
-from collections.abc import Iterator
+from collections.abc import Collection, Hashable, Iterator
 from dataclasses import replace
 
 from dscheck.model.layout import State
-from dscheck.semantics.step import Transition
+from dscheck.semantics.step import Transition, initial_notes
 from dscheck.traces.conformance.candidates import ParameterConstraints, choices_at, parameter_constraints
-from dscheck.traces.conformance.constraints import RecordedStep, SentMessage
-from dscheck.traces.conformance.deferred_sends import SendLedger
-from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Actor, Steps
+from dscheck.traces.conformance.constraints import START, EventConstraint, Link, Mismatch, RecordedStep, SentMessage
+from dscheck.traces.conformance.deferred_sends import SendLedger, initial_ledgers
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.message_tags import Delivery, MessageTags, Tags
+from dscheck.traces.conformance.quorum_deliveries import RecordedDeliveries
+from dscheck.traces.conformance.step_matcher import SENT_KINDS, StepMatcher
+from dscheck.traces.conformance.steps import Actor, Steps, process_set
 
+_Sent = tuple[SentMessage, ...]
 # For each process, the messages of its last step that no send event has matched yet.
-Unrecorded = tuple[tuple[Actor, tuple[SentMessage, ...]], ...]
+Unrecorded = tuple[tuple[Actor, _Sent], ...]
 # A successor, and whether a transition leads there, as opposed to an observation or a lone send.
 Move = tuple["Configuration", bool]
 
@@ -27,14 +31,16 @@ class Configuration:
     """A state of the spec with the sent messages that no event has matched yet. Equal ones are the same object.
 
     Attributes:
-        ledger: replaces `unrecorded` when only sends and actions are validated.
+        tags: which messages of the state the recorded sends produced.
+        ledger: replaces `unrecorded` and `tags` when only sends and actions are validated.
     """
 
-    __slots__ = ("ledger", "state", "unrecorded")
+    __slots__ = ("ledger", "state", "tags", "unrecorded")
 
-    def __init__(self, state: State, unrecorded: Unrecorded, ledger: SendLedger | None) -> None:
+    def __init__(self, state: State, unrecorded: Unrecorded, tags: Tags, ledger: SendLedger | None) -> None:
         self.state = state
         self.unrecorded = unrecorded
+        self.tags = tags
         self.ledger = ledger
 
 
@@ -45,21 +51,55 @@ class Moves:
         hidden: the indices of the rules that may fire without an event.
     """
 
-    def __init__(self, steps: Steps, matcher: StepMatcher, hidden: frozenset[int]) -> None:
+    def __init__(self, steps: Steps, matcher: StepMatcher, hidden: frozenset[int], grouped: GroupedSteps) -> None:
         self.steps = steps
         self.matcher = matcher
         self.hidden = hidden
-        self._counted_rules = matcher.receipts.counted_rules()
-        self._configurations: dict[tuple[State, Unrecorded, SendLedger | None], Configuration] = {}
-        self._matches: dict[tuple[Configuration, int, bool], tuple[Move, ...]] = {}
+        self.tags = MessageTags(steps.system, flags_ids=grouped.links.has_unsent)
+        self._follows_ids = grouped.links.constrain
+        self._keeps_origins = any(step.is_lone_send and step.first.before for step in grouped.steps.values())
+        self._receipts = RecordedDeliveries(steps.system, matcher.is_receipt)
+        self._receipts.read(grouped.steps.items(), hidden, () if steps.queued_quorums else grouped.links.linked)
+        self._counted_rules = self._receipts.counted_rules()
+        self._configurations: dict[Hashable, Configuration] = {}
+        self._matches: dict[Hashable, tuple[Move, ...]] = {}
         self._hidden_transitions: dict[State, list[tuple[Actor, Transition]]] = {}
         self._parameters: dict[tuple[int, int], ParameterConstraints] = {}  # by step and rule
 
-    def configuration(
-        self, state: State, unrecorded: Unrecorded = (), ledger: SendLedger | None = None
+    def _configuration(
+        self, state: State, unrecorded: Unrecorded = (), tags: Tags = (), ledger: SendLedger | None = None
     ) -> Configuration:
-        """Return the one configuration with these parts."""
-        return self._configurations.setdefault((state, unrecorded, ledger), Configuration(state, unrecorded, ledger))
+        parts = (state, unrecorded, tags, ledger)
+        return self._configurations.setdefault(parts, Configuration(*parts))
+
+    # Initial configurations
+
+    def initial(self, states: list[State], senders: Collection[Actor]) -> list[Configuration]:
+        """Return the initial configurations. The first events of `senders` may record what `on start` sent."""
+        found = dict.fromkeys(states, False)
+        configurations = []
+        for state, notes in initial_notes(self.steps.system) if senders else ():
+            if state not in found or not notes:
+                continue
+            found[state] = True
+            start = Transition(START, (), state, notes=notes)
+            (tags,) = self.tags.after_step((), None, start, None, marks=self._follows_ids)
+            ends = [(process_set(one.note.sender.domain), one.sender) for one in notes if one.note.kind in SENT_KINDS]
+            sent = list(zip(ends, self.matcher.sent(start), strict=True))
+            unrecorded: Unrecorded = ()
+            for actor in dict.fromkeys(ends):
+                if actor in senders:
+                    unrecorded = _with(unrecorded, actor, tuple(one for sender, one in sent if sender == actor))
+                else:
+                    tags = self.tags.unmarked(tags, actor)
+            configurations.append(self._configuration(state, unrecorded, tags))
+        return configurations + [self._configuration(state) for state, is_done in found.items() if not is_done]
+
+    def initial_with_ledgers(self, states: list[State]) -> list[Configuration]:
+        """Return the initial configurations for validation by sends and actions alone."""
+        allowed = set(states)
+        ledgers = initial_ledgers(self.steps.system)
+        return [self._configuration(state, ledger=ledger) for state, ledger in ledgers if state in allowed]
 
     # Recorded steps
 
@@ -67,7 +107,7 @@ class Moves:
         """Return the moves that match a recorded step, which occurs at position `index` of the trace."""
         if self._counted_rules and not self._counted_rules.isdisjoint(item.rules):
             return tuple(self._matching(source, replace(item, index=index)))
-        key = (source, item.index, item.precedes_lone_send)
+        key = (source, item.index, item.precedes_lone_send, item.links)
         moves = self._matches.get(key)
         if moves is None:
             moves = self._matches[key] = tuple(self._matching(source, item))
@@ -83,45 +123,90 @@ class Moves:
         if source.ledger is not None:
             yield from self._matching_deferred(item, state, source.ledger)
             return
-        others = tuple(entry for entry in source.unrecorded if entry[0] != item.actor)
         if item.is_lone_send:
-            mine = dict(source.unrecorded).get(item.actor, ())
-            if mine and not any(self.matcher.values(item.first.after, state)):
-                for sent in dict.fromkeys(mine):
-                    if self.matcher.is_sent(item.first, item.actor, sent):
-                        yield self.configuration(state, _with(item, others, _without(mine, sent))), False
-        for step in self._possible(item, state):
+            yield from self._matching_last_step(source, item)
+        others, tags = self._without_last_step(source, item.actor)
+        for arrival, step in self._possible(item, state):
             if step.successor is None or not self.matcher.accepts(item, state, step):
                 continue
-            for left in self._unrecorded(item, self.matcher.sent(step)) if item.precedes_lone_send else ((),):
-                yield self.configuration(step.successor, _with(item, others, left)), True
+            for after in self._tags_after(item, tags, state, arrival, step):
+                if self.missing_quorum(item, state, step, after) is None:
+                    for left, named in self._after_sends(item, state, step, after):
+                        yield self._successor(item, step.successor, others, left, named), True
+
+    def _matching_last_step(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
+        """Yield the moves in which a lone send records a message of the previous step of its process."""
+        state = source.state
+        mine = dict(source.unrecorded).get(item.actor, ())
+        if not mine or any(self.matcher.values(item.first.after, state)):
+            return
+        if self.matcher.earlier_values(item.first, mine[0].origin, state):
+            return
+        others = tuple(entry for entry in source.unrecorded if entry[0] != item.actor)
+        for left, tags in self._after_send(item, item.first, item.links[0] if item.links else None, mine, source.tags):
+            yield self._successor(item, state, others, left, tags), False
+
+    def _without_last_step(self, source: Configuration, actor: Actor) -> tuple[Unrecorded, Tags]:
+        """Give up the unmatched messages of a process that takes another step. They stay in flight without an id."""
+        others = tuple(entry for entry in source.unrecorded if entry[0] != actor)
+        if len(others) == len(source.unrecorded):
+            return others, source.tags
+        return others, self.tags.unmarked(source.tags, actor)
+
+    def _successor(
+        self, item: RecordedStep, state: State, others: Unrecorded, left: _Sent, tags: Tags
+    ) -> Configuration:
+        """Return the configuration after a step, which keeps unmatched messages if a lone send may match them."""
+        if left and item.precedes_lone_send:
+            return self._configuration(state, _with(others, item.actor, left), tags)
+        return self._configuration(state, others, self.tags.unmarked(tags, item.actor) if left and tags else tags)
+
+    def _tags_after(
+        self, item: RecordedStep, tags: Tags, state: State, arrival: Transition | None, step: Transition
+    ) -> list[Tags]:
+        if not self._follows_ids:
+            return [tags]
+        delivery = delivery_of(item)
+        marks = self._pairs_sends(item)
+        if arrival is None:
+            return self.tags.after_step(tags, state, step, delivery, marks=marks)
+        return [
+            after
+            for between in self.tags.after_step(tags, state, arrival, delivery, marks=False)
+            for after in self.tags.after_step(between, arrival.successor, step, None, marks=marks)
+        ]
+
+    def missing_quorum(self, item: RecordedStep, state: State, step: Transition, tags: Tags) -> Mismatch | None:
+        """Return the mismatch if a step counts messages that were not delivered. `tags` are those after the step."""
+        if step.rule not in self._counted_rules:
+            return None
+        return self._receipts.mismatch(item, state, step, self.tags.delivered(tags, item.actor))
 
     def _matching_deferred(self, item: RecordedStep, state: State, ledger: SendLedger) -> Iterator[Move]:
         """Yield the moves that match an action or a send, which may belong to any earlier step of its process."""
         if item.is_lone_send and not any(self.matcher.values((*item.first.before, *item.first.after), state)):
             for updated in ledger.after_send(self.matcher, item):
-                yield self.configuration(state, ledger=updated), False
-        for step in self._possible(item, state):
+                yield self._configuration(state, ledger=updated), False
+        for _, step in self._possible(item, state):
             if step.successor is None or not self.matcher.accepts(item, state, step):
                 continue
             if (after := ledger.after_step(self.steps, state, step)) is None:
                 continue
             for updated in after.after_send(self.matcher, item) if item.is_lone_send else (after,):
-                yield self.configuration(step.successor, ledger=updated), True
+                yield self._configuration(step.successor, ledger=updated), True
 
-    def _possible(self, item: RecordedStep, state: State) -> Iterator[Transition]:
-        """Yield the candidate transitions for a recorded step."""
+    def _possible(self, item: RecordedStep, state: State) -> Iterator[tuple[Transition | None, Transition]]:
+        """Yield the candidate transitions for a recorded step, each with the delivery that precedes it, if any."""
         if any(self.matcher.values(item.first.before, state)):
             return
         rules = self.steps.system.rules
-        if item.first.event.kind != "recv" or not self.steps.queued_quorums:
-            yield from self._of_rules(item, item.rules, state)
-            return
-        for step in self._of_rules(item, item.rules - self.steps.queued_quorums, state):
-            yield step
+        quorums = item.rules & self.steps.queued_quorums if item.first.event.kind == "recv" else frozenset()
+        for step in self._of_rules(item, item.rules - quorums, state):
+            yield None, step
             # One event may record both a delivery and the quorum handler that it enables.
-            if rules[step.rule].kind == "arrival" and step.successor is not None and self.matcher.receives(item, step):
-                yield from self._of_rules(item, item.rules & self.steps.queued_quorums, step.successor)
+            is_arrival = quorums and rules[step.rule].kind == "arrival"
+            if is_arrival and step.successor is not None and self.matcher.receives(item, step):
+                yield from ((step, handler) for handler in self._of_rules(item, quorums, step.successor))
 
     def _of_rules(self, item: RecordedStep, rules: frozenset[int], state: State) -> Iterator[Transition]:
         for rule in sorted(rules):
@@ -130,18 +215,62 @@ class Moves:
                 self._parameters[key] = parameter_constraints(self.matcher, item, self.steps.system.rules[rule])
             yield from self.steps.of_rule(rule, state, choices_at(self.matcher, item, self._parameters[key], state))
 
-    def _unrecorded(self, item: RecordedStep, sent: tuple[SentMessage, ...]) -> Iterator[tuple[SentMessage, ...]]:
-        """Yield the messages that remain unmatched, once for each way of matching the recorded sends."""
-        left = {sent}
-        for constraint in (item.first, *item.sends):
-            if constraint.event.kind == "send":
-                left = {
-                    _without(remaining, one)
-                    for remaining in left
-                    for one in remaining
-                    if self.matcher.is_sent(constraint, item.actor, one)
-                } or left
-        yield from left if len(left) == 1 else sorted(left, key=str)
+    # Send events
+
+    @staticmethod
+    def _pairs_sends(item: RecordedStep) -> bool:
+        """Return whether it matters later which message of its transition each send event of a step records."""
+        return item.precedes_lone_send or any(item.links[item.first.event.kind != "send" :])
+
+    def _after_sends(
+        self, item: RecordedStep, state: State, step: Transition, tags: Tags
+    ) -> Collection[tuple[_Sent, Tags]]:
+        """Return the unmatched messages and the tags, once for each way of matching the recorded sends."""
+        if not self._pairs_sends(item):
+            return [((), tags)]
+        ways = {(self.matcher.sent(step, state if self._keeps_origins else None), tags): None}
+        for at, event in enumerate((item.first, *item.sends)):
+            if event.event.kind == "send":
+                link = item.links[at] if item.links else None
+                ways = dict.fromkeys(after for way in ways for after in self._after_send(item, event, link, *way))
+        return ways
+
+    def _after_send(
+        self, item: RecordedStep, event: EventConstraint, link: Link | None, sent: _Sent, tags: Tags
+    ) -> Iterator[tuple[_Sent, Tags]]:
+        """Yield the unmatched messages and the tags, once for each choice of what a send event records."""
+        assert item.actor is not None
+        assert event.message is not None
+        matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one)]
+        receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
+        matching = [one for one in matching if one.receiver in receivers] or matching
+        for at, one in enumerate(matching):
+            # Equal messages are matched in order. Only their positions in a FIFO channel can tell them apart.
+            skipped = [
+                other for other in matching[:at] if other.message == one.message and other.receiver == one.receiver
+            ]
+            if skipped and not (self._follows_ids and self.tags.is_fifo):
+                continue
+            for recorded in self._multicasts(one, matching, link) if len(receivers) > 1 else ([one],):
+                named = self.tags.named(tags, item.actor, skipped, None) if skipped else tags
+                if named and (named := self.tags.named(named, item.actor, recorded, link)) is None:
+                    continue
+                gone = {other.number for other in (*skipped, *recorded)}
+                yield tuple([other for other in sent if other.number not in gone]), named or ()
+
+    def _multicasts(
+        self, message: SentMessage, matching: list[SentMessage], link: Link | None
+    ) -> Iterator[list[SentMessage]]:
+        """Yield the messages that a send without a peer may record if several nodes receive its id."""
+        assert link is not None
+        declared = sum(not name.startswith(("@", "·")) for name, _ in self.matcher.kinds[message.message[0]].fields)
+        copies = {message.receiver: message}
+        for other in matching:
+            if other.message[: 1 + declared] == message.message[: 1 + declared]:
+                copies.setdefault(other.receiver, other)
+        yield list(copies.values())
+        if len(copies) > 1 and any(isinstance(ticket, str) for _, ticket in link.tickets):
+            yield [message]  # Other sends with the same id may record the copies.
 
     # Hidden steps
 
@@ -160,10 +289,11 @@ class Moves:
             if step.successor is None or step.successor == state:
                 continue
             if source.ledger is None:
-                left = tuple(entry for entry in source.unrecorded if entry[0] != actor)
-                yield self.configuration(step.successor, left)
+                others, tags = self._without_last_step(source, actor)
+                for after in self.tags.after_step(tags, state, step, None, marks=False):
+                    yield self._configuration(step.successor, others, after)
             elif (ledger := source.ledger.after_step(self.steps, state, step)) is not None:
-                yield self.configuration(step.successor, ledger=ledger)
+                yield self._configuration(step.successor, ledger=ledger)
 
     def _hidden_in(self, state: State) -> list[tuple[Actor, Transition]]:
         if not self.hidden:
@@ -177,13 +307,11 @@ class Moves:
         return self._hidden_transitions[state]
 
 
-def _with(item: RecordedStep, others: Unrecorded, mine: tuple[SentMessage, ...]) -> Unrecorded:
-    """Add the unmatched messages of a step to those of other processes, if a lone send could still match them."""
-    if not mine or not item.precedes_lone_send:
-        return others
-    return tuple(sorted((*others, (item.actor, mine)), key=lambda entry: str(entry[0])))
+def delivery_of(item: RecordedStep) -> Delivery | None:
+    """Return what the id of a recorded delivery says, or None if the step is not a delivery with an id."""
+    link = item.links[0] if item.links and item.first.event.kind == "recv" else None
+    return None if link is None or item.first.message is None else Delivery(link, item.first.message.peer)
 
 
-def _without(sent: tuple[SentMessage, ...], one: SentMessage) -> tuple[SentMessage, ...]:
-    at = sent.index(one)
-    return (*sent[:at], *sent[at + 1 :])
+def _with(others: Unrecorded, actor: Actor, mine: _Sent) -> Unrecorded:
+    return tuple(sorted((*others, (actor, mine)), key=lambda entry: str(entry[0])))

@@ -39,9 +39,18 @@ class Properties:
         conditions = tuple(declared.condition for declared in self._asked)
         self._stepper = None if make is None else make(replace(system, rules=()), Formulas(steps=conditions))
         slots = layout_of(system).slots
+        variables = [variables_read(system, (condition,)) for condition in conditions]
         self._read = tuple(
             _slot_getter([slot for slot, (variable, _) in enumerate(slots) if variable.name in names])
-            for names in (variables_read(system, (condition,)) for condition in conditions)
+            for names in variables
+        )
+        self.count = len(self._asked)
+        # The variables whose changes can affect a verdict. A step property can fail even on a step without changes.
+        has_step_property = any(declared.kind == "step" for declared in self._asked)
+        self.watched = (
+            frozenset(variable.name for variable in system.variables)
+            if has_step_property
+            else frozenset[str]().union(*variables)
         )
 
     def violation(self, before: State | None, after: State) -> PropertyViolation | None:

@@ -5,7 +5,7 @@ A node may count its own message without a delivery.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
@@ -29,11 +29,12 @@ class RecordedDeliveries:
         self._receipts: dict[Actor, list[tuple[int, MessagePattern]]] = {}
         self._places: dict[int, int] = {}
 
-    def read(self, items: Iterable[tuple[int, RecordedStep]], hidden: frozenset[int]) -> None:
+    def read(self, items: Iterable[tuple[int, RecordedStep]], hidden: frozenset[int], linked: Collection[int]) -> None:
         """Collect the deliveries among the steps. Hidden rules are exempt.
 
         Args:
             items: the steps in program order, each with its position in the trace.
+            linked: the deliveries that `message_tags` keeps track of, because their id says which message they are.
         """
         rules = self._system.rules
         quorums = {at for at, rule in enumerate(rules) if rule.kind == "quorum"} - hidden
@@ -50,6 +51,8 @@ class RecordedDeliveries:
                 self._counted |= {
                     (rules[at].process, rules[at].about) for at in quorums & item.rules if rules[at].about in kinds
                 }
+            if index in linked:
+                continue
             copies[key := repr((item.actor, pattern))] += 1
             # further copies add no sender
             if copies[key] <= (1 if pattern.peer else max(self._system.processes.values())):
@@ -63,8 +66,14 @@ class RecordedDeliveries:
             if rule.kind == "quorum" and (rule.process, rule.about) in self._counted
         )
 
-    def mismatch(self, item: RecordedStep, before: State, step: Transition) -> Mismatch | None:
-        """Return the mismatch if a quorum handler fires with too few recorded deliveries, and None otherwise."""
+    def mismatch(
+        self, item: RecordedStep, before: State, step: Transition, delivered: Collection[tuple[Process, Value]]
+    ) -> Mismatch | None:
+        """Return the mismatch if a quorum handler fires with too few recorded deliveries, and None otherwise.
+
+        Args:
+            delivered: the senders and contents of the linked deliveries so far.
+        """
         rule = self._system.rules[step.rule]
         actor = item.actor
         if rule.kind != "quorum" or actor is None or (rule.process, rule.about) not in self._counted:
@@ -76,10 +85,11 @@ class RecordedDeliveries:
         def fits(sender: Process, receipt: MessagePattern) -> bool:
             return self._is_message(receipt, heard[sender], sender, actor)
 
-        senders = [entry for entry in heard if entry != actor]
+        certain = [sender for sender, message in heard.items() if sender == actor or (sender, message) in delivered]
+        senders = [sender for sender in heard if sender not in certain]
         while (unpaired := first_unpaired(senders, receipts, fits)) is not None:
             del senders[unpaired]
-        senders += [actor] if actor in heard else []
+        senders += certain
         scope = scope_of(self._system, before, layout=self._layout).bind("self", actor[1])
         needed = len(heard) if rule.threshold is None else evaluate(rule.threshold, scope)
         if len(senders) >= needed:

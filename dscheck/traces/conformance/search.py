@@ -16,10 +16,10 @@ from itertools import count
 
 from dscheck.model.layout import State
 from dscheck.record import mutable, record
-from dscheck.traces.conformance.deferred_sends import initial_ledgers
 from dscheck.traces.conformance.moves import Configuration, Moves, Unrecorded
 from dscheck.traces.conformance.properties import Properties, PropertyViolation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
+from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.long_runs import report_progress
 
 _STATES_BETWEEN_REPORTS = 10_000
@@ -149,11 +149,14 @@ class Search:
         return SearchResult(length - rest, by_rest[rest], max(map(len, by_rest.values())))
 
     def _roots(self, initial: list[State]) -> list[Configuration]:
-        if not self.sends_only:
-            return [self.moves.configuration(state) for state in initial]
-        allowed = set(initial)
-        ledgers = initial_ledgers(self.moves.steps.system)
-        return [self.moves.configuration(state, ledger=ledger) for state, ledger in ledgers if state in allowed]
+        if self.sends_only:
+            return self.moves.initial_with_ledgers(initial)
+        firsts: dict[Actor, bool] = {}
+        for lane in self.step_order.lanes:
+            for step in {id(step): step for step in lane.steps}.values():
+                if not step.observes:
+                    firsts.setdefault(step.actor, step.is_lone_send)
+        return self.moves.initial(initial, {actor for actor, is_lone_send in firsts.items() if is_lone_send})
 
     def _violation(self, before: Configuration | None, after: Configuration) -> PropertyViolation | None:
         return self.properties.violation(None if before is None else before.state, after.state)

@@ -5,6 +5,7 @@ without that field is either a step of its own or a message of the node's previo
 """
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cache, partial
 from typing import Any
 
@@ -13,6 +14,7 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.semantics.step import Transition
+from dscheck.spelling import hint
 from dscheck.traces.conformance.constraints import (
     EventConstraint,
     MessagePattern,
@@ -21,9 +23,8 @@ from dscheck.traces.conformance.constraints import (
     RecordedStep,
     SentMessage,
 )
-from dscheck.traces.conformance.event_classes import fingerprint
-from dscheck.traces.conformance.name_matching import Naming, messages_named, rules_named, without_module
-from dscheck.traces.conformance.quorum_deliveries import RecordedDeliveries
+from dscheck.traces.conformance.event_classes import fingerprint, flat_value
+from dscheck.traces.conformance.name_matching import Naming, UnknownName, messages_named, rules_named, without_module
 from dscheck.traces.conformance.steps import Actor, Process, messages_between, process_set
 from dscheck.traces.event import EVERYWHERE, Event
 from dscheck.traces.recorded_values import SCALAR_TYPES, text_of
@@ -36,8 +37,15 @@ RECEIVED_KINDS = {"received", "discarded", "heard"}
 class StepMatcher:
     """Translates events to constraints, and checks the transitions of one system against them."""
 
-    def __init__(self, system: System, names: Naming, words: Mapping[str, str]) -> None:
-        """Index the names of a system. `words` maps names in the trace to actions and messages of the spec."""
+    def __init__(self, system: System, names: Naming, words: Mapping[str, str], flat_names: Sequence[str] = ()) -> None:
+        """Index the names of a system.
+
+        Args:
+            words: maps names in the trace to actions and messages of the spec.
+            flat_names: fields outside `vars` and `args` to compare as the variables or arguments of these names.
+        """
+        self._flat_names = flat_names
+        self.flat_fields: dict[str, None] = {}  # those that were compared, as `vars.x` or `args.x`
         self.system = system
         self.names = names
         self.recorded = TypedValues(names, system.singletons)
@@ -61,7 +69,6 @@ class StepMatcher:
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
         self.ignored: dict[str, None] = {}
-        self.receipts = RecordedDeliveries(system, self._is_receipt)
 
     # Constraints of events
 
@@ -70,18 +77,25 @@ class StepMatcher:
 
         Args:
             known: the event at the other end of its message, which supplies fields that this one omits.
+
+        Raises:
+            UnknownName: the spec has no message of the recorded name, or `torn` has an invalid value.
         """
         actor = self.names.actors[event.node]
         name = self._word(event.action)
         rules: frozenset[int] | None = None
         message: MessagePattern | None = None
-        arguments: Mapping[str, Any] = event.arguments
         kinds: frozenset[str] | None = None
         if name:
             rules = self._rules_named(name)
             if event.kind in ("send", "recv") and name not in self._rule_names:
                 kinds = self._messages_named(name) or None
                 rules = None if kinds else rules
+        if event.kind in ("send", "recv"):
+            kinds = self._kinds(event, kinds, known)
+        if self._flat_names:
+            event = self._with_flat_fields(event, rules, kinds)
+        arguments = event.arguments
         if event.kind in ("send", "recv"):
             message = self._message(event, kinds, known)
             arguments = {}
@@ -94,21 +108,72 @@ class StepMatcher:
             arguments,
             tuple(self._values(actor, event.variables)),
             tuple(self._values(actor, event.before)),
-            bool(event.other.get("torn")),
+            bool(switch_of(event, "torn")),
         )
 
     def _word(self, name: str | None) -> str:
         return "" if name is None else self._words.get(name, without_module(name))
 
-    def _message(self, event: Event, kinds: frozenset[str] | None, known: Event | None) -> MessagePattern:
-        names = [event.other.get("message")]
+    def _kinds(self, event: Event, of_action: frozenset[str] | None, known: Event | None) -> frozenset[str] | None:
+        """Return the message kinds that both `action` and `message` allow, or else those that the send names."""
+        kinds = of_action
+        name = event.other.get("message")
+        if name not in (None, ""):
+            named = self._messages_named(self._word(str(name)))
+            if named:
+                kinds = named if kinds is None else kinds & named
+            elif not isinstance(name, str | int) or " " in str(name).strip():
+                self._ignore("`message` where it is text and not a name")
+            else:
+                advice = hint(str(name), self.kinds, f"it has {', '.join(self.kinds) or 'none'}")
+                problem = f"the spec has no message called `{name}`; {advice}"
+                raise UnknownName(f"{event.place}: {problem}\nTranslate the name with --word {name}=MESSAGE.")
         if known is not None:
-            names.append(known.other.get("message"))
-            names.append(None if self._word(known.action) in self._rule_names else known.action)
-        for name in names:
-            if kinds is None and isinstance(name, str) and name:
-                kinds = self._messages_named(self._word(name)) or None
-        fields = {**(known.arguments if known else {}), **event.arguments}
+            action = None if self._word(known.action) in self._rule_names else known.action
+            for name in (known.other.get("message"), action):
+                if kinds is None and isinstance(name, str) and name:
+                    kinds = self._messages_named(self._word(name)) or None
+        return kinds
+
+    def _with_flat_fields(self, event: Event, rules: frozenset[int] | None, kinds: frozenset[str] | None) -> Event:
+        """Move the fields that are named like a variable or an argument of the event into `vars` and `args`."""
+        if event.kind == "internal":
+            declared = {one.name for at in rules or () for one in self.system.rules[at].parameters if one.shown}
+        else:
+            declared = {name for kind in kinds or self.kinds for name, _ in self.kinds[kind].fields}
+        arguments = dict(event.arguments)
+        variables = dict(event.variables)
+        for name in self._flat_names:
+            value = flat_value(event, name)
+            if value is None or name in variables or name in event.before:
+                continue
+            slot = self._slot(self.names.actors[event.node], name)
+            is_state = slot is not None and name in ("role", "term")  # These describe the node, not its message.
+            if name in declared and not is_state:
+                if name not in arguments:
+                    arguments[name] = value
+                    self.flat_fields[f"args.{name}"] = None
+            elif slot is not None:
+                is_word = name == "role" and not self.recorded.values(value, self.layout.slots[slot][0].domain)
+                variables[name] = str(value).lower() if is_word else value  # Roles are not case-sensitive.
+                self.flat_fields[f"vars.{name}"] = None
+        return replace(event, arguments=arguments, variables=variables)
+
+    def ignore_all_but_variables(self, event: Event) -> None:
+        """Report the fields of an observation that describe a step."""
+        if event.action is not None:
+            self._ignore(f"the action `{event.action}` of an observation")
+        if event.kind != "internal":
+            self._ignore("the message of an observation")
+        for name in event.arguments:
+            self._ignore(f"the argument `{name}` of an observation")
+
+    def _message(self, event: Event, kinds: frozenset[str] | None, known: Event | None) -> MessagePattern:
+        # The other arguments of a send are choices of the sender, which say nothing about the delivery.
+        declared = {name for kind in kinds or () for name, _ in self.kinds[kind].fields}
+        of_send = {} if known is None else known.arguments
+        fields = {name: value for name, value in of_send.items() if name in declared or name.isdecimal()}
+        fields.update(event.arguments)
         for field in list(fields):
             if not field.isdecimal() and field not in self._fields and not self._is_binding(field):
                 self._ignore(f"`{field}`, which is not a message field of the spec")
@@ -199,10 +264,9 @@ class StepMatcher:
             kinds = RECEIVED_KINDS if constraint.event.kind == "recv" else SENT_KINDS
             yield from self._message_mismatches(constraint, step, kinds)
         yield from self._argument_mismatches(constraint, step)
-        if too_few := self.receipts.mismatch(item, before, step):
-            yield too_few
         yield from self.values(constraint.after, step.successor)
         for send in item.sends:
+            yield from self.earlier_values(send, before, step.successor)
             yield from self.values(send.after, step.successor)
             if send.event.kind != "send":
                 yield Mismatch("the step", f"{send.recorded_name()} after another event of it", "recorded by one event")
@@ -220,13 +284,22 @@ class StepMatcher:
         """Return whether a transition matches the recorded step."""
         return next(self.mismatches(item, before, step), None) is None
 
-    def sent(self, step: Transition) -> tuple[SentMessage, ...]:
-        """Return the messages that a transition sent, with their receivers."""
+    def sent(self, step: Transition, origin: State | None = None) -> tuple[SentMessage, ...]:
+        """Return the messages that a transition from the state `origin` sent, with their receivers."""
+        transfers = [transfer for transfer in step.notes if transfer.note.kind in SENT_KINDS]
         return tuple(
-            SentMessage(step.rule, transfer.message, (process_set(transfer.note.receiver.domain), transfer.receiver))
-            for transfer in step.notes
-            if transfer.note.kind in SENT_KINDS
+            SentMessage(step.rule, one.message, (process_set(one.note.receiver.domain), one.receiver), number, origin)
+            for number, one in enumerate(transfers)
         )
+
+    def earlier_values(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
+        """Compare `vars_before` of a send that does not begin its step.
+
+        They may have been read before the step, in the state `origin`, or just before the event, in `state`.
+        """
+        if not send.before or not any(self.values(send.before, state)):
+            return []
+        return list(self.values(send.before, state if origin is None else origin))
 
     def is_sent(self, constraint: EventConstraint, sender: Actor, sent: SentMessage) -> bool:
         """Return whether a send event matches a sent message."""
@@ -262,7 +335,7 @@ class StepMatcher:
                 return False
         return True
 
-    def _is_receipt(self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process) -> bool:
+    def is_receipt(self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process) -> bool:
         """Match a delivered message, ignoring recorded names that are choices of the handler and not fields."""
         names = {name for name, _ in self.kinds[message[0]].fields}
         fields = {name: value for name, value in pattern.fields.items() if name in names or name.isdecimal()}
@@ -282,6 +355,12 @@ class StepMatcher:
         assert sender is not None
         text = self.shown(sent.message, self._messages[sender[0], sent.receiver[0]])
         return f"{text} to {self.system.process_name(*sent.receiver)}"
+
+    def content_text(self, content: Value, sender: Process, receiver: Process) -> str:
+        """Format the declared fields of a message, which may lack the others: `Request(3)`."""
+        fields = zip(self._messages[sender[0], receiver[0]].kind(content[0]).fields, content[1:], strict=False)
+        values = ", ".join(self.shown(value, of) for (name, of), value in fields if not name.startswith(("@", "·")))
+        return f"{content[0]}({values})" if values else str(content[0])
 
     def shown(self, value: Value, domain: Domain) -> str:
         """Format a value in the syntax of specs."""
@@ -353,7 +432,7 @@ class StepMatcher:
             value = f"{len(value)} long" if by_length else self.shown(value, mismatch.domain)
             recorded = _text(recorded)
         elif isinstance(recorded, frozenset):
-            recorded = " or ".join(sorted(recorded))
+            recorded = " or ".join(sorted(recorded)) or "one name in `action` and another in `message`"
         return f"{mismatch.what} is {value}, where {recorded} is recorded"
 
     def _argument_mismatches(self, constraint: EventConstraint, step: Transition) -> Iterator[Mismatch]:
@@ -393,6 +472,23 @@ class StepMatcher:
         if message.peer is None:
             return text
         return f"{text} {'from' if constraint.event.kind == 'recv' else 'to'} {self.system.process_name(*message.peer)}"
+
+
+def switch_of(event: Event, name: str, *words: str) -> bool | str:
+    """Return a field that is Boolean or one of some words. A text log has `true` and `false` as strings.
+
+    Raises:
+        UnknownName: it has another value.
+    """
+    value = event.other.get(name) or False
+    text = str(value).lower()
+    if text in words:
+        return text
+    if text not in ("true", "1", "false", "0"):
+        allowed = ("true", "false", *words)
+        advice = hint(text, allowed, f"its values are {', '.join(allowed)}")
+        raise UnknownName(f"{event.place}: `{name}` cannot be `{_text(value)}`; {advice}")
+    return text in ("true", "1")
 
 
 def _failure(step: Transition) -> str:

@@ -1,22 +1,20 @@
-"""The partial order in which the search matches the recorded steps.
+"""The recorded steps in the known order of their first events, as the search reads them."""
 
-If concurrent steps commute, one linear extension of happens-before suffices (A. Mazurkiewicz: Trace theory. LNCS
-255, 1987).
-"""
-
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
-from operator import ge
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from dataclasses import field, replace
+from operator import ge, itemgetter
 
 from dscheck.record import record
 from dscheck.traces.arrays import np
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
-from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.event import Event, Trace
-from dscheck.traces.packed_events import sequence_numbers
+from dscheck.traces.causality.known_order import KnownOrder
+from dscheck.traces.conformance.constraints import Link, RecordedStep
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.event import Event
 
 # The number of matched steps in each lane.
 Cut = tuple[int, ...]
+# A step, its position in the trace, and the cut after it.
+_Following = tuple[RecordedStep, int, Cut]
 
 
 @record
@@ -40,15 +38,15 @@ class StepOrder:
 
     Attributes:
         events: all events of the trace.
-        lanes: a single lane for a total order, or one per node.
-        note: a remark about the order for the report, or empty.
-        chosen: the single lane is one of several equivalent interleavings.
+        lanes: a single lane for one interleaving, or one per node.
+        ranks: the position of each step in the linear extension of the known order. Empty for a single lane.
+        eager: the steps that may be matched before all others; see `independence`.
     """
 
     events: Sequence[Event]
     lanes: tuple[Lane, ...]
-    note: str = ""
-    chosen: bool = False
+    ranks: Mapping[int, int] = field(default_factory=dict)
+    eager: Collection[int] = ()
 
     @property
     def start(self) -> Cut:
@@ -60,25 +58,35 @@ class StepOrder:
         """The number of recorded steps."""
         return sum(len(lane.steps) for lane in self.lanes)
 
-    def following(self, cut: Cut) -> Iterator[tuple[RecordedStep, int, Cut]]:
-        """Yield each step that may follow an incomplete cut, with its position in the trace and the cut after it."""
+    def following(self, cut: Cut) -> Sequence[_Following]:
+        """Return the steps to try after an incomplete cut. They are in file order, which is often the true one."""
         if len(cut) == 1:
             lane = self.lanes[0]
-            yield lane.steps[cut[0]], lane.indices[cut[0]], (cut[0] + 1,)
-            return
+            return ((lane.steps[cut[0]], lane.indices[cut[0]], (cut[0] + 1,)),)
+        enabled = sorted(self._enabled(cut), key=itemgetter(1))
+        eager = [entry for entry in enabled if entry[1] in self.eager]
+        return (min(eager, key=self._rank),) if eager else enabled
+
+    def _enabled(self, cut: Cut) -> Iterator[_Following]:
         for number, lane in enumerate(self.lanes):
             at = cut[number]
             if at < len(lane.steps) and all(map(ge, cut, lane.needs[at])):
                 yield lane.steps[at], lane.indices[at], (*cut[:number], at + 1, *cut[number + 1 :])
 
+    def _rank(self, entry: _Following) -> int:
+        return self.ranks.get(entry[1], 0)
+
     def located(self, step: RecordedStep, index: int) -> RecordedStep:
         """Return one occurrence of a step, with its own index and first event."""
         return replace(step, index=index, first=replace(step.first, event=self.events[index]))
 
-    def step_after(self, cut: Cut) -> RecordedStep:
-        """Return the first of the steps that may follow an incomplete cut."""
-        step, index, _ = next(self.following(cut))
-        return self.located(step, index)
+    def first_after(self, cuts: Collection[Cut]) -> tuple[RecordedStep, Cut]:
+        """Return the earliest step that may follow one of some incomplete cuts, and that cut."""
+        entry, cut = min(
+            ((entry, cut) for cut in sorted(cuts) for entry in self.following(cut)),
+            key=lambda pair: self._rank(pair[0]),
+        )
+        return self.located(*entry[:2]), cut
 
     def between(self, before: Cut, after: Cut) -> RecordedStep | None:
         """Return the step between two consecutive cuts, or None if they are equal."""
@@ -88,67 +96,61 @@ class StepOrder:
         return None
 
 
-def order_steps(
-    trace: Trace, steps: Mapping[int, RecordedStep], shared: tuple[str, ...], *, every: bool = False
-) -> StepOrder | NoOrder:
-    """Order the recorded steps.
+def one_interleaving(grouped: GroupedSteps, order: KnownOrder | None) -> StepOrder:
+    """Put the steps in the linear extension of an order, or leave them as they are if there is none."""
+    indices = list(grouped.steps) if order is None else _linear(grouped, order)
+    links = grouped.links.of_steps(indices, grouped.groups, lambda _first, _second: True)
+    return StepOrder(grouped.events, (_lane(grouped.steps, indices, links),))
 
-    Args:
-        steps: the result of `group_steps`.
-        shared: the variables that make concurrent steps dependent; see `footprint`.
-        every: keep all interleavings, even if concurrent steps commute.
+
+def all_interleavings(grouped: GroupedSteps, order: KnownOrder) -> StepOrder:
+    """Put the steps in one lane per node.
+
+    Raises:
+        TableTooLarge: the order does not fit in memory.
     """
-    indices = list(steps)
-    if trace.header.order == "total" or len({step.first.event.node for step in steps.values()}) <= 1:
-        return StepOrder(trace.events, (_lane(steps, indices),))
-    # The causality check validates the clocks. Here they only need to yield an order.
-    order = happens_before(replace(trace, header=replace(trace.header, gaps=True)))
-    if isinstance(order, NoOrder):
-        return order
-    nothing_known = order.basis == "program order"
-    if not shared and not nothing_known and not every:
-        if trace.header.order != "causal":
-            indices.sort(key=order.heights().tolist().__getitem__)
-        return StepOrder(trace.events, (_lane(steps, indices),), chosen=True)
-    if shared:
-        reason = f"steps of different nodes share {', '.join(f'`{name}`' for name in shared[:3])}"
-    else:
-        reason = "neither clocks nor messages relate the nodes"
-    note = f"all interleavings consistent with happens-before were tried: {reason}"
-    return StepOrder(trace.events, _lanes_of_nodes(steps, order), note)
-
-
-def _lanes_of_nodes(steps: Mapping[int, RecordedStep], order: HappensBefore) -> tuple[Lane, ...]:
-    """Return one lane per node, in program order."""
-    columns = order.columns
+    linear = _linear(grouped, order)
     by_node: dict[str, list[int]] = {}
-    for index in sorted(steps, key=sequence_numbers(columns.events).tolist().__getitem__):
-        by_node.setdefault(steps[index].first.event.node, []).append(index)
+    for index in linear:
+        by_node.setdefault(grouped.steps[index].first.event.node, []).append(index)
+    columns = order.columns
+    known = order.known
+    rank = columns.rank()
+
+    def precedes(first: int, second: int) -> bool:
+        row = columns.row[first]
+        return bool(known[columns.row[second], columns.node[row]] >= rank[row])
+
+    links = grouped.links.of_steps(linear, grouped.groups, precedes)
     rows = [columns.row[indices] for indices in by_node.values()]
     lanes = []
     for own, indices in enumerate(by_node.values()):
         needs = np.zeros((len(indices), len(rows)), np.int64)
         for other, other_rows in enumerate(rows):
             if other != own:
-                clock = order.known[:, columns.node[other_rows[0]]]
+                clock = known[:, columns.node[other_rows[0]]]
                 needs[:, other] = np.searchsorted(clock[other_rows], clock[rows[own]], "right")
-        lanes.append(replace(_lane(steps, indices), needs=needs.tolist()))
-    return tuple(lanes)
+        lanes.append(replace(_lane(grouped.steps, indices, links), needs=needs.tolist()))
+    return StepOrder(grouped.events, tuple(lanes), {index: at for at, index in enumerate(linear)})
 
 
-def _lane(steps: Mapping[int, RecordedStep], indices: list[int]) -> Lane:
-    """Build a lane, and mark each step that is followed by a lone send of the same node."""
-    marked: dict[int, RecordedStep] = {}
+def _linear(grouped: GroupedSteps, order: KnownOrder) -> list[int]:
+    return [index for index in order.linear_extension.tolist() if index in grouped.steps]
+
+
+def _lane(steps: Mapping[int, RecordedStep], indices: list[int], links: Mapping[int, tuple[Link | None, ...]]) -> Lane:
+    """Build a lane. Each step gets its links, and a mark if it is followed by a lone send of the same node."""
+    variants: dict[Hashable, RecordedStep] = {}
     lone_send_follows: dict[str, bool] = {}
     backwards = []
-    for step in map(steps.__getitem__, reversed(indices)):
+    for index in reversed(indices):
+        step = steps[index]
         node = step.first.event.node
-        if not lone_send_follows.get(node):
-            backwards.append(step)
-        elif step.index in marked:
-            backwards.append(marked[step.index])
-        else:
-            backwards.append(marked.setdefault(step.index, replace(step, precedes_lone_send=True)))
+        _, is_followed, own = key = (step.index, lone_send_follows.get(node, False), links.get(index, ()))
+        variant = variants.get(key)
+        if variant is None:
+            variant = variants[key] = replace(step, precedes_lone_send=is_followed, links=own)
+        backwards.append(variant)
         if not step.observes:
             lone_send_follows[node] = step.is_lone_send
     return Lane(backwards[::-1], indices)

@@ -50,6 +50,11 @@ def messages_between(system: System) -> dict[tuple[str, str], Message]:
     return domains
 
 
+def persistent_kinds(system: System) -> frozenset[str]:
+    """Return the message kinds that can be delivered again. In a FIFO network, these are the persistent ones."""
+    return frozenset(rule.about for rule in (*system.rules, *system.receipts) if rule.fault_variant == "repeat")
+
+
 def process_set(domain: Domain) -> str:
     """Return the process set of an id domain."""
     assert isinstance(domain, Id)

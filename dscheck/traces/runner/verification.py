@@ -293,7 +293,7 @@ class _Verification:
             yield self._supervised(trace, CONFORMANCE, partial(self._using_spec, CONFORMANCE, spec, run))
 
     def _check_conformance(self, trace: Trace, file: str) -> TraceFinding:
-        return self._loaded_specs().check_conformance(in_causal_order(trace), file)
+        return self._loaded_specs().check_conformance(trace, file)
 
     def _run_and_blame(self, check: TraceCheck, trace: Trace, file: str, model: str | None) -> TraceFinding:
         """Run a check. Repeat a rejection in causal order, so that the order of the lines does not pick the culprit."""

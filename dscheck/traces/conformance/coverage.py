@@ -1,0 +1,87 @@
+"""What the conformance check compared, and what a trace records beyond that."""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+
+from dscheck.model.system import System
+from dscheck.record import record
+from dscheck.traces.conformance.constraints import EventConstraint
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.event import Event
+from dscheck.traces.event_descriptions import counted, listed
+from dscheck.traces.history import OPERATION_KINDS
+
+
+@record
+class Coverage:
+    """The numbers of recorded things that are compared with the spec.
+
+    Attributes:
+        messages: sends and deliveries.
+        linked: deliveries that must consume the message of a recorded send.
+        arguments: arguments of actions and fields of messages.
+        quiet: observations of quiescence.
+    """
+
+    actions: int
+    messages: int
+    linked: int
+    arguments: int
+    variables: int
+    quiet: int
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether the events say nothing about the steps that they stand for."""
+        return not (self.actions or self.messages or self.arguments or self.variables or self.quiet)
+
+    def describe(self, system: System, hidden: frozenset[int], *, properties: int) -> str:
+        """Say what an acceptance rests on."""
+        by_id = f" ({counted(self.linked, 'delivery', 'deliveries')} linked by id)" if self.linked else ""
+        parts = [
+            (self.actions, "action", ""),
+            (self.messages, "message event", by_id),
+            (self.arguments, "argument", ""),
+            (self.variables, "variable value", ""),
+            (self.quiet, "quiet state", ""),
+        ]
+        compared = ", ".join(counted(number, noun) + remark for number, noun, remark in parts if number)
+        clauses = [f"compared {compared}", f"checked {counted(properties, 'property', 'properties')}"]
+        if len(hidden) == len(system.rules):
+            clauses.append("any step may be unrecorded")
+        elif hidden:
+            names = list(dict.fromkeys(system.rules[at].name for at in sorted(hidden)))
+            clauses.append(f"may be unrecorded: {listed(names, 6)}")
+        return "; ".join(clauses)
+
+
+def coverage_of(grouped: GroupedSteps) -> Coverage:
+    """Count what the recorded steps compare."""
+    totals: Counter[str] = Counter()
+    for index, times in Counter([step.index for step in grouped.steps.values()]).items():
+        step = grouped.steps[index]
+        totals["quiet"] += times * step.quiet
+        events: Sequence[EventConstraint] = (step.first, *step.sends)
+        totals["variables"] += times * sum(len(event.before) + len(event.after) for event in events)
+        if not step.observes:
+            totals["actions"] += times * any(event.event.action and event.rules is not None for event in events)
+            totals["messages"] += times * sum(event.message is not None for event in events)
+            totals["arguments"] += times * sum(len(event.event.arguments.keys() & _compared(event)) for event in events)
+    return Coverage(
+        linked=len(grouped.links.linked),
+        **{name: totals[name] for name in ("actions", "messages", "arguments", "variables", "quiet")},
+    )
+
+
+def _compared(constraint: EventConstraint) -> Iterable[str]:
+    return constraint.arguments if constraint.message is None else constraint.message.fields
+
+
+def unread_in_operations(events: Iterable[Event]) -> Iterator[str]:
+    """Describe the fields of operation events that would constrain a step. Such events are not steps."""
+    for event in events:
+        if event.kind in OPERATION_KINDS:
+            if event.action is not None:
+                yield f"the action `{event.action}` of an operation event"
+            for name in (*event.arguments, *event.before, *event.variables):
+                yield f"`{name}` of an operation event"

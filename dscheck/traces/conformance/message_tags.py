@@ -1,0 +1,288 @@
+"""The identity of the messages in a state of the spec.
+
+A state holds only the contents of messages. Tags record which of them a recorded send produced, and follow them
+through deliveries, losses, duplications and resets. A delivery with an id must consume a message with its ticket.
+
+A FIFO channel has one entry for each position. An unordered channel has one for each tagged copy. A persistent message
+outside the channels is identified by its content, so it has one entry with the tags of all its sends.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from dscheck.model.domains import List, Value
+from dscheck.model.expressions import Apply, Read
+from dscheck.model.layout import State, layout_of
+from dscheck.model.system import Rule, System
+from dscheck.record import record
+from dscheck.semantics.step import EvaluatedNote, Transition
+from dscheck.traces.conformance.constraints import Link, SentMessage, Ticket
+from dscheck.traces.conformance.steps import Actor, Process, messages_of, persistent_kinds, process_set
+
+# A ticket, a flag, or a mark: the number of a message among those that the sender's last step sent.
+_Tag = Ticket | tuple[int]
+_Entry = tuple[Value, frozenset[_Tag]]  # the content without ghost fields, and the tags
+_Route = tuple[Process, Process, int]  # the sender, the receiver, and the slot of their channel or _PERSISTENT
+_Routes = dict[_Route, tuple[_Entry, ...]]
+Tags = tuple[tuple[_Route, tuple[_Entry, ...]], ...]  # sorted, and without routes that have no tag
+
+_PERSISTENT = -1
+_TAKEN = -2  # in place of a slot: marked messages that were delivered under an id that no send has
+_HAS_ID = -1  # a flag: the send has an id, so a delivery with another id cannot consume the message
+_DELIVERED = -2  # a flag: a delivery of this persistent message is recorded, so a quorum may count it
+_UNTAGGED: frozenset[_Tag] = frozenset()
+
+
+@record
+class _Channel:
+    """A channel.
+
+    Attributes:
+        widths: for each message kind that it carries, the length of a message without its ghost fields, which change
+            in flight.
+    """
+
+    slot: int
+    is_fifo: bool
+    widths: dict[str, int]
+
+
+@record
+class Delivery:
+    """A recorded delivery that has an id.
+
+    Attributes:
+        link: has no ticket if the send is not recorded.
+        sender: the recorded sender, if any.
+    """
+
+    link: Link
+    sender: Actor
+
+
+class MessageTags:
+    """Updates the tags of messages as the spec takes steps and events are matched."""
+
+    def __init__(self, system: System, *, flags_ids: bool) -> None:
+        """With `flags_ids`, remember every message that has an id, even if no delivery names it."""
+        self._rules = system.rules
+        self._flags = frozenset((_HAS_ID,)) if flags_ids else _UNTAGGED
+        self._channels: dict[tuple[Process, Process], _Channel] = {}
+        for slot, (variable, indices) in enumerate(layout_of(system).slots):
+            if variable.role == "channel":
+                sender, receiver = ((of.process, index) for of, index in zip(variable.indices, indices, strict=True))
+                widths = {
+                    kind.name: 1 + sum(not name.startswith("·") for name, _ in kind.fields)
+                    for kind in messages_of(variable).kinds
+                }
+                self._channels[sender, receiver] = _Channel(slot, isinstance(variable.domain, List), widths)
+        self._queues = {channel.slot for channel in self._channels.values() if channel.is_fifo}
+        self._reads_channel = tuple(map(_reads_channel, system.rules))
+        self._repeatable = persistent_kinds(system)
+        self._counted = {rule.about for rule in system.rules if rule.kind == "quorum"}
+
+    @property
+    def is_fifo(self) -> bool:
+        """Whether the network keeps messages in order."""
+        return bool(self._queues)
+
+    # Steps of the spec
+
+    def after_step(
+        self, tags: Tags, before: State | None, step: Transition, delivery: Delivery | None, *, marks: bool
+    ) -> list[Tags]:
+        """Return the tags after a transition, once for each way to choose among equal messages.
+
+        The list is empty if the transition does not consume the message of the delivery.
+
+        Args:
+            before: the state before the transition; None for the start handlers.
+            marks: mark the messages that it sends, so that `named` can find them.
+        """
+        if not tags and not marks and delivery is None:
+            return [tags]
+        ways = [dict(tags)]
+        if delivery is not None and self._rules[step.rule].kind == "quorum":
+            heard = (note for note in step.notes if note.note.kind == "heard")
+            ways = [way for note in heard for way in self._read(dict(tags), note, delivery)]
+        number = 0
+        for note in step.notes:
+            kind = note.note.kind
+            if kind in ("sent", "dropped"):
+                for way in ways if kind == "sent" else ():
+                    self._send(way, note, frozenset(((number,),)) if marks else _UNTAGGED, before)
+                number += 1
+            elif kind != "heard":
+                assert before is not None
+                ways = [after for way in ways for after in self._take(way, note, step, delivery, before)]
+        assert step.successor is not None
+        return list(dict.fromkeys(self._finished(way, step.successor, delivery) for way in ways))
+
+    def _route(self, sender: Process, receiver: Process, message: Value) -> tuple[_Route, Value]:
+        channel = self._channels.get((sender, receiver))
+        if channel is None or message[0] not in channel.widths:
+            return (sender, receiver, _PERSISTENT), message
+        return (sender, receiver, channel.slot), message[: channel.widths[message[0]]]
+
+    def _route_of(self, note: EvaluatedNote) -> tuple[_Route, Value]:
+        sender = (process_set(note.note.sender.domain), note.sender)
+        return self._route(sender, (process_set(note.note.receiver.domain), note.receiver), note.message)
+
+    def _entries(self, way: _Routes, route: _Route, before: State | None) -> tuple[_Entry, ...]:
+        if route in way or before is None or route[2] not in self._queues:
+            return way.get(route, ())
+        return tuple([(self._route(*route[:2], message)[1], _UNTAGGED) for message in before[route[2]]])
+
+    def _send(self, way: _Routes, note: EvaluatedNote, mark: frozenset[_Tag], before: State | None) -> None:
+        route, content = self._route_of(note)
+        if not mark and route not in way:
+            return
+        entries = self._entries(way, route, before)
+        at = None
+        if route[2] == _PERSISTENT:
+            at = _position(entries, content)
+        elif route[2] in self._queues and content[0] in self._repeatable and entries and entries[-1][0] == content:
+            at = len(entries) - 1  # A persistent message is not appended again if it is already last.
+        way[route] = (*entries, (content, mark)) if at is None else _tagged(entries, at, mark)
+
+    def _take(
+        self, way: _Routes, note: EvaluatedNote, step: Transition, delivery: Delivery | None, before: State
+    ) -> Iterator[_Routes]:
+        """Yield the routes after a delivery, discard, loss or duplication, for each copy that it may affect."""
+        kind = note.note.kind
+        is_delivery = kind in ("received", "discarded")
+        if is_delivery and not self._reads_channel[step.rule]:
+            yield from [way] if delivery is None else self._read(way, note, delivery)
+            return
+        route, content = self._route_of(note)
+        entries = self._entries(way, route, before)
+        if route[2] in self._queues:
+            positions = [0 if is_delivery else next(entry.value for entry in step.bindings if entry.name == "place")]
+        else:
+            positions = [at for at, (other, _) in enumerate(entries) if other == content]
+        copies = 2 if kind == "duplicated" else int(self._rules[step.rule].fault_variant == "repeat")
+        for at in {entries[at][1]: at for at in positions}.values():
+            if delivery is None or self._admits(delivery, content, entries[at][1]):
+                after = {**way, route: entries[:at] + entries[at : at + 1] * copies + entries[at + 1 :]}
+                if delivery is not None and not delivery.link.tickets and content[0] not in self._repeatable:
+                    taken = (route[0], route[1], _TAKEN)
+                    after[taken] = (*way.get(taken, ()), entries[at])
+                yield after
+        may_be_untagged = route[2] not in self._queues and (delivery is None or not delivery.link.tickets)
+        if may_be_untagged and len(positions) < sum(one[: len(content)] == content for one in before[route[2]]):
+            yield way
+
+    def _read(self, way: _Routes, note: EvaluatedNote, delivery: Delivery) -> list[_Routes]:
+        """Match a delivery with a persistent or Byzantine message, which stays where it is."""
+        route, content = self._route_of(note)
+        if not delivery.link.tickets:
+            return [way]
+        entries = way.get(route, ()) if route[2] == _PERSISTENT and delivery.sender in (None, route[0]) else ()
+        at = _position(entries, content)
+        if at is None or not self._admits(delivery, content, entries[at][1]):
+            return []
+        return [{**way, route: _tagged(entries, at, frozenset((_DELIVERED,)))} if content[0] in self._counted else way]
+
+    def _admits(self, delivery: Delivery, content: Value, tags: frozenset[_Tag]) -> bool:
+        if delivery.link.tickets:
+            return delivery.link.tickets[0][1] in tags
+        return _HAS_ID not in tags or content[0] in self._repeatable
+
+    def _finished(self, way: _Routes, successor: State, delivery: Delivery | None) -> Tags:
+        """Release the ticket of a last delivery, and drop the messages that a crash or a link failure removed."""
+        for route, entries in way.items():
+            # A reset empties a channel, so whatever is in it was sent later in the same step.
+            if route[2] not in (_PERSISTENT, _TAKEN) and (excess := len(entries) - len(successor[route[2]])) > 0:
+                way[route] = entries[excess:]
+            if delivery is not None and delivery.link.is_last and route[1] == delivery.link.tickets[0][0]:
+                ticket = delivery.link.tickets[0][1]
+                if any(ticket in tags for _, tags in way[route]):
+                    way[route] = tuple((content, tags - {ticket}) for content, tags in way[route])
+        return self._frozen(way)
+
+    def _frozen(self, way: _Routes) -> Tags:
+        kept = []
+        for route, entries in way.items():
+            if tagged := [entry for entry in entries if entry[1]]:
+                kept.append((route, entries if route[2] in self._queues else tuple(tagged)))
+        return tuple(sorted(kept))  # Routes differ, so entries are never compared.
+
+    # Send events
+
+    def named(self, tags: Tags, sender: Process, messages: Sequence[SentMessage], link: Link | None) -> Tags | None:
+        """Replace the marks of the messages that a send event records with the tickets of the event.
+
+        Returns:
+            None if a message was delivered under another id, or the send events are not in FIFO order.
+        """
+        way = dict(tags)
+        for sent in messages:
+            route, _ = self._route(sender, sent.receiver, sent.message)
+            tickets = frozenset(() if link is None else (ticket for to, ticket in link.tickets if to == sent.receiver))
+            replacement = _UNTAGGED if link is None else tickets | self._flags
+            mark = (sent.number,)
+            if (taken := (sender, sent.receiver, _TAKEN)) in way:
+                if link is not None and any(mark in own for _, own in way[taken]):
+                    return None
+                way[taken] = tuple(entry for entry in way[taken] if mark not in entry[1])
+            entries = list(way.get(route, ()))
+            is_passed = False
+            for at, (content, own) in enumerate(entries):
+                if mark in own:
+                    entries[at] = (content, own - {mark} | replacement)
+                    is_passed = True
+                elif is_passed and tickets and route[2] in self._queues and any(map(_is_ticket, own)):
+                    return None
+            way[route] = tuple(entries)
+        return self._frozen(way)
+
+    def unmarked(self, tags: Tags, sender: Actor) -> Tags:
+        """Remove the marks of a process, because no more events can record the messages of its last step."""
+        way = dict(tags)
+        for route, entries in tags:
+            if route[0] == sender and any(isinstance(tag, tuple) for _, own in entries for tag in own):
+                way[route] = tuple(
+                    (content, frozenset([tag for tag in own if not isinstance(tag, tuple)])) for content, own in entries
+                )
+        return self._frozen(way)
+
+    # Queries
+
+    def delivered(self, tags: Tags, receiver: Actor) -> set[tuple[Process, Value]]:
+        """Return the senders and contents of the persistent messages that were delivered to a process by their ids."""
+        return {
+            (route[0], content)
+            for route, entries in tags
+            if route[1] == receiver
+            for content, own in entries
+            if _DELIVERED in own
+        }
+
+    def locate(self, tags: Tags, link: Link) -> tuple[Process, Value, int] | None:
+        """Return the sender and content of a delivery's message, and how many are ahead of it; None if it is gone."""
+        for receiver, ticket in link.tickets:
+            for route, entries in tags:
+                for at, (content, own) in enumerate(entries if route[1] == receiver else ()):
+                    if ticket in own:
+                        return route[0], content, at if route[2] in self._queues else 0
+        return None
+
+
+def _reads_channel(rule: Rule) -> bool:
+    """Return whether a rule delivers or discards a message of a channel, and not a persistent or Byzantine one."""
+    if rule.kind not in ("arrival", "discard") or rule.handles_persistent or rule.fault_variant == "lie":
+        return False
+    over = rule.parameters[2].over
+    return isinstance(over, Read) or (isinstance(over, Apply) and over.operator == "front")
+
+
+def _is_ticket(tag: _Tag) -> bool:
+    return isinstance(tag, str) or (isinstance(tag, int) and tag >= 0)
+
+
+def _position(entries: Sequence[_Entry], content: Value) -> int | None:
+    return next((at for at, (other, _) in enumerate(entries) if other == content), None)
+
+
+def _tagged(entries: tuple[_Entry, ...], at: int, tags: frozenset[_Tag]) -> tuple[_Entry, ...]:
+    content, own = entries[at]
+    return (*entries[:at], (content, own | tags), *entries[at + 1 :])

@@ -1,0 +1,168 @@
+"""The searches that decide conformance where the known order leaves several interleavings.
+
+One matching execution accepts a trace, so the cheapest search comes first: that of a single interleaving. A rejection
+must hold for all interleavings, and is confirmed by a search with partial-order reduction.
+"""
+
+from dataclasses import replace
+from functools import cached_property
+
+from dscheck.model.layout import State
+from dscheck.traces.causality.columns import TableTooLarge
+from dscheck.traces.causality.happens_before import NoOrder
+from dscheck.traces.causality.known_order import (
+    DECLARE_SKEW,
+    IF_CLOCKS_AGREE,
+    KnownOrder,
+    certain_order,
+    is_declared_total,
+    known_order,
+)
+from dscheck.traces.conformance.explanation import NAME, explain_rejection, rejected, violation_finding
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.independence import Independence
+from dscheck.traces.conformance.moves import Moves
+from dscheck.traces.conformance.properties import Properties
+from dscheck.traces.conformance.search import Search, SearchLimitExceeded
+from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, one_interleaving
+from dscheck.traces.event import Trace
+from dscheck.traces.event_descriptions import counted, witness
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.long_runs import collector_paused
+
+_TOO_MANY = "too many"
+
+
+def undecided(finding: TraceFinding, cause: str, remedy: str, kind: str = "assumption") -> TraceFinding:
+    """Turn a rejection that rests on an assumption into an unknown result, which keeps its explanation."""
+    return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=f"{cause}\n{finding.reason}\n{remedy}", kind=kind)
+
+
+class Validation:
+    """Decides whether some interleaving of the recorded steps is an execution that satisfies the properties.
+
+    Attributes:
+        notes: sentences about the interleavings that were tried.
+    """
+
+    def __init__(
+        self,
+        trace: Trace,
+        grouped: GroupedSteps,
+        moves: Moves,
+        properties: Properties,
+        initial: list[State],
+        effort: int,
+        *,
+        sends_only: bool,
+    ) -> None:
+        """Prepare searches that each visit up to `effort` states per 1,000 recorded steps."""
+        self._trace = trace
+        self._grouped = grouped
+        self._moves = moves
+        self._properties = properties
+        self._initial = initial
+        self._limit = effort * (1 + len(grouped.steps) // 1_000)
+        self._sends_only = sends_only
+        self._independence = Independence(moves.steps.system, grouped.steps, moves.hidden, grouped.links.certain)
+        self.notes: dict[str, None] = {}
+
+    def run(self) -> TraceFinding:
+        """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
+        trace = self._trace
+        if is_declared_total(trace) or len({step.first.event.node for step in self._grouped.steps.values()}) == 1:
+            with collector_paused():
+                only = one_interleaving(self._grouped, None)
+            return _with_basis(self._search(only), by_timestamps=False)
+        order = known_order(trace)
+        finding = self._in_order(order)
+        # Without the assumption there are only more interleavings, so an acceptance stands.
+        if finding.outcome is not TraceOutcome.REJECTED or isinstance(order, NoOrder) or not order.assumes_clocks_agree:
+            return finding
+        certain = self._in_order(certain_order(trace))
+        if certain.outcome is TraceOutcome.REJECTED:
+            return certain
+        otherwise = "not" if certain.outcome is TraceOutcome.ACCEPTED else "perhaps not"
+        cause = f"The trace is rejected {IF_CLOCKS_AGREE}, but {otherwise} in another order of its events."
+        return undecided(finding, cause, DECLARE_SKEW, "no skew")
+
+    def _in_order(self, order: KnownOrder | NoOrder) -> TraceFinding:
+        if isinstance(order, NoOrder):
+            events = tuple(witness(self._trace.events[index]) for index in order.cycle)
+            if not events:  # Nothing is known to be wrong with the steps.
+                reason = f"The order of the events is unknown: {order.reason}"
+                return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind="no order")
+            return _with_basis(rejected(order.reason, events, events[:4], "no order"), by_timestamps=False)
+        if order.contradiction and not order.assumes_clocks_agree:
+            events = tuple(witness(self._trace.events[index]) for index in reversed(order.contradiction))
+            return rejected(f"the events have no order: {order.describe_contradiction()}", events, events, "no order")
+        return _with_basis(self._in_partial_order(order), by_timestamps=order.times is not None)
+
+    def _in_partial_order(self, order: KnownOrder) -> TraceFinding:
+        finding = None
+        if shared := self._independence.shared:
+            names = ", ".join(f"`{name}`" for name in shared[:3])
+            self.notes[f"any interleaving that the known order allows may explain the trace: nodes share {names}"] = (
+                None
+            )
+        else:
+            with collector_paused():
+                first = one_interleaving(self._grouped, order)
+            finding = self._search(first)
+            is_conclusive = finding.outcome is TraceOutcome.ACCEPTED or (
+                not _is_violation(finding) and len(self._eager) == len(self._grouped.steps)
+            )
+            if is_conclusive:
+                return finding
+        try:
+            return self._in_all_interleavings(all_interleavings(self._grouped, order), finding)
+        except TableTooLarge as error:
+            return _unconfirmed(finding, TraceFinding(NAME, TraceOutcome.UNKNOWN, str(error), kind=_TOO_MANY))
+
+    def _in_all_interleavings(self, lanes: StepOrder, finding: TraceFinding | None) -> TraceFinding:
+        """Confirm or refute the finding for one interleaving, if there is one."""
+        if finding is None or not _is_violation(finding):
+            # This reduction preserves whether the steps match, but not whether the properties hold.
+            finding = _unconfirmed(finding, self._search(replace(lanes, eager=self._eager)))
+            if not _is_violation(finding):
+                return finding
+        eager = self._independence.eager(self._properties.watched)
+        return _unconfirmed(finding, self._search(replace(lanes, eager=eager)))
+
+    @cached_property
+    def _eager(self) -> set[int]:
+        return self._independence.eager()
+
+    def _search(self, order: StepOrder) -> TraceFinding:
+        search = Search(self._moves, order, self._properties, self._sends_only)
+        try:
+            found = search.run(self._initial, self._limit)
+        except SearchLimitExceeded as limit:
+            reason = (
+                f"more than {limit} candidate executions were explored without a result; "
+                "record more variables, events or message ids"
+            )
+            return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind=_TOO_MANY)
+        if found.steps < order.length:
+            finding = explain_rejection(self._trace, search, found)
+        else:
+            reason = f"{counted(found.steps, 'recorded step')}: a behaviour of {self._moves.steps.system.protocol}"
+            finding = violation_finding(self._trace, search, found) or TraceFinding(NAME, TraceOutcome.ACCEPTED, reason)
+        return replace(finding, counts={"explained": found.steps, "explanations": found.widest})
+
+
+def _with_basis(finding: TraceFinding, *, by_timestamps: bool) -> TraceFinding:
+    return replace(finding, data={**finding.data, "by_timestamps": by_timestamps})
+
+
+def _is_violation(finding: TraceFinding) -> bool:
+    """Return whether all steps match, but a property fails."""
+    return finding.outcome is TraceOutcome.REJECTED and "property" in finding.data
+
+
+def _unconfirmed(first: TraceFinding | None, second: TraceFinding) -> TraceFinding:
+    """Return the result of a wider search. If it is unknown, keep the explanation that a narrower one found."""
+    if second.outcome is not TraceOutcome.UNKNOWN or first is None or first.outcome is not TraceOutcome.REJECTED:
+        return second
+    cause = "The trace is rejected in the interleavings that were checked, but perhaps not in all."
+    return undecided(first, cause, second.reason, _TOO_MANY)
