@@ -281,7 +281,8 @@ class _Oracle:
             elif message[:2] in room:
                 room.remove(message[:2])
                 kept.append(message)
-        return tuple(sorted(kept[::-1], key=lambda message: message[:2]))
+        kept.reverse()
+        return tuple(sorted(kept, key=lambda message: message[:2]))
 
     def in_channels(self, state):
         for slot, (variable, indices) in enumerate(self.slots):

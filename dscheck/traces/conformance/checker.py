@@ -108,7 +108,8 @@ def conforms(
     skipped = (event for event in classes.representatives.values() if event.action not in ignored)
     unread = list(unread_in_operations(skipped))
     try:
-        return _with_flat_fields(problem, unread)
+        with collector_paused():
+            return _with_flat_fields(problem, unread)
     except UnknownName as unknown:
         return TraceFinding(NAME, TraceOutcome.UNKNOWN, str(unknown), kind="unknown node")
 
@@ -143,8 +144,7 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     """Search for a matching execution, and say what was and was not compared."""
     trace = problem.trace
     system = matcher.system
-    with collector_paused():
-        grouped = group_steps(problem.classes, matcher, problem.chosen, ungrouped=problem.sends_only)
+    grouped = group_steps(problem.classes, matcher, problem.chosen, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}

@@ -45,8 +45,9 @@ class EventClasses:
         """Classify events. `names` are the variables, parameters and message fields of the spec."""
         self.events = events
         self._others = column_of(events, "other")
+        self._other_names: set[str] = set().union(*self._others)
         columns = [column_of(events, name) for name in _COMPARED_FIELDS]
-        own = names & set().union(*self._others) - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
+        own = names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
         native = {name: column_of(events, name) for name in _NATIVE_FIELDS if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
@@ -57,7 +58,7 @@ class EventClasses:
 
     def other_field(self, name: str) -> list[Any]:
         """Return one entry of `Event.other` for each event, or None where it is missing."""
-        return [other.get(name) for other in self._others]
+        return [other.get(name) for other in self._others] if name in self._other_names else [None] * len(self._others)
 
     def members(self, classes: Iterable[int]) -> list[int]:
         """Return the indices of the events in some classes."""

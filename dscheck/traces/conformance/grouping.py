@@ -82,10 +82,11 @@ def _groups(
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message
     detached = []
+    answered = {str(cause) for cause in causes if cause is not None}
     for index in chosen:
         label = labels[index]
         key: Hashable = index if label is None else (nodes[index], str(label))
-        if kinds[index] == "recv" and messages[index] is not None:
+        if answered and kinds[index] == "recv" and messages[index] in answered:
             deliveries[nodes[index], messages[index]] = key
         elif kinds[index] == "send" and causes[index] is not None:
             key = deliveries.get((nodes[index], str(causes[index])), key)

@@ -10,7 +10,7 @@ or its events access, and if any message that it consumes is known to have been 
 P. Godefroid: Partial-order methods for the verification of concurrent systems. LNCS 1032, 1996.
 """
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import cached_property
 
 from dscheck.model.layout import layout_of
@@ -27,16 +27,20 @@ class Independence:
     Args:
         steps: the recorded steps by the index of their first event.
         hidden: the rules that may fire without an event.
-        certain: the deliveries that the known order places after their send.
+        is_certain: whether a step is a delivery that the known order places after its send.
     """
 
     def __init__(
-        self, system: System, steps: Mapping[int, RecordedStep], hidden: frozenset[int], certain: Collection[int]
+        self,
+        system: System,
+        steps: Mapping[int, RecordedStep],
+        hidden: frozenset[int],
+        is_certain: Callable[[int], bool],
     ) -> None:
         self._system = system
         self._steps = steps
         self._hidden = hidden
-        self._certain = certain
+        self._is_certain = is_certain
 
     @cached_property
     def shared(self) -> tuple[str, ...]:
@@ -69,7 +73,7 @@ class Independence:
         return {
             index
             for index, step in self._steps.items()
-            if step.index in always or (step.index in if_sent and index in self._certain)
+            if step.index in always or (step.index in if_sent and self._is_certain(index))
         }
 
     def _seen(self, step: RecordedStep) -> Iterator[tuple[str, bool]]:

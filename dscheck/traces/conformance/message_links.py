@@ -4,13 +4,14 @@ Both ends of a link get the same ticket, which `message_tags` attaches to a mess
 ticket is reused after its last use, so that the steps of a long trace still repeat and share their cached successors.
 """
 
-from collections import defaultdict, deque
+from collections import deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from heapq import heappop, heappush
 from itertools import count
+from typing import NamedTuple
 
 from dscheck.traces.causality.messages import SendOf
-from dscheck.traces.conformance.constraints import Link, Ticket
+from dscheck.traces.conformance.constraints import Link
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.event import Event
 from dscheck.traces.packed_events import column_of
@@ -18,6 +19,7 @@ from dscheck.traces.packed_events import column_of
 # The index of a send, or the id if it does not single out one; and the receiver.
 _Key = tuple[int | str, Actor]
 Precedes = Callable[[int, int], bool]
+_WITHOUT_TICKETS = Link(())
 
 
 class MessageLinks:
@@ -25,7 +27,6 @@ class MessageLinks:
 
     Attributes:
         linked: the deliveries whose id a validated send has.
-        certain: those of them for which there is exactly one such send.
         has_unsent: some delivery has an id that no validated send has.
     """
 
@@ -35,27 +36,27 @@ class MessageLinks:
         """Link the `chosen` events, which must be in program order."""
         kinds, ids, nodes = (column_of(events, name) for name in ("kind", "msg", "node"))
         self._nodes = nodes
-        self._sends = {index: ids[index] for index in chosen if kinds[index] == "send" and ids[index] is not None}
-        sent_ids = set(self._sends.values())
+        self._sends = sends = {at: ids[at] for at in chosen if kinds[at] == "send" and ids[at] is not None}
+        sent_ids = set(sends.values())
         only_send = dict(zip(send_of.deliveries.tolist(), send_of.sends.tolist(), strict=True))
-        self._keys: dict[int, _Key] = {}
-        self._last_delivery: dict[_Key, int] = {}
-        self._unsent: set[int] = set()
-        for index in chosen:
-            if kinds[index] != "recv" or ids[index] is None:
-                continue
-            if ids[index] in sent_ids:
-                send = only_send.get(index, -1)
-                key = self._keys[index] = (send if send in self._sends else ids[index], actors[nodes[index]])
-                self._last_delivery[key] = index
-            else:
-                self._unsent.add(index)
-        self._receivers: dict[int | str, list[_Key]] = {}
-        for key in self._last_delivery:
-            self._receivers.setdefault(key[0], []).append(key)
+        deliveries = [at for at in chosen if kinds[at] == "recv" and ids[at] is not None]
+        self._keys: dict[int, _Key] = {
+            at: (send if (send := only_send.get(at, -1)) in sends else ids[at], actors[nodes[at]])
+            for at in deliveries
+            if ids[at] in sent_ids
+        }
+        self._unsent = {at for at in deliveries if at not in self._keys}
+        last = dict(zip(self._keys.values(), self._keys, strict=True))
+        self._last_deliveries = set(last.values())
+        self._receivers: dict[int | str, tuple[_Key, ...]] = {}
+        for key in last:
+            self._receivers[key[0]] = (*self._receivers[key[0]], key) if key[0] in self._receivers else (key,)
         self.linked = self._keys.keys()
-        self.certain = {index for index, (source, _) in self._keys.items() if isinstance(source, int)}
         self.has_unsent = bool(self._unsent)
+
+    def is_certain(self, index: int) -> bool:
+        """Return whether an event is a delivery of exactly one validated send, which the known order puts first."""
+        return index in self._keys and isinstance(self._keys[index][0], int)
 
     @property
     def constrain(self) -> bool:
@@ -76,28 +77,38 @@ class MessageLinks:
         if not self.constrain:
             return links
         tickets = _Tickets(precedes)
+        sends, keys = self._sends, self._keys
         for step in steps:
-            own = tuple([self._link(index, step, tickets) for index in groups[step]])
+            own: tuple[Link | None, ...] = ()
+            for index in groups[step]:
+                if index in sends:
+                    own += (self._of_send(index, step, tickets),)
+                elif index in keys:
+                    own += (tickets.of_delivery(keys[index], step, is_last=index in self._last_deliveries),)
+                else:
+                    own += (_WITHOUT_TICKETS if index in self._unsent else None,)
             if any(own):
                 links[step] = own
         return links
 
-    def _link(self, index: int, step: int, tickets: "_Tickets") -> Link | None:
-        if index in self._sends:
-            keys = self._receivers.get(index, [])
-            if (shared := self._receivers.get(self._sends[index])) is not None:
-                keys = [*keys, *(key for key in shared if not tickets.has_expired(key, step))]
-            if not keys and not self.has_unsent:
-                return None
-            return Link(tuple([(key[1], tickets.of(key, self._nodes[index], step)) for key in keys]))
-        key = self._keys.get(index)
-        if key is None:
-            return Link(()) if index in self._unsent else None
-        ticket = tickets.of(key, None, step)
-        is_last = self._last_delivery[key] == index
-        if is_last:
-            tickets.release(key, step)
-        return Link(((key[1], ticket),), is_last)
+    def _of_send(self, index: int, step: int, tickets: "_Tickets") -> Link | None:
+        keys: Sequence[_Key] = self._receivers.get(index, ())
+        if self._sends[index] in self._receivers:
+            keys = [*keys, *(key for key in self._receivers[self._sends[index]] if not tickets.has_expired(key, step))]
+        if len(keys) == 1:
+            return tickets.of_send(keys[0], self._nodes[index], step)
+        if keys:
+            return Link(tuple([tickets.of_send(key, self._nodes[index], step).tickets[0] for key in keys]))
+        return _WITHOUT_TICKETS if self.has_unsent else None
+
+
+class _Numbered(NamedTuple):
+    """A numbered ticket with its links, and the queue to put it in when it is released."""
+
+    number: int
+    link: Link
+    last_link: Link
+    released: "deque[tuple[_Numbered, int]]"
 
 
 class _Tickets:
@@ -106,32 +117,40 @@ class _Tickets:
     def __init__(self, precedes: Precedes) -> None:
         self._precedes = precedes
         self._numbers = count()
-        self._in_use: dict[_Key, int] = {}
+        self._in_use: dict[_Key, _Numbered] = {}
         self._expired: dict[_Key, int] = {}
-        self._pools: defaultdict[tuple[str | None, Actor], tuple[list[int], deque[tuple[int, int]]]]
-        self._pools = defaultdict(lambda: ([], deque()))  # a heap of free tickets, and released ones with their steps
-        self._released: dict[int, deque[tuple[int, int]]] = {}
+        # A heap of free tickets, and the released ones with the steps that the next send may not yet come after.
+        self._pools: dict[tuple[str, Actor], tuple[list[_Numbered], deque[tuple[_Numbered, int]]]] = {}
 
-    def of(self, key: _Key, sender: str | None, step: int) -> Ticket:
+    def of_send(self, key: _Key, sender: str, step: int) -> Link:
         source, receiver = key
         if isinstance(source, str):
-            return source
-        ticket = self._in_use.get(key)
-        if ticket is None:
-            free, released = self._pools[sender, receiver]
-            while released and self._precedes(released[0][1], step):
-                heappush(free, released.popleft()[0])
-            # A delivery that comes before its send gets a ticket that no message has.
-            ticket = self._in_use[key] = heappop(free) if free and sender is not None else next(self._numbers)
-            self._released[ticket] = released
-        return ticket
+            return Link(((receiver, source),))
+        pair = (sender, receiver)
+        free, released = self._pools.get(pair) or self._pools.setdefault(pair, ([], deque()))
+        while released and self._precedes(released[0][1], step):
+            heappush(free, released.popleft()[0])
+        ticket = self._in_use[key] = heappop(free) if free else self._new(receiver, released)
+        return ticket.link
 
-    def release(self, key: _Key, step: int) -> None:
-        if isinstance(key[0], str):
-            self._expired[key] = step
-        else:
-            ticket = self._in_use.pop(key)
-            self._released[ticket].append((ticket, step))
+    def of_delivery(self, key: _Key, step: int, *, is_last: bool) -> Link:
+        source, receiver = key
+        if isinstance(source, str):
+            if is_last:
+                self._expired[key] = step
+            return Link(((receiver, source),), is_last)
+        # A delivery that comes before its send gets a ticket that no message has.
+        ticket = self._in_use.get(key) or self._new(receiver, deque())
+        if not is_last:
+            return ticket.link
+        self._in_use.pop(key, None)
+        ticket.released.append((ticket, step))
+        return ticket.last_link
 
     def has_expired(self, key: _Key, step: int) -> bool:
         return key in self._expired and self._precedes(self._expired[key], step)
+
+    def _new(self, receiver: Actor, released: deque[tuple[_Numbered, int]]) -> _Numbered:
+        number = next(self._numbers)
+        tickets = ((receiver, number),)
+        return _Numbered(number, Link(tickets), Link(tickets, is_last=True), released)

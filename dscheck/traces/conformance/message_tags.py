@@ -8,6 +8,7 @@ outside the channels is identified by its content, so it has one entry with the 
 """
 
 from collections.abc import Iterator, Sequence
+from operator import itemgetter
 
 from dscheck.model.domains import List, Value
 from dscheck.model.expressions import Apply, Read
@@ -30,6 +31,7 @@ _TAKEN = -2  # in place of a slot: marked messages that were delivered under an 
 _HAS_ID = -1  # a flag: the send has an id, so a delivery with another id cannot consume the message
 _DELIVERED = -2  # a flag: a delivery of this persistent message is recorded, so a quorum may count it
 _UNTAGGED: frozenset[_Tag] = frozenset()
+_tags_of = itemgetter(1)
 
 
 @record
@@ -115,7 +117,8 @@ class MessageTags:
                 assert before is not None
                 ways = [after for way in ways for after in self._take(way, note, step, delivery, before)]
         assert step.successor is not None
-        return list(dict.fromkeys(self._finished(way, step.successor, delivery) for way in ways))
+        finished = [self._finished(way, step.successor, delivery) for way in ways]
+        return finished if len(finished) == 1 else list(dict.fromkeys(finished))
 
     def _route(self, sender: Process, receiver: Process, message: Value) -> tuple[_Route, Value]:
         channel = self._channels.get((sender, receiver))
@@ -189,22 +192,22 @@ class MessageTags:
 
     def _finished(self, way: _Routes, successor: State, delivery: Delivery | None) -> Tags:
         """Release the ticket of a last delivery, and drop the messages that a crash or a link failure removed."""
+        receiver, ticket = delivery.link.tickets[0] if delivery is not None and delivery.link.is_last else (None, -1)
         for route, entries in way.items():
             # A reset empties a channel, so whatever is in it was sent later in the same step.
             if route[2] not in (_PERSISTENT, _TAKEN) and (excess := len(entries) - len(successor[route[2]])) > 0:
                 way[route] = entries[excess:]
-            if delivery is not None and delivery.link.is_last and route[1] == delivery.link.tickets[0][0]:
-                ticket = delivery.link.tickets[0][1]
-                if any(ticket in tags for _, tags in way[route]):
-                    way[route] = tuple((content, tags - {ticket}) for content, tags in way[route])
+            if route[1] == receiver and entries and any(ticket in tags for _, tags in entries):
+                way[route] = tuple([(content, tags - {ticket}) for content, tags in way[route]])
         return self._frozen(way)
 
     def _frozen(self, way: _Routes) -> Tags:
         kept = []
         for route, entries in way.items():
-            if tagged := [entry for entry in entries if entry[1]]:
-                kept.append((route, entries if route[2] in self._queues else tuple(tagged)))
-        return tuple(sorted(kept))  # Routes differ, so entries are never compared.
+            if any(map(_tags_of, entries)):
+                kept.append((route, entries if route[2] in self._queues else tuple(filter(_tags_of, entries))))
+        kept.sort()  # Routes differ, so entries are never compared.
+        return tuple(kept)
 
     # Send events
 

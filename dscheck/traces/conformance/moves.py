@@ -232,16 +232,25 @@ class Moves:
         for at, event in enumerate((item.first, *item.sends)):
             if event.event.kind == "send":
                 link = item.links[at] if item.links else None
-                ways = dict.fromkeys(after for way in ways for after in self._after_send(item, event, link, *way))
+                ways = dict.fromkeys(
+                    after for way in ways for after in self._after_send(item, event, link, *way, begins_step=at == 0)
+                )
         return ways
 
     def _after_send(
-        self, item: RecordedStep, event: EventConstraint, link: Link | None, sent: _Sent, tags: Tags
+        self,
+        item: RecordedStep,
+        event: EventConstraint,
+        link: Link | None,
+        sent: _Sent,
+        tags: Tags,
+        *,
+        begins_step: bool = False,
     ) -> Iterator[tuple[_Sent, Tags]]:
         """Yield the unmatched messages and the tags, once for each choice of what a send event records."""
         assert item.actor is not None
         assert event.message is not None
-        matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one)]
+        matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one, ignores_choices=begins_step)]
         receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
         matching = [one for one in matching if one.receiver in receivers] or matching
         for at, one in enumerate(matching):

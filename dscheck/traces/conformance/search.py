@@ -8,6 +8,7 @@ H. Cirstea, M. A. Kuppe, B. Loillier, S. Merz: Validating traces of distributed 
 specifications. SEFM 2024.
 """
 
+import gc
 from collections import defaultdict
 from dataclasses import replace
 from functools import cache
@@ -140,6 +141,7 @@ class Search:
                 raise SearchLimitExceeded(f"{most:,}")
             if len(seen) % _STATES_BETWEEN_REPORTS == 0:
                 report_progress("steps", length - rest, length)
+                gc.collect(0)  # The caller pauses the collector. This frees cycles, and scans each object only once.
             for item, index, beyond in self.step_order.following(explanation.read):
                 for successor, stepped in moves.matching(configuration, item, index):
                     add(rank, rest - 1, Explanation(beyond, successor, explanation, stepped))

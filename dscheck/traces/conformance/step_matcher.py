@@ -301,13 +301,20 @@ class StepMatcher:
             return []
         return list(self.values(send.before, state if origin is None else origin))
 
-    def is_sent(self, constraint: EventConstraint, sender: Actor, sent: SentMessage) -> bool:
-        """Return whether a send event matches a sent message."""
+    def is_sent(
+        self, constraint: EventConstraint, sender: Actor, sent: SentMessage, *, ignores_choices: bool = False
+    ) -> bool:
+        """Return whether a send event matches a sent message.
+
+        Args:
+            ignores_choices: skip the recorded parameters of the step, which `mismatches` compares for a first event.
+        """
         if constraint.message is None or sender is None:
             return False
         if constraint.rules is not None and sent.rule not in constraint.rules:
             return False
-        return self.is_message(constraint.message, sent.message, sender, sent.receiver, sent.receiver)
+        pattern = self._fields_only(constraint.message, sent.message) if ignores_choices else constraint.message
+        return self.is_message(pattern, sent.message, sender, sent.receiver, sent.receiver)
 
     def values(self, recorded: Sequence[ObservedValue], state: State) -> Iterator[Mismatch]:
         """Yield the recorded variables that differ from a state."""
@@ -337,9 +344,12 @@ class StepMatcher:
 
     def is_receipt(self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process) -> bool:
         """Match a delivered message, ignoring recorded names that are choices of the handler and not fields."""
+        return self.is_message(self._fields_only(pattern, message), message, sender, receiver)
+
+    def _fields_only(self, pattern: MessagePattern, message: Value) -> MessagePattern:
         names = {name for name, _ in self.kinds[message[0]].fields}
         fields = {name: value for name, value in pattern.fields.items() if name in names or name.isdecimal()}
-        return self.is_message(MessagePattern(pattern.kinds, fields, pattern.peer), message, sender, receiver)
+        return MessagePattern(pattern.kinds, fields, pattern.peer)
 
     def receives(self, item: RecordedStep, step: Transition) -> bool:
         """Return whether a transition consumes the message of a recorded delivery."""
@@ -480,7 +490,9 @@ def switch_of(event: Event, name: str, *words: str) -> bool | str:
     Raises:
         UnknownName: it has another value.
     """
-    value = event.other.get(name) or False
+    value = event.other.get(name)
+    if not value:
+        return False
     text = str(value).lower()
     if text in words:
         return text

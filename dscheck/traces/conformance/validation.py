@@ -28,7 +28,6 @@ from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, 
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, witness
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.long_runs import collector_paused
 
 _TOO_MANY = "too many"
 
@@ -64,16 +63,14 @@ class Validation:
         self._initial = initial
         self._limit = effort * (1 + len(grouped.steps) // 1_000)
         self._sends_only = sends_only
-        self._independence = Independence(moves.steps.system, grouped.steps, moves.hidden, grouped.links.certain)
+        self._independence = Independence(moves.steps.system, grouped.steps, moves.hidden, grouped.links.is_certain)
         self.notes: dict[str, None] = {}
 
     def run(self) -> TraceFinding:
         """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
         trace = self._trace
         if is_declared_total(trace) or len({step.first.event.node for step in self._grouped.steps.values()}) == 1:
-            with collector_paused():
-                only = one_interleaving(self._grouped, None)
-            return _with_basis(self._search(only), by_timestamps=False)
+            return _with_basis(self._search(one_interleaving(self._grouped, None)), by_timestamps=False)
         order = known_order(trace)
         finding = self._in_order(order)
         # Without the assumption there are only more interleavings, so an acceptance stands.
@@ -106,9 +103,7 @@ class Validation:
                 None
             )
         else:
-            with collector_paused():
-                first = one_interleaving(self._grouped, order)
-            finding = self._search(first)
+            finding = self._search(one_interleaving(self._grouped, order))
             is_conclusive = finding.outcome is TraceOutcome.ACCEPTED or (
                 not _is_violation(finding) and len(self._eager) == len(self._grouped.steps)
             )
