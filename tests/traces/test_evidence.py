@@ -278,3 +278,11 @@ def test_an_observation_does_not_release_a_lock_in_a_long_trace(restorable, tmp_
     observation = holding("a", False, observes=True)
     records = [TOTAL, observation, *turns, holding("a", True), observation, *turns]
     assert_result(dscheck.verify(write(tmp_path / "locks.jsonl", records)), REJECTED, "mutual-exclusion")
+
+
+def test_argument_recorded_in_args_instead_of_value_is_unknown():
+    add = [{"kind": "invoke", "f": "add", "args": [5]}, {"kind": "ok", "f": "add"}]
+    read = [{"kind": "invoke", "f": "read"}, {"kind": "ok", "f": "read", "value": 1}]
+    report = dscheck.verify([{"node": "a", **event} for event in (*add, *read)], model="counter")
+    assert report.outcome == "unknown"
+    assert "`args` but no `value`" in str(report)

@@ -3,6 +3,7 @@
 import json
 import os
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -176,18 +177,15 @@ def test_the_log_is_judged_as_the_mapping_says(tmp_path: Path) -> None:
     assert outcome(spec=str(other), spec_check="two", **same) == "accepted"
 
 
-def test_a_model_that_nobody_knows_is_no_guess(tmp_path: Path) -> None:
+def test_unknown_model_in_a_mapping_is_an_error(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text('{"n": "a", "k": "invoke", "f": "read"}\n{"n": "a", "k": "ok", "f": "read", "v": 0}\n', "utf-8")
     mapping = "node = n\nkind = k\nf = f\nvalue = v\nheader.init.value = 0\nheader.model = owned-lok"
 
-    def found(**question: Any) -> TraceFinding:
-        question |= {"reading": ReadOptions(mapping=mapping), "checks": ("linearizability",)}
-        return verify([str(log)], VerifyOptions(**question)).traces[0].findings[0]
-
-    assert (str(found().outcome), found().kind) == ("unknown", "model")
-    assert "did you mean `owned-lock`?" in found().reason
-    assert str(found(model="register").outcome) == "accepted", "who asks decides"
+    options = VerifyOptions(reading=ReadOptions(mapping=mapping), checks=("linearizability",))
+    [error] = verify([str(log)], options).errors
+    assert error.help == "did you mean `owned-lock`?"
+    assert verify([str(log)], replace(options, model="register")).ok, "the option replaces the header's model"
 
 
 # --- the files -------------------------------------------------------------------------------------

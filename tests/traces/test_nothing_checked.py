@@ -66,8 +66,6 @@ def test_fields_that_belong_to_others_too_leave_no_check_open(tmp_path):
         (['{"node":"a","vc":{"a":1}}'], {"skew": 5}, "skew is not used, because no event has a time"),
         (['{"node":"a","vc":{"a":1}}'], {"lease": 5}, "lease is not used, because no event has a `lock`"),
         (['{"node":"a","vc":{"a":1}}'], {"hidden": ["x"], "words": {"a": "b"}}, "--hidden, --word: not used"),
-        (['{"format":"dscheck-trace/1","odrer":"total"}', '{"node":"a","vc":{"a":1}}'], {}, "did you mean `order`?"),
-        (['{"format":"dscheck-trace/1","clock":{"skw":3}}', '{"node":"a","vc":{"a":1}}'], {}, "did you mean `skew`?"),
     ],
 )
 def test_what_is_given_and_never_used_is_told(lines, options, told, tmp_path, monkeypatch):

@@ -64,6 +64,11 @@ def _operation_events(events: Sequence[Event]) -> Marks:
     return kinds_of(events, OPERATION_KINDS) & _by_clients(events)
 
 
+def _invocations_with_arguments(events: Sequence[Event]) -> Marks:
+    """Select the invocations whose `args` belong to no action of a spec. A model would run without them."""
+    return marks_of(events, "arguments") & kinds_of(events, ("invoke",)) & ~marks_of(events, "action")
+
+
 def _events_naming_operations(events: Sequence[Event]) -> Marks:
     """Select the events with `f`, except those that carry versions, which the causality check examines."""
     selected = marks_of(events, "function")
@@ -121,6 +126,7 @@ _FIELD_PAIRS = (
         lambda events: kinds_of(events, OPERATION_KINDS),
         "unknown",
     ),
+    _FieldPair(_HISTORY_CHECKS, "`args`", _invocations_with_arguments, "`value`", _having("value"), "unknown"),
     _FieldPair(
         (delivery.CHECK,),
         "`msg`",

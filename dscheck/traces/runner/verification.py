@@ -40,13 +40,19 @@ from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.separate_runs import SeparateRun, revised_results
+from dscheck.traces.runner.validation import (
+    misspelled_key_findings,
+    require_valid_header,
+    require_valid_options,
+    unknown_key_notes,
+)
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.version import version
 
 if TYPE_CHECKING:
     from dscheck.traces.runner.specs import TraceSpecs
 
-_CONFORMANCE_FIELDS = frozenset({"arguments", "variables", "before", "other"})
+_CONFORMANCE_FIELDS = frozenset({"variables", "before", "other"})
 
 
 def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: Observer = quiet) -> TraceReport:
@@ -87,6 +93,7 @@ class _Verification:
     def __init__(self, options: VerifyOptions, observer: Observer) -> None:
         self._options = options
         self._observer = observer
+        require_valid_options(options)
         self._checks = chosen_checks(options)
         self._checks_conformance = not options.checks or CONFORMANCE in options.checks or options.spec is not None
         self._limits = VerificationLimits(options.timeout, options.max_memory)
@@ -233,6 +240,7 @@ class _Verification:
     def _verify_trace(self, trace: Trace, file: str) -> TraceResult:
         start_time = perf_counter()
         options = self._options
+        require_valid_header(trace, file, options)
         spec = self._spec_of(trace, file)
         with self._limits.enforced():
             trace = with_known_facts(with_clock_options(trace, options), options)
@@ -240,7 +248,11 @@ class _Verification:
             if spec in (None, model):
                 trace = with_promoted_variables(trace)
             has_spec = spec is not None or model is not None
-            notes = (*incomplete_event_notes(trace), *unused_option_notes(trace, options, has_spec=has_spec))
+            notes = (
+                *unknown_key_notes(trace),
+                *incomplete_event_notes(trace),
+                *unused_option_notes(trace, options, has_spec=has_spec),
+            )
             if trace.is_guessed:
                 notes = (nodes_note(nodes_in(trace.events)), *notes)
         if options.spec_check is not None and not has_spec:
@@ -250,6 +262,7 @@ class _Verification:
         if self._checks_conformance and spec not in (None, model):
             required = (*required, CONFORMANCE)
         findings = require_evidence(trace, tuple(self._findings(trace, file, spec, model)), required)
+        findings += misspelled_key_findings(trace)
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
         if _is_uninterpreted(result):
             result = replace(result, advice=trace.advice)

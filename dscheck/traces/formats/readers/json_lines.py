@@ -10,7 +10,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from dscheck.spelling import closest
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Event, Place, TimeBase, Trace, TraceHeader
@@ -107,7 +106,7 @@ class _NativeReader:
         self._traces: list[Trace] = []
         self._sample = RecordSample()
         self._skipped = SkippedLines(file, permitted=options.unmatched == "skip")
-        self._start_execution(None, ())
+        self._start_execution(None)
 
     def add_lines(self, lines: Iterable[tuple[int, str]]) -> None:
         """Add the record of each line. Other output of the process and an incomplete last line are skipped."""
@@ -153,7 +152,7 @@ class _NativeReader:
             if self._options.times.unit is not None and clock.get("unit") is None:
                 header = _header({**record, "clock": {**clock, "unit": self._options.times.unit}}, place)
             self._finish_execution()
-            self._start_execution(header, _unread(record, place))
+            self._start_execution(header)
             return
         if "node" not in record and self._header is None and len(self.events) and is_from_logger(record):
             self._skipped.add_text(number, message_text(record))
@@ -191,9 +190,8 @@ class _NativeReader:
             raise no_event(self._file, "it has neither a header nor a record")
         return tuple(self._traces)
 
-    def _start_execution(self, header: TraceHeader | None, notes: tuple[str, ...]) -> None:
+    def _start_execution(self, header: TraceHeader | None) -> None:
         self._header = header
-        self._header_notes = notes
         times = self._options.times
         self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)
         has_spec = header is not None and header.spec is not None
@@ -215,7 +213,6 @@ class _NativeReader:
             *timing.notes,
             *order_notes,
             *clock_notes,
-            *self._header_notes,
             *self._builder.unread(),
         )
         for field, place in self._builder.other_spellings():
@@ -250,23 +247,6 @@ def header_in(record: dict[str, Any], place: Place) -> TraceHeader | None:
     return _header(record, place)
 
 
-def _unread(record: dict[str, Any], place: Place) -> tuple[str, ...]:
-    """Return notes on unknown header fields that are probably misspelled."""
-    notes = []
-    known = {
-        "": (*OF_HEADER, *HEADER_FIELDS, "recorder"),
-        "clock": ("unit", "skew", "drift_ppm"),
-        "delay": ("min", "max"),
-    }
-    for part, names in known.items():
-        for name in (record.get(part) or {}) if part else record:
-            near = closest(name, names, 0.7)
-            if name not in names and (near or part):
-                hint = f"did you mean `{near}`?" if near else f"there are {', '.join(names)}."
-                notes.append(f"{place}: `{part}{'.' if part else ''}{name}` is not a header field: {hint}")
-    return tuple(notes)
-
-
 def _header(record: dict[str, Any], place: Place) -> TraceHeader:
     """Validate the fields of a header."""
 
@@ -283,6 +263,10 @@ def _header(record: dict[str, Any], place: Place) -> TraceHeader:
     if not isinstance(clock, dict) or not isinstance(delay, dict):
         raise TraceError(place, "`clock` and `delay` of the header must be objects")
     settings = {name: taken(name) for name in HEADER_FIELDS if name in record}
+    nested = {
+        f"{group}.{name}": value for group, of in (("clock", clock), ("delay", delay)) for name, value in of.items()
+    }
+    settings |= {name: value for name, value in nested.items() if name not in NESTED_FIELDS}  # to report them
     return TraceHeader(
         order=taken("order") or "per-node",
         nodes=tuple(map(str, taken("nodes") or ())),
@@ -299,3 +283,4 @@ def _header(record: dict[str, Any], place: Place) -> TraceHeader:
 
 
 OF_HEADER = frozenset({"format", "order", "nodes", "gaps", "clock", "delay", "spec", "init"})
+NESTED_FIELDS = ("clock.unit", "clock.skew", "clock.drift_ppm", "delay.min", "delay.max")

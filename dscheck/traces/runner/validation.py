@@ -1,0 +1,132 @@
+"""Validates the options and the header of a verification, so that no setting is ignored without notice.
+
+Headers come from several readers, from mapping files and from programs. All of them pass through here.
+"""
+
+from collections.abc import Collection, Iterator
+from typing import Any
+
+from dscheck.spelling import closest
+from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
+from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.event import ORDERS, Place, Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.header_fields import HEADER_FIELDS, OF_TRACE, UNITS, expected
+from dscheck.traces.formats.readers import itf, json_lines
+from dscheck.traces.linearizability.objects.catalogue import object_named
+from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
+
+_CHOICES: dict[str, Collection[str]] = {
+    "order": ORDERS,
+    "unit": UNITS,
+    "delivery": DELIVERY_WORDS,
+    "model": MODELS,
+    "by": (*NAMES, INPUT),
+    "expect": (TraceOutcome.ACCEPTED.value, TraceOutcome.REJECTED.value),
+}
+_SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS, *json_lines.NESTED_FIELDS)
+_DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored"})  # dscheck writes these, or its plugin reads them
+# The names under which users know a setting from the options, or from the inside of another field.
+_MISPLACED = {
+    **{name.partition(".")[2]: name for name in json_lines.NESTED_FIELDS if name.startswith("clock.")},
+    "delay_min": "delay.min",
+    "delay_max": "delay.max",
+    "initial": "init",
+    "constants": "set",
+}
+_OPTIONS_ONLY = ("checks", "isolation", "strict_null", "ignore_result", "could_precede")
+_MIN_SIMILARITY = 0.75
+_MAX_LISTED = 6
+
+
+def require_valid_options(options: VerifyOptions) -> None:
+    """Check the options that the command line restricts by their types, since a program may pass anything.
+
+    Raises:
+        WrongQuestion: an option is invalid.
+    """
+    order = options.reading.order
+    if order is not None and order not in ORDERS:
+        raise WrongQuestion(f"`{order}` is not an order of the lines", _suggestion(order, ORDERS))
+    if (wanted := expected("drift_ppm", options.drift_ppm)) is not None:
+        raise WrongQuestion(f"the drift is {options.drift_ppm!r} ppm", f"it must be an integer, {wanted}")
+
+
+def require_valid_header(trace: Trace, file: str, options: VerifyOptions) -> None:
+    """Check the value of every known field of the header.
+
+    Raises:
+        TraceError: a value is invalid.
+    """
+    header = trace.header
+    place = Place(file, 1 if trace.format == json_lines.NAME else 0)
+    attributes = {name: getattr(header, name) for name in OF_TRACE if name not in ("nodes", "init")}
+    for name, value in (attributes | {name: header.other.get(name) for name in HEADER_FIELDS}).items():
+        if name == "model" and (options.model is not None or options.object is not None):
+            continue  # The option replaces it.
+        wanted = expected(name, value)
+        for word in _words(name, value) if wanted is None or isinstance(value, str) else ():
+            if word not in _CHOICES[name] and not (name == "model" and _is_model(word)):
+                message = f"`{name}` of the header holds the unknown value {shortened(word)}"
+                raise TraceError(place, message, _suggestion(word, _CHOICES[name]))
+        if wanted is not None:
+            raise TraceError(place, f"`{name}` of the header holds {shortened(str(value))}, not {wanted}")
+
+
+def _words(name: str, value: Any) -> Collection[str]:
+    """Return the words of a field that has a fixed vocabulary."""
+    if name not in _CHOICES or value is None:
+        return ()
+    return (value,) if isinstance(value, str) else tuple(value)
+
+
+def _is_model(name: str) -> bool:
+    try:
+        return names_a_spec(name) or bool(object_named(name))
+    except ValueError:
+        return False
+
+
+def _suggestion(word: object, choices: Collection[str]) -> str:
+    near = closest(str(word).casefold(), choices)
+    return f"did you mean `{near}`?" if near else f"choose from {', '.join(choices)}"
+
+
+def unknown_key_notes(trace: Trace) -> tuple[str, ...]:
+    """Return a note on the keys of the header that mean nothing to dscheck."""
+    keys = [f"`{key}`" for key in _unknown_keys(trace) if not _correction(key)]
+    more = f" and {len(keys) - _MAX_LISTED} more" if len(keys) > _MAX_LISTED else ""
+    return (f"No check reads {', '.join(keys[:_MAX_LISTED])}{more} of the header.",) if keys else ()
+
+
+def misspelled_key_findings(trace: Trace) -> tuple[TraceFinding, ...]:
+    """Return an unknown finding if a key of the header may be a setting that was not applied."""
+    lines = [
+        f"`{key}` is not a header field: {correction}"
+        for key in _unknown_keys(trace)
+        if (correction := _correction(key))
+    ]
+    if not lines:
+        return ()
+    reason = "\n".join([*lines[:_MAX_LISTED], "Correct the key, or give it a name that resembles no setting."])
+    return (TraceFinding(INPUT, TraceOutcome.UNKNOWN, reason, kind="header"),)
+
+
+def _unknown_keys(trace: Trace) -> Iterator[str]:
+    if itf.NAME not in trace.format:  # The header of an ITF trace keeps that format's own metadata.
+        yield from (str(key) for key in trace.header.other if key not in _SETTINGS and key not in _DESCRIPTIVE)
+
+
+def _correction(key: str) -> str:
+    """Say which setting an unknown key resembles; return an empty string if there is none."""
+    group, dot, name = key.casefold().replace("-", "_").strip().rpartition(".")
+    names = [field.partition(".")[2] for field in json_lines.NESTED_FIELDS if field.startswith(f"{group}.")]
+    if names:  # These objects hold nothing but settings.
+        near = closest(name, names)
+        return f"did you mean `{near}` in `{group}`?" if near else f"`{group}` has {', '.join(names)}."
+    near = closest(name, (*_SETTINGS, *_MISPLACED, *_OPTIONS_ONLY), _MIN_SIMILARITY)
+    if near in _OPTIONS_ONLY:
+        return f"it can only be given as the option --{near.replace('_', '-')}."
+    group, dot, name = _MISPLACED.get(near, near).rpartition(".")
+    return near and f"did you mean `{name}`{f' in `{group}`' if dot else ''}?"
