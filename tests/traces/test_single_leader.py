@@ -87,6 +87,7 @@ def test_terms_and_groups_give_the_expected_result(finding, lines, outcome, word
         ("a leader ts=1; b leader ts=5", "unknown"),
         ("a leader ts=1; b leader ts=5; a follower ts=9", "unknown"),
         ("a leader ts=1; b - ts=5", "unknown"),
+        ("a - ts=1; b leader ts=5; b leader ts=6; a resigned ts=9", "unknown"),
     ],
 )
 def test_a_crash_is_assumed_only_when_a_repeated_role_stops(finding, lines, outcome):
@@ -97,6 +98,24 @@ def test_a_crash_is_assumed_only_when_a_repeated_role_stops(finding, lines, outc
 
 def test_a_silent_leader_keeps_its_role_unless_crashes_are_declared(finding):
     assert finding("a leader ts=1; a leader ts=2; b leader ts=5").outcome == "rejected"
+
+
+def test_a_word_may_denote_a_resignation(finding):
+    lines = "a leader ts=1; b leader ts=5; a demoted ts=9"
+    assert finding(lines, crashes=True, words={"demoted": "resigned"}).outcome == "rejected"
+
+
+def test_changes_of_leader_are_counted_in_the_known_order(finding):
+    lines = [
+        "a leader; a follower kind=send msg=1; a leader kind=recv msg=2",
+        "b leader kind=recv msg=1; b follower kind=send msg=2",
+    ]
+    assert "2 changes of leader" in finding(";".join(lines)).reason
+
+
+@pytest.mark.parametrize(("more", "outcome"), [("", "unknown"), ("; c leader term=1", "rejected")])
+def test_with_gaps_only_a_recorded_term_proves_two_leaders(finding, more, outcome):
+    assert finding(f"a follower term=1; a leader; b leader term=1{more}", gaps=True).outcome == outcome
 
 
 def test_groups_are_equal_whether_or_not_they_are_quoted():

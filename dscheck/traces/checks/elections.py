@@ -4,9 +4,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import field
 from typing import NamedTuple
 
-from dscheck.record import mutable
+from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.checks.roles import is_resignation
 from dscheck.traces.event import GROUP_SYNONYMS, Event, Trace
 from dscheck.traces.formats.field_mapping import as_text
 from dscheck.traces.packed_events import marks_of
@@ -28,11 +27,20 @@ class Status(NamedTuple):
     synonym: str
 
 
+@record
+class Roles:
+    """The recorded roles that denote a leader, and those that denote its resignation."""
+
+    leading: Collection[str]
+    resigning: Collection[str]
+
+
 @mutable
 class Leadership:
     """A period in which a node leads one term, as indices of events.
 
     Attributes:
+        records_term: one of its events has both the role and the term.
         confirmed: the last event that gives the node a leader's role.
         end: the event that gives it another role or term.
         later_terms: terms that the node recorded without a role, and without stepping down afterwards.
@@ -40,9 +48,11 @@ class Leadership:
 
     node: str
     term: int | None
+    records_term: bool
     start: int
     confirmed: int
     end: int | None = None
+    resigns: bool = False
     later_terms: list[Status] = field(default_factory=list)
 
 
@@ -85,37 +95,39 @@ def _group_of(event: Event) -> tuple[str | None, str]:
     return None, ""
 
 
-def elections_in(statuses: Sequence[Status], leading: Collection[str], *, by_group: bool) -> list[Election]:
+def elections_in(statuses: Sequence[Status], roles: Roles, *, by_group: bool) -> list[Election]:
     """Return the election of each group. Events without a group form one of their own.
 
     Args:
         statuses: the result of `statuses_in`.
-        leading: the roles that denote a leader.
         by_group: if false, all events belong to one election.
     """
     elections: dict[str | None, Election] = {}
     node: _Node | None = None
     for status in statuses:
         if node is None or node.name != status.node:
-            node = _Node(status.node)
+            node = _Node(status.node, roles)
         group = status.group if by_group else None
         if group not in elections:
             elections[group] = Election(group)
-        node.record(status, elections[group], leads=status.role in leading)
+        node.record(status, elections[group])
     return list(elections.values())
 
 
 class _Node:
     """The current term and leadership of one node in each group."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, roles: Roles) -> None:
         self.name = name
+        self._roles = roles
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
 
-    def record(self, status: Status, election: Election, *, leads: bool) -> None:
+    def record(self, status: Status, election: Election) -> None:
         """Add the node's next event to the election that it belongs to."""
         group = election.group
+        leads = status.role in self._roles.leading
+        resigns = status.role in self._roles.resigning
         election.nodes.add(self.name)
         if status.term is not None:
             self._record_term(status, status.term, election)
@@ -128,13 +140,15 @@ class _Node:
                 current.later_terms.append(status)
         elif leads and current is not None and current.term == term:
             current.confirmed = status.at
+            current.records_term |= status.term is not None
         else:
-            for ended in self._pop_leaderships(group, everywhere=group is None and is_resignation(status.role)):
+            for ended in self._pop_leaderships(group, everywhere=group is None and resigns):
                 ended.end = status.at
+                ended.resigns = resigns
                 if not leads:
                     ended.later_terms.clear()
             if leads:
-                self._leaderships[group] = Leadership(self.name, term, status.at, status.at)
+                self._leaderships[group] = Leadership(self.name, term, status.term is not None, status.at, status.at)
                 election.leaderships.append(self._leaderships[group])
 
     def _record_term(self, status: Status, term: int, election: Election) -> None:

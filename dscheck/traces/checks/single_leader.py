@@ -1,14 +1,16 @@
 """The single-leader check: in each group, at most one leader per term or, if no terms are recorded, at a time."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
 
 from dscheck.host.terminal import shell_command
+from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.checks.elections import Election, Leadership, Status, elections_in, statuses_in
+from dscheck.traces.causality.known_order import KnownOrder, known_order
+from dscheck.traces.checks.elections import Election, Leadership, Roles, Status, elections_in, statuses_in
 from dscheck.traces.checks.roles import is_leader, is_resignation
 from dscheck.traces.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.event_descriptions import counted, listed, placed, shortened, witness
@@ -39,8 +41,10 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     """
     statuses = statuses_in(trace)
     roles = Counter(status.role for status in statuses if status.role is not None)
-    leads = {role: is_leader(words.get(role.strip().lstrip(":").lower(), role)) for role in sorted(roles)}
-    checker = _Checker(trace, statuses, {role for role in roles if leads[role]})
+    meanings = {role: words.get(role.strip().lstrip(":").lower(), role) for role in sorted(roles)}
+    leads = {role: is_leader(meaning) for role, meaning in meanings.items()}
+    resigning = {role for role, meaning in meanings.items() if is_resignation(meaning)}
+    checker = _Checker(trace, statuses, Roles({role for role in roles if leads[role]}, resigning))
     result = checker.result()
     if not roles and result.outcome is not TraceOutcome.REJECTED:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles")
@@ -96,15 +100,15 @@ class _Checker:
         by_group: there are several. Otherwise the events without a group belong to the only election.
     """
 
-    def __init__(self, trace: Trace, statuses: Sequence[Status], leading: Collection[str]) -> None:
+    def __init__(self, trace: Trace, statuses: Sequence[Status], roles: Roles) -> None:
         self._trace = trace
         self._statuses = statuses
-        self._leading = leading
+        self._roles = roles
         self._crashes = bool(header_value(trace.header, "crashes"))
         self._synonym = next((status.synonym for status in statuses if status.synonym), "")
         self.groups = {status.group for status in statuses if status.group is not None}
         self.by_group = len(self.groups) > 1
-        self.elections = elections_in(statuses, leading, by_group=self.by_group)
+        self.elections = elections_in(statuses, roles, by_group=self.by_group)
         # Events without a group may belong to different groups, so they cannot refute each other.
         self._ungrouped = next((each for each in self.elections if self.by_group and each.group is None), None)
         self._checked = [election for election in self.elections if election is not self._ungrouped]
@@ -114,6 +118,14 @@ class _Checker:
         columns = columns_of(self._trace)
         rows = zip(columns.nodes, pairwise(columns.starts.tolist()), strict=True)
         return {node: int(columns.index[end - 1]) for node, (start, end) in rows if start < end}
+
+    @cached_property
+    def _positions(self) -> Numbers:
+        """The position of each event in a linear extension of the known order, or else in the file."""
+        order = known_order(self._trace)
+        return (
+            np.argsort(order.linear_extension) if isinstance(order, KnownOrder) else np.arange(len(self._trace.events))
+        )
 
     def result(self) -> Exclusion:
         """Return the worst result of all elections, or an acceptance that says what was tested."""
@@ -145,8 +157,20 @@ class _Checker:
         return Exclusion(TraceOutcome.REJECTED, TERM_FALLS, reason, core, after.at)
 
     def _two_leaders(self, election: Election) -> Exclusion | None:
+        if not self._trace.header.gaps:
+            return self._shared_term(election.leaderships)
+        if certain := self._shared_term([each for each in election.leaderships if each.records_term]):
+            return certain
+        if possible := self._shared_term(election.leaderships):
+            reason = (
+                f"{possible.reason}, unless a change of term is missing: the trace has gaps. Log `term` with `role`"
+            )
+            return replace(possible, outcome=TraceOutcome.UNKNOWN, reason=reason)
+        return None
+
+    def _shared_term(self, leaderships: Sequence[Leadership]) -> Exclusion | None:
         first_of_term: dict[int | None, Leadership] = {}
-        for second in sorted(election.leaderships, key=lambda leadership: leadership.start):
+        for second in sorted(leaderships, key=lambda leadership: leadership.start):
             first = first_of_term.setdefault(second.term, second)
             if second.term is not None and first.node != second.node:
                 one = self._trace.events[first.start]
@@ -167,7 +191,7 @@ class _Checker:
         # Silence is evidence of a crash only if leaders repeat their role while they run.
         for leadership, successor in pairwise(self._in_succession(leaderships)):
             are_repeated = all(each.start != each.confirmed for each in (leadership, successor))
-            if not are_repeated and not self._resigns(leadership) and leadership.node != successor.node:
+            if not are_repeated and not leadership.resigns and leadership.node != successor.node:
                 one = self._trace.events[leadership.confirmed]
                 two = self._trace.events[successor.start]
                 reason = (
@@ -178,21 +202,19 @@ class _Checker:
                 return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core, successor.start)
         return result
 
-    def _resigns(self, leadership: Leadership) -> bool:
-        return leadership.end is not None and is_resignation(self._trace.events[leadership.end].role or "")
-
     def _section(self, leadership: Leadership) -> Section:
         """Return the period in which a node is known to lead."""
         end = leadership.end
-        if self._crashes and not self._resigns(leadership):
+        if self._crashes and not leadership.resigns:
             # The next role may be that of a restarted process. Without one, the node leads as long as it logs.
             end = self._last_events[leadership.node] if end is None else leadership.confirmed
         return Section(leadership.node, leadership.start, end)
 
     def _in_succession(self, leaderships: Sequence[Leadership]) -> list[Leadership]:
         """Sort leaderships that do not conflict."""
-        events = self._trace.events
-        return sorted(leaderships, key=lambda each: (each.term or 0, events[each.start].time or 0, each.start))
+        if len({leadership.node for leadership in leaderships if leadership.term is None}) > 1:
+            return sorted(leaderships, key=lambda each: int(self._positions[each.start]))
+        return sorted(leaderships, key=lambda each: each.term or 0)
 
     def _summary(self, comparison: str) -> str:
         """Describe an accepted trace. `comparison` describes an election without terms, if there is one."""
@@ -226,6 +248,8 @@ class _Checker:
         for find in (self._missing_term, self._unclear_term):
             if omission := next(filter(None, map(find, self._checked)), None):
                 yield omission
+        if omission := self._leadership_before_trace():
+            yield omission
         if self._ungrouped is not None and (self._ungrouped.leaderships or self._ungrouped.falls):
             starts = [leadership.start for leadership in self._ungrouped.leaderships]
             event = self._trace.events[min(starts or [after.at for _, after in self._ungrouped.falls])]
@@ -249,6 +273,16 @@ class _Checker:
                 return Omission(_MISSING_FIELD, reason, "Record `term` for every leader, so that they can be compared.")
         return None
 
+    def _leadership_before_trace(self) -> Omission | None:
+        """Find a node whose first role is a resignation, while others lead without a term."""
+        others = {each.node for election in self._checked for each in election.leaderships if each.term is None}
+        first_roles = {status.node: status for status in reversed(self._statuses) if status.role is not None}
+        for status in first_roles.values():
+            if status.role in self._roles.resigning and not others <= {status.node}:
+                reason = f"{placed(self._trace.events[status.at])}, but the trace does not show since when it had led."
+                return Omission("unknown start", reason, "Include the earlier part of its log.")
+        return None
+
     def _unclear_term(self, election: Election) -> Omission | None:
         """Find a leader that enters the term of another leader, and does not say that it has stepped down."""
         leader_of = {leadership.term: leadership.node for leadership in election.leaderships}
@@ -268,6 +302,6 @@ class _Checker:
         memberships = Counter(node for election in self._checked for node in election.nodes)
         if all(len(election.nodes) > 1 for election in led) and max(memberships.values()) > 1:
             return True
-        (whole,) = elections_in(self._statuses, self._leading, by_group=False)
+        (whole,) = elections_in(self._statuses, self._roles, by_group=False)
         result = self._result_of(whole)
         return result is None or result.outcome is TraceOutcome.ACCEPTED
