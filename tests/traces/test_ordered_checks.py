@@ -9,6 +9,8 @@ import pytest
 import dscheck
 from dscheck.traces.checks import causality
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.formats.readers.json_lines import read_records
+from dscheck.traces.formats.reading import ReadOptions
 from tests.support.executions import trace_of
 from tests.traces.test_known_order import partly_recorded, random_run
 
@@ -42,10 +44,15 @@ def operation(node, function, value, start=None, end=None):
     ]
 
 
-def finding_of(check, records, unit="ms", header=None, **options):
+def trace_of_records(records, unit="ms", header=None):
     records = [{name: value for name, value in record.items() if value is not None} for record in records]
     first = {"format": "dscheck-trace/1", "clock": {"unit": unit}, **(header or {})}
-    return dscheck.verify([first, *records], checks=check, **options).traces[0].findings[0]
+    (trace,) = read_records([first, *records], "records", ReadOptions())
+    return trace
+
+
+def finding_of(check, records, unit="ms", header=None, **options):
+    return dscheck.verify(trace_of_records(records, unit, header), checks=check, **options).traces[0].findings[0]
 
 
 CLOCKS = {
@@ -231,6 +238,27 @@ def test_linearizability_uses_each_source_of_order(name):
     records, options, outcome = HISTORIES[name]
     finding = finding_of("linearizability", records, **options)
     assert finding.outcome is outcome, finding.reason
+
+
+@pytest.mark.parametrize("ids", ["none", "reused", "generated"])
+def test_linearizability_never_rejects_a_valid_history_within_its_skew(ids):
+    outcomes = set()
+    for seed in range(40):
+        rng = random.Random(seed)
+        offsets = {node: rng.randint(-6, 6) for node in "abc"}
+        records, value, now = [], None, 100
+        for number in range(8):
+            node, function = rng.choice("abc"), rng.choice(("read", "write")) if number else "write"
+            value = number if function == "write" else value
+            start, now = now, now + rng.choice((1, 2, 20))
+            records += operation(node, function, value, start + offsets[node], now - 1 + offsets[node])
+        records = [record | {"op": record["node"]} if ids == "reused" else record for record in records]
+        records.sort(key=lambda record: record["node"])
+        trace = trace_of_records(records)
+        if ids == "none":
+            trace = replace(trace, events=tuple(replace(each, op=None) for each in trace.events))
+        outcomes.add(dscheck.verify(trace, checks="linearizability", skew=6).traces[0].findings[0].outcome)
+    assert outcomes == {ACCEPTED, UNKNOWN}
 
 
 def test_strict_serializability_is_rejected_beside_a_close_pair():

@@ -15,7 +15,7 @@ from typing import Literal
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
-from dscheck.traces.causality.messages import SendOf, matched_messages
+from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
 from dscheck.traces.event import Trace
 from dscheck.traces.formats.header_fields import header_value
@@ -65,8 +65,10 @@ class HappensBefore:
     def _before(self, rows: Numbers, later: Numbers) -> Marks:
         node = self.columns.node[rows]
         if self.matrix is None:
-            return (rows < later) & (node == self.columns.node[later])  # type: ignore[no-any-return]
-        return (rows != later) & (self.matrix[later, node] >= self.matrix[rows, node])  # type: ignore[no-any-return]
+            before: Marks = (rows < later) & (node == self.columns.node[later])
+        else:
+            before = (rows != later) & (self.matrix[later, node] >= self.matrix[rows, node])
+        return before
 
     def heights(self) -> Numbers:
         """Return the size of each event's causal past. Sorting by it gives a linear extension."""
@@ -127,16 +129,19 @@ class NoOrder:
 
 
 @once_per_trace
+def matching_of(trace: Trace) -> Matching:
+    """Match the deliveries of a trace with its sends."""
+    return matched_messages(trace.events)
+
+
+@once_per_trace
 def happens_before(trace: Trace) -> HappensBefore | NoOrder:
     """Compute the transitive closure of program order, message ids and vector clocks, wherever each is recorded.
 
     A clock may refer to events that the trace lacks. Whether it may is for the causality check to say.
     """
-    return order_of(trace, columns_of(trace), matched_messages(trace.events).edges())
-
-
-def order_of(trace: Trace, columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
-    """Compute `happens_before` for a caller that has the columns and the message edges already."""
+    columns = columns_of(trace)
+    edges = matching_of(trace).edges()
     stamped = marks_of(trace.events, "vector")[columns.index]
     if not stamped.any():
         return rebuilt(columns, edges)
@@ -162,9 +167,10 @@ def has_unrecorded_causes(trace: Trace) -> Marks:
     columns = order.columns
     stamped = marks_of(trace.events, "vector")
     blind = may_receive(trace) if stamped.any() else kinds_of(trace.events, ("recv",))
-    blind[matched_messages(trace.events).send_of.deliveries] = False
+    blind[matching_of(trace).send_of.deliveries] = False
     inherited = order.greatest_in_past((blind & ~stamped)[columns.index].astype(np.int8))[columns.row]
-    return inherited.astype(bool) & ~stamped
+    unrecorded: Marks = inherited.astype(bool) & ~stamped
+    return unrecorded
 
 
 def may_receive(trace: Trace) -> Marks:

@@ -83,12 +83,12 @@ class KnownOrder:
         columns = self.columns
         start, end = columns.starts[node : node + 2]
         if self.causal.matrix is not None:
-            known = self.causal.matrix[rows, node]
+            known: Numbers = self.causal.matrix[rows, node]
         else:
             known = np.where(columns.node[rows] == node, rows - start + 1, 0)
-        if self.times is None:
-            return known
-        return np.maximum(known, np.searchsorted(self.times.latest[start:end], self.times.earliest[rows]))
+        if self.times is not None:
+            known = np.maximum(known, np.searchsorted(self.times.latest[start:end], self.times.earliest[rows]))
+        return known
 
     @cached_property
     def linear_extension(self) -> Numbers:

@@ -14,9 +14,9 @@ from dscheck.search.watchdog import LimitReached
 from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, message_cycle
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, message_cycle
 from dscheck.traces.causality.known_order import is_declared_total
-from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
+from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
@@ -76,7 +76,7 @@ def _without_clocks_at(place: Place, event: Event) -> Event:
 
 def _check_clocks(trace: Trace) -> TraceFinding:
     columns = columns_of(trace)
-    matching = matched_messages(trace.events)
+    matching = matching_of(trace)
     counts = {"events": len(trace.events), "nodes": len(columns.nodes)}
     summary: list[str] = []
     data: dict[str, Any] = {}

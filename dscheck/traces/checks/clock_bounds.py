@@ -10,7 +10,7 @@ D. L. Mills: Internet time synchronization: the network time protocol. IEEE Tran
 from collections import Counter
 from typing import Any
 
-from dscheck.traces.causality.messages import matched_messages
+from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import all_of, counted
 from dscheck.traces.exclusion.sections import leases_by_lock
@@ -87,7 +87,7 @@ def offsets_of(trace: Trace, delay_min: int = 0) -> list[dict[str, Any]]:
     """
     least: dict[tuple[str, str], int] = {}
     count: Counter[tuple[str, ...]] = Counter()
-    for receipt, send in matched_messages(trace.events).send_of.items():
+    for receipt, send in matching_of(trace).send_of.items():
         sent = trace.events[send]
         got = trace.events[receipt]
         if sent.time is not None and got.time is not None and sent.node != got.node:

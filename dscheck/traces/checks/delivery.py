@@ -10,8 +10,15 @@ from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import causal_fault, fifo_fault, first_deliveries, with_last_copies
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, message_cycle, rebuilt
-from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages
+from dscheck.traces.causality.happens_before import (
+    HappensBefore,
+    NoOrder,
+    happens_before,
+    matching_of,
+    message_cycle,
+    rebuilt,
+)
+from dscheck.traces.causality.messages import Ends, Matching, SendOf
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, counted_with, described, placed, witness
@@ -80,7 +87,7 @@ def check(
         fifo: require FIFO order. The result always reports whether it holds.
         causal: require causal order. The result always reports whether it holds.
     """
-    matching = matched_messages(trace.events)
+    matching = matching_of(trace)
     identified = marks_of(trace.events, "msg")
     is_send = kinds_of(trace.events, ("send",))
     is_delivery = kinds_of(trace.events, ("recv",))

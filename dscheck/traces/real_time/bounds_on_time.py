@@ -13,9 +13,9 @@ from math import lcm
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
-from dscheck.traces.causality.messages import matched_messages
+from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.event import Trace
 from dscheck.traces.exclusion.sections import Section
@@ -127,7 +127,7 @@ def time_system(
         _skew(clocks, scale),
         _nodes(columns, clocks, model, int(faster * scale), int(slower * scale)),
         _messages(trace, model, scale),
-        *([_causes(order)] if isinstance(order, HappensBefore) else []),
+        *([_causes(order, matching_of(trace).edges())] if isinstance(order, HappensBefore) else []),
         _simultaneous(trace),
         _file_order(trace),
         _leases(sections, model, scale),
@@ -225,7 +225,7 @@ def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, sl
 
 
 def _messages(trace: Trace, model: ClockModel, scale: int) -> _Part:
-    matching = matched_messages(trace.events)
+    matching = matching_of(trace)
     edges = np.array(list(matching.edges().items()), np.int64).reshape(-1, 2)
     receipts = edges[:, 0]
     sends = edges[:, 1]
@@ -238,11 +238,10 @@ def _messages(trace: Trace, model: ClockModel, scale: int) -> _Part:
     return _part(np.concatenate([number, number[sure] + 1]), least, most)
 
 
-def _causes(order: HappensBefore) -> _Part:
+def _causes(order: HappensBefore, edges: SendOf) -> _Part:
     """Place each event no earlier than the causes that its vector clock adds, unless its message implies that."""
     columns = order.columns
     effects, causes = (columns.index[rows] for rows in order.edges_between_nodes())
-    edges = matched_messages(columns.events).edges()
     send_of = np.full(len(columns.index), -1)
     send_of[edges.deliveries] = edges.sends
     sends = send_of[effects]
