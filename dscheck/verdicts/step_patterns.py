@@ -133,7 +133,7 @@ class StepMatcher:
             sent = {
                 (message.kind, message.fields, sender, message.receiver)
                 for message in parsed.messages
-                for sender in message.senders or [None]
+                for sender in message.senders or [(("", None), False)]
             }
             return parsed.kinds, set(parsed.processes), parsed.subject, sent, parsed.choices, parsed.variants
 

@@ -43,10 +43,15 @@ def with_suppressed_timeouts(system: System, exploration: Exploration, search: S
             violations[prop.name] = Violation(prop.name, "assumption", run)
             if result.end is SearchEnd.EXHAUSTED:
                 depths[prop.name] = len(run.steps) - 1
-    statistics = replace(exploration.statistics, complete=result.end is SearchEnd.EXHAUSTED)
-    return replace(
-        exploration, end=result.end, statistics=statistics, outcomes=outcomes, violations=violations, depths=depths
+    rechecked = replace(exploration, outcomes=outcomes, violations=violations, depths=depths)
+    if result.end is SearchEnd.EXHAUSTED:
+        return rechecked
+    note = (
+        "all states were explored, but the second search, for a timeout that an assumption suppresses, "
+        f"stopped after {result.statistics.states:,} states"
     )
+    statistics = replace(exploration.statistics, complete=False)
+    return replace(rechecked, end=result.end, statistics=statistics, notes=(*exploration.notes, note))
 
 
 def _with_end_of_faults(system: System, assumptions: list[Property]) -> System:

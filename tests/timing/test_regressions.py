@@ -225,6 +225,7 @@ from dscheck.timing.elimination import roots_of
 from dscheck.timing.polynomial import multiply, number, subtract, unknown
 from dscheck.timing.quantities import Undecided
 
+gc.disable()  # One generation is finalized in the order of creation, so the context goes first.
 try:
     roots_of(subtract(multiply(unknown("x"), unknown("x")), number(2)), "x")
 except Undecided as error:

@@ -47,10 +47,11 @@ def copied(node: _Node) -> _Node:
     """Return an equal tree that shares no node with `node`, for tables that are keyed by identity."""
     if isinstance(node, tuple):
         return cast("_Node", tuple(map(copied, node)))
-    names = _field_names(node.__class__)
+    original: Any = node
+    names = _field_names(original.__class__)
     if names is None:
         return node
-    return cast("_Node", replace(cast("Any", node), **{name: copied(getattr(node, name)) for name in names}))
+    return cast("_Node", replace(original, **{name: copied(getattr(node, name)) for name in names}))
 
 
 def children(node: Any) -> Iterator[object]:
