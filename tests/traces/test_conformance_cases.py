@@ -205,6 +205,7 @@ CASES = {
     "unknown message beside an action": ("pipe", [send("m1", action="put", message="Putt")], "unknown", "`Put`?"),
     "action and message disagree": ("pipe", [send("m1", action="Put", message="Stop")], "rejected", ""),
     "log text as message": ("pipe", [send("m1", action="put", message="sent it")], "accepted", "compared: `message`"),
+    "message without a kind": ("pipe", [act("put", message="Stop")], "accepted", "neither send nor recv"),
     "earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 0})], "accepted", ""),
     "wrong earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 2})], "rejected", ""),
     "wrong earlier value in a step": (
@@ -288,6 +289,14 @@ def test_delivery_from_a_hidden_handler_may_wait_for_a_concurrent_step():
 @pytest.mark.parametrize(("action", "outcome"), [("put", "accepted"), ("stop", "rejected"), ("explode", "rejected")])
 def test_sends_only_compares_the_action_of_a_deferred_send(action, outcome):
     assert verdict("pipe", [act("put"), send("m1", action=action)], sends_only=True).outcome == outcome
+
+
+def test_acceptance_says_what_was_compared_skipped_and_hidden():
+    records = [*PUTS, recv("m1", vars={"last": 1}), act("debug")]
+    assert verdict("pipe", records, ignored=["debug"], hidden=["stop"]).reason.splitlines()[1] == (
+        "compared 2 actions, 3 message events (1 delivery linked by id), 1 variable value; checked 0 properties; "
+        "skipped 1 event; may be unrecorded: stop"
+    )
 
 
 @pytest.mark.parametrize("length", [2_100, pytest.param(50_000, marks=pytest.mark.slow)])

@@ -14,7 +14,7 @@ from dscheck.traces.event import Event
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.simulation import simulate
 from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import system_of, systems_of
+from tests.support.recorded import SPECS, system_of, systems_of
 from tests.support.sweeps import seed_blocks
 from tests.traces.test_properties_along_traces import FREE, keeps_all
 
@@ -228,3 +228,19 @@ def test_unrelated_events_do_not_change_a_rejection(name, seeds):
         last = max(event.seq for event in trace.events if event.node == node)
         padding = [Event(node, last + 1 + at, other={"observes": True}) for at in range(30)]
         assert verdict(with_events(trace, [*padding, *trace.events]), name).outcome is verdict(trace, name).outcome
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", sorted(path.stem for path in SPECS.glob("*.dsc")))
+def test_run_of_any_shipped_spec_without_one_id_is_accepted(spec):
+    for number, system in enumerate(systems_of((SPECS / f"{spec}.dsc").read_text("utf-8"))[:3]):
+        steps = Steps(system, ReferenceStepper)
+        random = Random(f"{spec} {number}")
+        trace = next(simulate(system, 1, 30, number, of=steps))
+        removed = random.choice([event.msg for event in trace.events if event.kind == "recv"] or [None])
+        events = [
+            replace(event, vector=None, msg=None if event.msg == removed else event.msg) for event in trace.events
+        ]
+        if events:
+            found = conforms(shuffled(with_events(trace, events), random, None), system, steps=steps, invariants=False)
+            assert found.outcome is ACCEPTED, (number, found.reason)

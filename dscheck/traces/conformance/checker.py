@@ -29,11 +29,11 @@ from dscheck.traces.event import EVERYWHERE, Event, Trace
 from dscheck.traces.event_descriptions import listed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.long_runs import collector_paused
-from dscheck.traces.packed_events import sequence_numbers
+from dscheck.traces.packed_events import kinds_of, sequence_numbers
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard"}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
-_RECORDED_KINDS = {"internal", "send", "recv"}
+_RECORDED_KINDS = ("internal", "send", "recv")
 _MAX_UNREAD = 8  # in the note; the data of the finding lists all
 
 
@@ -180,7 +180,8 @@ def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, p
             "Record `action`, `kind` or `vars`, or supply them with --mapping."
         )
         return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="nothing checked")
-    compared = coverage.describe(moves.steps.system, moves.hidden, properties=properties.count)
+    skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
+    compared = coverage.describe(moves.steps.system, moves.hidden, properties=properties.count, skipped=skipped)
     return replace(finding, reason=f"{finding.reason}\n{compared}")
 
 

@@ -35,8 +35,8 @@ class Coverage:
         """Whether the events say nothing about the steps that they stand for."""
         return not (self.actions or self.messages or self.arguments or self.variables or self.quiet)
 
-    def describe(self, system: System, hidden: frozenset[int], *, properties: int) -> str:
-        """Say what an acceptance rests on."""
+    def describe(self, system: System, hidden: frozenset[int], *, properties: int, skipped: int) -> str:
+        """Say what an acceptance rests on. `skipped` counts the events that the options exclude."""
         by_id = f" ({counted(self.linked, 'delivery', 'deliveries')} linked by id)" if self.linked else ""
         parts = [
             (self.actions, "action", ""),
@@ -47,6 +47,8 @@ class Coverage:
         ]
         compared = ", ".join(counted(number, noun) + remark for number, noun, remark in parts if number)
         clauses = [f"compared {compared}", f"checked {counted(properties, 'property', 'properties')}"]
+        if skipped:
+            clauses.append(f"skipped {counted(skipped, 'event')}")
         if len(hidden) == len(system.rules):
             clauses.append("any step may be unrecorded")
         elif hidden:

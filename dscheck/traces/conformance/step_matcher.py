@@ -93,6 +93,8 @@ class StepMatcher:
                 rules = None if kinds else rules
         if event.kind in ("send", "recv"):
             kinds = self._kinds(event, kinds, known)
+        elif "message" in event.other and self._messages_named(self._word(str(event.other["message"]))):
+            self._ignore("`message` of an event whose `kind` is neither send nor recv")
         if self._flat_names:
             event = self._with_flat_fields(event, rules, kinds)
         arguments = event.arguments
