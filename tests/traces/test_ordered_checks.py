@@ -73,6 +73,10 @@ CLOCKS = {
         [event("a", "a1"), send("a", "m"), recv("b", "m", "b1")],
         "not causally closed",
     ),
+    "too little after counting a delivery without a clock": (
+        [send("a", "m", "a1"), recv("b", "m"), recv("c", None, "b1 c1")],
+        "not causally closed",
+    ),
     "neither copy": ([send("a", "m", "a1"), send("a", "m", "a2"), recv("b", "m", "b1")], "not causally closed"),
     "between two copies": (
         [send("a", "m", "a1"), event("a", "a2"), send("a", "m", "a3"), recv("b", "m", "a2 b1")],
@@ -142,6 +146,11 @@ LOCKS = {
     "timestamps against a message": (HANDED_ON, {}, UNKNOWN),
     "timestamps against a message beyond the skew": (HANDED_ON, {"skew": 1}, REJECTED),
     "timestamps against a message within the skew": (HANDED_ON, {"skew": 50}, ACCEPTED),
+    "release without its clock after an uncounted line": (
+        [event("a"), {**section("a")[0], "vc": {"a": 1}}, section("a")[1], {**section("b")[0], "vc": {"a": 2, "b": 1}}],
+        {},
+        ACCEPTED,
+    ),
     "concurrent": ([*CHATTER, *section("a"), *section("b")], {}, REJECTED),
     "delivery without an id": ([*CHATTER, *section("a"), send("a", "m"), recv("b", None), *section("b")], {}, UNKNOWN),
     "overlap beside a delivery without an id": ([*CHATTER, recv("b", None), *NESTED], {"skew": 1}, REJECTED),

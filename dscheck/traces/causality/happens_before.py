@@ -19,7 +19,7 @@ from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
 from dscheck.traces.event import Trace
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import kinds_of, marks_of, sequence_numbers
+from dscheck.traces.packed_events import kinds_of, marks_of
 
 _MAX_CYCLE_STARTS = 64  # starting points of the search for a shortest cycle
 
@@ -429,17 +429,13 @@ def _known_from_vectors(trace: Trace, stamped: Marks) -> Numbers | None:
         return None
     rank = columns.rank()
     known = np.zeros((len(rows) + 1, len(columns.nodes)), np.int64)  # row -1 is the zero clock
-    number = sequence_numbers(columns.events)[columns.index]
-    for node in range(len(columns.nodes)):
-        start = int(starts[node])
-        end = int(starts[node + 1])
-        own = vectors[start:end, node]
-        counted = rows[start:end]
-        if not gaps and (number[counted] == own).all():  # the clocks also count events without a clock
-            counted = np.arange(columns.starts[node], columns.starts[node + 1])
-            own = number[counted]
-        at = np.searchsorted(own, vectors[:, node], "right")
-        known[:-1, node] = np.concatenate([[0], rank[counted]])[at]
+    for node, first, end in columns.spans():
+        own = np.concatenate([[0], vectors[starts[node] : starts[node + 1], node]])
+        ranks = np.concatenate([[0], rank[rows[starts[node] : starts[node + 1]]], [end - first + 1]])
+        at = np.searchsorted(own, vectors[:, node], "right") - 1
+        # An entry beyond that clock counts later events without one. Each of them added at most 1.
+        beyond = 0 if gaps else np.minimum(vectors[:, node] - own[at], ranks[at + 1] - ranks[at] - 1)
+        known[:-1, node] = ranks[at] + beyond
     known = known[_last_at_or_before(columns, rows)]
     known[np.arange(len(columns.index)), columns.node] = rank
     return known

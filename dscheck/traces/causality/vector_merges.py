@@ -188,3 +188,16 @@ class Merges:
             yield from faults(GAP, skips, most_before + 1, np.where(most_before[own] > 0, rows - 1, -1))
             sizes = np.broadcast_to(np.diff(self._columns.starts), mine.shape)
             yield from faults(DANGLING, mine > sizes, sizes, np.full(len(rows), -1))
+            yield from self._unclosed_references(rows, (mine > least_before) & (mine <= sizes))
+
+    def _unclosed_references(self, rows: Numbers, grew: Marks) -> Iterator[VectorFault]:
+        """Find a clock that counts an event without a clock, but lacks a part of that event's past."""
+        at, column = np.nonzero(grew)
+        mine = self._lower.take(rows[at], axis=0)
+        # The event with own entry N is at least the Nth of its node.
+        counted = self._columns.starts[column] + mine[np.arange(len(at)), column] - 1
+        least, _ = self._bounds(counted, column != self._columns.node[rows[at]])
+        if (lacks := mine < least).any():
+            bad, entry = divmod(int(lacks.argmax()), lacks.shape[1])
+            found, expected = int(mine[bad, entry]), int(least[bad, entry])
+            yield VectorFault(NOT_CLOSED, int(rows[at[bad]]), entry, found, int(counted[bad]), expected)
