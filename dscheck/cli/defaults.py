@@ -1,5 +1,6 @@
 """Project-wide option defaults from `[tool.dscheck]` in the nearest `pyproject.toml`."""
 
+import re
 from pathlib import Path
 
 import click
@@ -20,6 +21,8 @@ KEYS = (
     "timeout",
     "workers",
 )
+# TOML keys may be quoted, spaced, escaped, or split between a table's header and its lines.
+_MAY_HAVE_TABLE = r"""tool["']?\s*(\.\s*["']?dscheck|[]=])|\\[uU]"""
 
 
 def defaults_for(command: click.Command) -> dict[str, str]:
@@ -38,7 +41,7 @@ def defaults_for(command: click.Command) -> dict[str, str]:
         text = path.read_text("utf-8-sig", "replace")
     except (StopIteration, OSError):
         return {}
-    if not options or not ("dscheck" in text or "\\u" in text.lower()):  # Avoid importing the TOML parser.
+    if not options or not re.search(_MAY_HAVE_TABLE, text):  # Avoid importing the TOML parser.
         return {}
     import tomllib
 

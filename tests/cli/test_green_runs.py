@@ -73,7 +73,10 @@ def test_linked_directories_are_searched_without_looping(dscheck, write):
     assert (code, out.splitlines()[-1]) == (1, "2 checks: 1 met, 1 not met")
 
 
-@pytest.mark.parametrize("table", ['[tool."dscheck"]\nstrict = true', "[ tool ]\ndscheck.strict = true"])
+@pytest.mark.parametrize(
+    "table",
+    ['[tool."dscheck"]\nstrict = true', "[ tool ]\ndscheck.strict = true", "tool = {dscheck = {strict = true}}"],
+)
 def test_every_toml_spelling_of_the_table_is_read(dscheck, write, table):
     write("pyproject.toml", table)
     assert dscheck("check", write("idle.dsc", VACUOUS))[0] == 1

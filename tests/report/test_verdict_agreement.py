@@ -5,7 +5,7 @@ import re
 from dataclasses import replace
 from xml.etree.ElementTree import fromstring
 
-from hypothesis import given
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from dscheck.report.formats import render_report
@@ -30,7 +30,7 @@ def results(*kinds):
 
 @st.composite
 def check_reports(draw):
-    """Draw a report, and the sets of failed and undecided things that it was built from."""
+    """Draw a report, whether something in it fails, and whether something is undecided or invalid."""
     checks = draw(results(samples.GREEN, samples.WITHIN, samples.EXPECTED_VIOLATION, samples.BROKEN, samples.LIMITED))
     blocks = draw(results(samples.SHEET, samples.CONVERSE, samples.SLOW))
     invalid = draw(st.sampled_from([(), (), (), (samples.MISSING,), (samples.WRONG,)]))
@@ -101,7 +101,9 @@ def assert_outputs_agree(report, fails, is_incomplete):
         assert differences_as_text(trace_samples.report(trace_samples.trace(trace_samples.RIGHT_CLOCKS)), report)[1]
 
 
+@settings(max_examples=150)
 @given(check_reports() | trace_reports())
+@example((trace_samples.report(trace_samples.trace(trace_samples.RIGHT_CLOCKS), interrupted=True), False, True))
 def test_all_outputs_show_the_verdict_of_the_exit_code(case):
     report, fails, is_incomplete = case
     assert_outputs_agree(report, fails, is_incomplete)
