@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from os import PathLike, fspath
+from pathlib import Path
 from typing import Any
 
 from dscheck.options import setting_texts
@@ -28,7 +29,7 @@ def read_trace(
     *,
     merge: bool | None = None,
     format: str | None = None,  # noqa: A002
-    mapping: str | None = None,
+    mapping: FileName | None = None,
     pattern: str | None = None,
     delimiter: str | None = None,
     skip_unmatched: bool = False,
@@ -42,7 +43,7 @@ def read_trace(
         path: a plain or compressed file, a directory, or several of these.
         merge: whether several files are one run; detected by default.
         format: the name of the format; detected by default.
-        mapping: the text of a mapping file, or the name of a shipped one, such as `etcd`.
+        mapping: the text or `Path` of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines between executions in a ShiViz log.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
@@ -69,7 +70,7 @@ def read_traces(
     *,
     merge: bool | None = None,
     format: str | None = None,  # noqa: A002
-    mapping: str | None = None,
+    mapping: FileName | None = None,
     pattern: str | None = None,
     delimiter: str | None = None,
     skip_unmatched: bool = False,
@@ -102,7 +103,7 @@ def _read(path: FileName | Iterable[FileName], form: str | None, options: ReadOp
 
 
 def _reading(
-    mapping: str | None,
+    mapping: FileName | None,
     pattern: str | None,
     delimiter: str | None,
     times: TimeDefaults,
@@ -115,7 +116,8 @@ def _reading(
     return ReadOptions(
         pattern=pattern,
         delimiter=delimiter,
-        mapping=mapping,
+        mapping=Path(mapping).read_text("utf-8-sig") if isinstance(mapping, PathLike) else mapping,
+        mapping_file=fspath(mapping) if isinstance(mapping, PathLike) else "mapping",
         unmatched="skip" if skip_unmatched else None,
         merge=merge,
         times=times,
@@ -153,7 +155,7 @@ def verify(
     order: OrderKind | None = None,
     merge: bool | None = None,
     format: str | None = None,  # noqa: A002
-    mapping: str | None = None,
+    mapping: FileName | None = None,
     pattern: str | None = None,
     delimiter: str | None = None,
     skip_unmatched: bool = False,
@@ -203,7 +205,7 @@ def verify(
         order: overrides the header's order of the lines: `total`, `causal` or `per-node`.
         merge: whether several files are one run; detected by default. Recorders are one run by default.
         format: the name of the file format; detected by default.
-        mapping: the text of a mapping file, or the name of a shipped one, such as `etcd`.
+        mapping: the text or `Path` of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
         delimiter: a regular expression for the lines between executions in a ShiViz log.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.

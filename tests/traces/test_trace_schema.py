@@ -16,6 +16,7 @@ from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.json_lines import OF_HEADER
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
+from dscheck.traces.formats.time_bases import TIME_BASES
 from dscheck.traces.formats.writers import WRITERS
 from tests.support.log_samples import NATIVE, SAMPLES
 
@@ -34,7 +35,7 @@ def test_it_is_a_schema_and_names_every_field() -> None:
 
 
 def test_it_names_every_field_of_a_header_that_is_read() -> None:
-    assert SCHEMA["$defs"]["header"]["properties"].keys() == {*OF_HEADER, *HEADER_FIELDS}
+    assert SCHEMA["$defs"]["header"]["properties"].keys() == {*OF_HEADER, *HEADER_FIELDS, TIME_BASES}
 
 
 # Writers copy what they do not know; the rest of the code asks `header_says`, which knows the table alone.

@@ -84,6 +84,11 @@ def _lines_are_recorded(trace: Trace) -> bool:
     return not (trace.files or header_value(trace.header, "sort") or {SORTED, BY_CAUSES} & set(trace.notes))
 
 
+def rests_on_timestamps(trace: Trace) -> bool:
+    """Return whether the order of a history comes from its timestamps, and not from the lines of one file."""
+    return trace.header.order != "total" and _is_timed(trace) and not _lines_are_recorded(trace)
+
+
 def _sorted_by_time(trace: Trace) -> Trace:
     """Sort a history by timestamp, unless some are missing or decrease within a process."""
     if not _is_timed(trace):

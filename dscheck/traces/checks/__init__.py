@@ -8,6 +8,7 @@ from dscheck.diagnostics import Complaint
 from dscheck.record import record
 from dscheck.spelling import hint
 from dscheck.traces.causality.history_order import in_known_order, order_is_uncertain, why_unordered
+from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks import (
     causality,
     clock_bounds,
@@ -38,6 +39,10 @@ CONFORMANCE = "conformance"
 _DEFAULT_SEARCH_SECONDS = 60.0  # the time limit of a search without --timeout
 _CONFIRMATION_SECONDS = (
     10.0  # that of the second search, in the known order alone, where more operations are concurrent
+)
+_COARSE_TIMESTAMPS = (
+    "The timestamps are too coarse to order the operations. Record finer ones, or pass --skew to treat close "
+    "operations as concurrent. In one order that they allow:"
 )
 _LONG_HISTORY = 5_000  # events, from which the dependency graph of transactions is tried before the search
 MODELS = tuple(entry.name for entry in OBJECTS)
@@ -139,10 +144,19 @@ def _require_known_model(finding: TraceFinding, trace: Trace, options: VerifyOpt
 def _in_real_time(
     decide: Callable[[Trace, VerifyOptions], TraceFinding],
 ) -> Callable[[Trace, VerifyOptions], TraceFinding]:
-    """Adapt a check of histories. If it is unsure of their order, a violation in the known order still rejects."""
+    """Adapt a check of histories. If it is unsure of their order, a violation in the known order still rejects.
+
+    An acceptance must also hold in the strictest orders that coarse timestamps allow.
+    """
 
     def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
         finding = decide(trace, options)
+        if finding.outcome is TraceOutcome.ACCEPTED:
+            for strict in strictest_orders(trace):
+                repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
+                if repeated.outcome is not TraceOutcome.ACCEPTED:
+                    reason = f"{_COARSE_TIMESTAMPS}\n{repeated.reason}"
+                    return replace(repeated, outcome=TraceOutcome.UNKNOWN, kind="coarse timestamps", reason=reason)
         if finding.outcome is not TraceOutcome.UNKNOWN or finding.kind not in ("clocks", "order"):
             return finding
         known = in_known_order(trace)

@@ -7,23 +7,23 @@ spans of Rust's tracing, `job{lock=jobs}:run{n=1}:`. The time is linear in the l
 
 import re
 from collections.abc import Iterator
-from typing import NamedTuple
 
 from dscheck.traces.formats.json_text import object_or_none
 
-_KEY = re.compile(r"(?<![^\s,;(\[{])([A-Za-z_@][\w.@/-]*+)=")
-_STRING = r"""(?:"(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+')"""
-_QUOTED = re.compile(_STRING)
 _WORD = re.compile(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
+_PAIR = re.compile(
+    rf"""(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:("(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+')|({_WORD.pattern}))"""
+)
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain.
 _BRACKET = re.compile(r"""[()\[\]{}]|(?<=[=(\[{,: ])(?:"(?:[^"\\]|\\.){0,2000}+"|'(?:[^'\\]|\\.){0,2000}+')""")
-_CLOSING = {"(": ")", "[": "]", "{": "}"}
-_REPR = re.compile(r"<[^<>=]{0,200}+>|<")  # <Mode.LEADER: 2>
+_OPENING = ("(", "[", "{")
+_REPR = re.compile(r"<[A-Za-z_](?:[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode.LEADER: 2>, <Order id=7 qty=1>
 _STRUCT = re.compile(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
 _SPANS = re.compile(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
 # In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
 _PADDED_VALUE = re.compile(r"\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
+_MAX_BRACKETED = 2000  # characters
 _LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "True": "true", "False": "false"}
 
 
@@ -31,22 +31,11 @@ class DamagedLine(ValueError):
     """A line starts a JSON object or a quoted value, and does not finish it."""
 
 
-class Pair(NamedTuple):
-    """A key and its value.
-
-    Attributes:
-        in_span: it is a field of a span at the start of the text.
-        following: the words between an unquoted value and the next key, which may be the rest of the value.
-    """
-
-    key: str
-    value: str | None
-    in_span: bool
-    following: str
-
-
-def pairs_in(text: str) -> Iterator[Pair]:
+def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
     """Yield the pairs of a text from left to right.
+
+    After the key and the value come whether the pair is in a span at the start of the text, and the words between an
+    unquoted value and the next key, which may be the rest of the value.
 
     >>> [pair[:2] for pair in pairs_in('job{lock=a}: put value=Order(id=7, qty=1) by="b c"')]
     [('lock', 'a'), ('value', 'Order(id=7, qty=1)'), ('by', 'b c')]
@@ -59,34 +48,28 @@ def pairs_in(text: str) -> Iterator[Pair]:
     spans = _SPANS.match(text) if "}:" in text else None
     spans_end = spans.end() if spans else 0
     brackets: _Brackets | None = None
-    key = _KEY.search(text)
-    while key is not None:
-        start = key.end()
-        is_open = False
-        if text.startswith(('"', "'"), start):
-            quoted = _QUOTED.match(text, start)
-            if quoted is None:
-                raise DamagedLine
-            end = quoted.end()
-            value: str | None = _unquoted(quoted[0])
-        else:
-            end = _end_of_word(text, start)
-            if text[end : end + 1] not in ("", " ") or text.startswith(" { ", end):
-                brackets = brackets or _Brackets(text)
-                end = brackets.end_of_value(start, end)
-            word = text[start:end].rstrip(",;:")
-            value = _LITERALS.get(word, word)
-            is_open = text[end : end + 1].isspace()
-        next_key = _KEY.search(text, end)
-        following = text[end : next_key.start() if next_key else None].strip() if is_open else ""
-        yield Pair(key[1], value, start < spans_end, following)
-        key = next_key
-
-
-def _end_of_word(text: str, start: int) -> int:
-    word = _WORD.match(text, start)
-    assert word is not None  # the pattern also matches the empty string
-    return word.end()
+    pair = _PAIR.search(text)
+    while pair is not None:
+        key, quoted, word = pair.groups()
+        start, end = pair.start(3), pair.end()
+        in_span = end < spans_end
+        following = ""
+        if quoted:
+            pair = _PAIR.search(text, end)
+            yield key, _unquoted(quoted), in_span, following
+            continue
+        if word.startswith(('"', "'")):
+            raise DamagedLine
+        pair = _PAIR.match(text, end + 1) if text[end : end + 1] == " " else None
+        if pair is None and end < len(text):
+            brackets = brackets or _Brackets(text)
+            end = brackets.end_of_value(start, end)
+            word = text[start:end]
+            pair = _PAIR.search(text, end)
+            if text[end : end + 1].isspace():
+                following = text[end : brackets.end_of_words(pair.start()) if pair else None].strip()
+        word = word.rstrip(",;:")
+        yield key, _LITERALS.get(word, word), in_span, following
 
 
 class _Brackets:
@@ -97,7 +80,7 @@ class _Brackets:
         self._closed_at: dict[int, int] = {}
         opened: list[int] = []
         for token in _BRACKET.finditer(text):
-            if token[0] in _CLOSING:
+            if token[0] in _OPENING:
                 opened.append(token.start())
             elif opened and token[0] in ")]}":
                 # The kinds need not agree: [1, 5) is an interval.
@@ -111,7 +94,7 @@ class _Brackets:
             if text[start].isupper() and _STRUCT.match(text, end):
                 end += 1
             character = text[end]
-            if character in _CLOSING:
+            if character in _OPENING:
                 end = self._closed_at.get(end, end) + 1
             elif bracketed := _REPR.match(text, end):
                 end = bracketed.end()
@@ -119,8 +102,14 @@ class _Brackets:
                 end += 1
             else:
                 break
-            end = _end_of_word(text, end)
+            word = _WORD.match(text, end)
+            assert word is not None  # the pattern also matches the empty string
+            end = word.end()
         return end
+
+    def end_of_words(self, next_key: int) -> int:
+        """Return where the words before a key end. They include a bracket that it begins: `value=Order (id=7)`."""
+        return min(self._closed_at.get(next_key - 1, next_key - 1) + 1, next_key + _MAX_BRACKETED)
 
 
 def _unquoted(value: str) -> str:

@@ -67,7 +67,12 @@ def message_text(record: Mapping[str, Any]) -> str:
 
 def uninterpreted_text(record: Mapping[str, Any]) -> str:
     """Return the parts of a record that may describe an event without using its fields: message and nested objects."""
-    return " ".join([message_text(record), *(str(value) for value in record.values() if isinstance(value, dict))])
+    nested = [
+        str(value)
+        for key, value in record.items()
+        if isinstance(value, dict) or (isinstance(value, str) and "=" in value and key != TEXT)
+    ]
+    return " ".join([message_text(record), *nested])
 
 
 def is_interpreted(key: str) -> bool:

@@ -1,0 +1,197 @@
+"""Generates runs with or without a planted violation, and writes them as services would.
+
+A run is a list of facts with true times. Its verdict is known by construction, and no code of dscheck takes part in
+writing it.
+"""
+
+import json
+from datetime import UTC, datetime, timedelta, timezone
+from typing import NamedTuple
+
+NODES = ("n1", "n2", "n3", "n4")
+# The second start passes midnight and New Year in UTC, and the third passes midnight in Berlin.
+STARTS = tuple(
+    datetime(*parts, tzinfo=UTC)
+    for parts in ((2025, 6, 2, 9, 0, 0), (2024, 12, 31, 23, 59, 57), (2025, 6, 2, 21, 59, 57))
+)
+
+
+class Fact(NamedTuple):
+    time: datetime
+    node: str
+    fields: dict
+
+
+def _turns(random, count):
+    """Return nodes such that neighbours differ."""
+    nodes = [random.choice(NODES)]
+    while len(nodes) < count:
+        nodes.append(random.choice([node for node in NODES if node != nodes[-1]]))
+    return nodes
+
+
+def _exclusive(random, broken, begin, end):
+    """Return periods that follow each other. In a broken run, one begins before its predecessor ends."""
+    nodes = _turns(random, 6)
+    steps = [(node, fields) for node in nodes for fields in (begin, end)]
+    if broken:
+        at = random.randrange(1, len(steps) - 1, 2)
+        steps[at : at + 2] = steps[at + 1], steps[at]
+    return steps
+
+
+def locks(random, broken):
+    return _exclusive(random, broken, {"lock": "jobs", "hold": True}, {"lock": "jobs", "hold": False})
+
+
+def roles_without_terms(random, broken):
+    return _exclusive(random, broken, {"role": "leader"}, {"role": "follower"})
+
+
+def elections(random, broken):
+    steps = []
+    for term, leader in enumerate(_turns(random, 3), 1):
+        steps += [(node, {"role": "leader" if node == leader else "follower", "term": term}) for node in NODES]
+    if broken:
+        at = random.choice([at for at, (_, fields) in enumerate(steps) if fields["role"] == "follower"])
+        steps[at] = (steps[at][0], {**steps[at][1], "role": "leader"})
+    return steps
+
+
+def register(random, broken):
+    """Return alternating writes and reads. In a broken run, one read returns the value before the last."""
+    template = random.choice(
+        ["{}", "v{}", "Order(id=7, qty={})", "Order {{ id: 7, qty: {} }}", "[7, {}]", "1748854800.12345678{}"]
+    )
+    stale = random.choice([2, 3]) if broken else None
+    clients = iter(_turns(random, 6))
+    steps = []
+    for number in (1, 2, 3):
+        writer, reader = next(clients), next(clients)
+        seen = template.format(number - 1 if number == stale else number)
+        steps += [
+            (writer, {"kind": "invoke", "f": "write", "key": "x", "value": template.format(number)}),
+            (writer, {"kind": "ok", "f": "write", "key": "x"}),
+            (reader, {"kind": "invoke", "f": "read", "key": "x"}),
+            (reader, {"kind": "ok", "f": "read", "key": "x", "value": seen}),
+        ]
+    return steps
+
+
+WORKLOADS = {workload.__name__: workload for workload in (locks, roles_without_terms, elections, register)}
+
+
+def run_of(workload, random, *, broken, gaps_ms):
+    """Return the facts of a run, whose distance in milliseconds is drawn from a range."""
+    time = random.choice(STARTS)
+    facts = []
+    for node, fields in WORKLOADS[workload](random, broken):
+        time += timedelta(milliseconds=random.choice(gaps_ms))
+        facts.append(Fact(time, node, fields))
+    return facts
+
+
+def _in_zone(hours, pattern):
+    """Return a spelling by `strftime`, in which `%L` is the milliseconds."""
+
+    def spell(time):
+        local = time.astimezone(timezone(timedelta(hours=hours)))
+        return local.strftime(pattern.replace("%L", f"{local.microsecond // 1000:03}"))
+
+    return spell
+
+
+def _unix(per_second):
+    return lambda time: (time - datetime(1970, 1, 1, tzinfo=UTC)) // timedelta(microseconds=1) * per_second // 10**6
+
+
+# These say which moment they mean, to the second or better.
+COMPLETE_SPELLINGS = {
+    "rfc3339": _in_zone(0, "%Y-%m-%dT%H:%M:%S.%LZ"),
+    "rfc3339 seconds": _in_zone(0, "%Y-%m-%dT%H:%M:%SZ"),
+    "offset": _in_zone(5.5, "%Y-%m-%dT%H:%M:%S.%f+05:30"),
+    "short offset": _in_zone(-3, "%Y-%m-%d %H:%M:%S.%L -03"),
+    "postgresql": _in_zone(2, "%Y-%m-%d %H:%M:%S.%L CEST"),
+    "go": _in_zone(-7, "%Y-%m-%d %H:%M:%S.%f -0700 PDT"),
+    "java": _in_zone(9, "%Y-%m-%dT%H:%M:%S.%L+09:00[Asia/Tokyo]"),
+    "date": _in_zone(-5, "%a %b %d %H:%M:%S EST %Y"),
+    "apache": _in_zone(1, "%d/%b/%Y:%H:%M:%S +0100"),
+    "twelve hours": _in_zone(-4, "%Y-%m-%d %I:%M:%S.%L %p GMT-4"),
+    "unix s": _unix(1),
+    "unix ms": _unix(10**3),
+    "unix us": _unix(10**6),
+    "unix ns": _unix(10**9),
+    "unix fraction": lambda time: round(time.timestamp(), 3),
+}
+# These omit something, and are written in Berlin's summer time or in Shanghai.
+PARTIAL_SPELLINGS = {
+    "python": _in_zone(2, "%Y-%m-%d %H:%M:%S,%L"),
+    "go log": _in_zone(2, "%Y/%m/%d %H:%M:%S"),
+    "redis": _in_zone(2, "%d %b %Y %H:%M:%S.%L"),
+    "klog": _in_zone(0, "I%m%d %H:%M:%S.%f"),
+    "syslog": _in_zone(2, "%b %d %H:%M:%S"),
+    "time of day": _in_zone(2, "%H:%M:%S.%L"),
+    "ambiguous zone": _in_zone(8, "%Y-%m-%d %H:%M:%S.%L CST"),
+}
+SPELLINGS = COMPLETE_SPELLINGS | PARTIAL_SPELLINGS
+
+
+def _pairs(fields, separator=" ", value=lambda item: str(item).lower() if isinstance(item, bool) else item):
+    return separator.join(f"{key}={value(item)}" for key, item in fields.items())
+
+
+def _stamp(time):
+    return f"{time:.3f}" if isinstance(time, float) else time
+
+
+LAYOUTS = {
+    "logfmt": lambda time, node, fields: f'time="{time}" level=info msg="x=1 done" node={node} {_pairs(fields)}',
+    "text": lambda time, node, fields: f"{_stamp(time)} INFO app: step node={node} {_pairs(fields)} time=12",
+    "brackets": lambda time, node, fields: f"[{_stamp(time)}] [info] step (node={node}, {_pairs(fields, ', ')})",
+    "nested value": lambda time, node, fields: f"{_stamp(time)} node={node} {_pairs(fields)} last=(node=n9 key=y)",
+    "tracing": lambda time, node, fields: f"{_stamp(time)}  INFO peer{{node={node}}}:run{{n=1}}: app: {_pairs(fields)}",
+    "tracing fields": lambda time, node, fields: f"{_stamp(time)}  INFO job{{{_pairs(fields)}}}:run: app: node={node}",
+    "compose": lambda time, node, fields: f"{node}  | {_stamp(time)} INFO {_pairs(fields)}",
+    "capitals": lambda time, node, fields: (
+        f"{_stamp(time)} INFO Node={node} {_pairs({key.title(): value for key, value in fields.items()})}"
+    ),
+    "json": lambda time, node, fields: json.dumps({"level": "info", "ts": time, "node": node, **_typed(fields)}),
+    "json capitals": lambda time, node, fields: json.dumps(
+        {"Level": "info", "Time": time, "Node": node, **{key.title(): value for key, value in _typed(fields).items()}}
+    ),
+    "tracing json": lambda time, node, fields: json.dumps(
+        {"timestamp": time, "level": "INFO", "fields": _typed(fields), "span": {"name": "peer", "node": node}}
+    ),
+    "text and json": lambda time, node, fields: f"{_stamp(time)}\tINFO\t{json.dumps({'node': node, **_typed(fields)})}",
+}
+
+
+def _typed(fields):
+    """Return the fields as a JSON logger writes them: numbers and lists without quotes."""
+    value = fields.get("value", "")
+    return {**fields, "value": json.loads(value)} if value.isdecimal() or value.startswith("[") else fields
+
+
+# Each gives the file of a fact, from the fact and its position in the run.
+DIVISIONS = {
+    "one file": lambda fact, _: "app.log",
+    "per node": lambda fact, _: f"{fact.node}.log",
+    "per host": lambda fact, _: f"host{NODES.index(fact.node) // 2}.log",
+    "uneven hosts": lambda fact, _: f"host{min(NODES.index(fact.node), 1)}.log",
+    "rotated": lambda _, at: "app.log.1" if at < 6 else "app.log",
+    "rotated per host": lambda fact, at: f"host{NODES.index(fact.node) // 2}.log{'.1' * (at < 6)}",
+    "in halves": lambda _, at: "first.log" if at < 6 else "second.log",
+}
+
+
+def write_logs(folder, facts, division, styles):
+    """Write a run, given the layout and the spelling of each node, and return the paths."""
+    files = {}
+    for at, fact in enumerate(facts):
+        layout, spelling = styles[fact.node]
+        line = LAYOUTS[layout](SPELLINGS[spelling](fact.time), fact.node, fact.fields)
+        files.setdefault(folder / DIVISIONS[division](fact, at), []).append(line + "\n")
+    folder.mkdir()
+    for path, lines in files.items():
+        path.write_text("".join(lines), "utf-8")
+    return sorted(files)

@@ -1,0 +1,63 @@
+"""However a run is logged, a planted violation is never accepted, and a correct run is never rejected."""
+
+from random import Random
+
+import pytest
+
+import dscheck
+from tests.support.planted_logs import (
+    COMPLETE_SPELLINGS,
+    DIVISIONS,
+    LAYOUTS,
+    NODES,
+    SPELLINGS,
+    WORKLOADS,
+    run_of,
+    write_logs,
+)
+
+SEEDS = [pytest.param(range(1), id="few"), pytest.param(range(1, 20), id="many", marks=pytest.mark.slow)]
+CLOSE = range(2, 900)  # milliseconds; several events fall in one second
+APART = range(2100, 2900)
+
+
+def styles_of(random, spellings):
+    """Choose a layout and a spelling for each node. Often all nodes use the same."""
+    layouts = random.sample(sorted(LAYOUTS), random.choice([1, 1, 2]))
+    chosen = random.sample(sorted(spellings), random.choice([1, 2, 2]))
+    if "compose" in layouts:  # the container prefix is on all lines or on none
+        layouts = ["compose"]
+    return {node: (random.choice(layouts), random.choice(chosen)) for node in NODES}
+
+
+def shown(report, paths):
+    return "\n".join([*(f"{path.name}:\n{path.read_text()}" for path in paths), str(report)])
+
+
+@pytest.mark.parametrize("seeds", SEEDS)
+@pytest.mark.parametrize("division", DIVISIONS)
+@pytest.mark.parametrize("workload", WORKLOADS)
+def test_no_spelling_gives_a_wrong_verdict(tmp_path, workload, division, seeds):
+    for seed in seeds:
+        for broken, wrong in ((True, "accepted"), (False, "rejected")):
+            random = Random(f"{workload} {division} {seed}")
+            styles = styles_of(random, SPELLINGS)
+            facts = run_of(workload, random, broken=broken, gaps_ms=random.choice([CLOSE, APART]))
+            paths = write_logs(tmp_path / f"{seed}-{broken}", facts, division, styles)
+            report = dscheck.verify(paths, merge=random.choice([None, None, True]))
+            assert report.outcome != wrong, shown(report, paths)
+            assert not any(error.is_fault for error in report.errors), shown(report, paths)
+
+
+@pytest.mark.parametrize("seeds", SEEDS)
+@pytest.mark.parametrize("division", DIVISIONS)
+@pytest.mark.parametrize("workload", WORKLOADS)
+def test_complete_timestamps_give_the_right_verdict(tmp_path, workload, division, seeds):
+    for seed in seeds:
+        for broken, right in ((True, "rejected"), (False, "accepted")):
+            random = Random(f"{workload} {division} {seed}")
+            styles = styles_of(random, COMPLETE_SPELLINGS)
+            facts = run_of(workload, random, broken=broken, gaps_ms=APART)
+            paths = write_logs(tmp_path / f"{seed}-{broken}", facts, division, styles)
+            report = dscheck.verify(paths, merge=True)
+            assert report.outcome == right, shown(report, paths)
