@@ -1,12 +1,16 @@
 """Driving an asynchronous adapter by labels, by a counterexample and by generated cases."""
 
 import asyncio
+from contextlib import nullcontext
 
 import pytest
+from hypothesis import Phase, settings
+from hypothesis.stateful import run_state_machine_as_test
 
 import dscheck
 from dscheck.runs.covering import cover_actions
 from dscheck.runs.labelled import SpecRuns
+from tests.support import discarded_assertions
 
 SPEC = """protocol Count
 process Counter:
@@ -94,3 +98,52 @@ def test_actions_beyond_the_state_limit_are_covered(spec):
     assert {rule for case in coverage.cases for rule in case.covers} == {"add", "clear", "finish"}
     for case in coverage.cases:
         dscheck.drive(Counter(), spec, case.steps)
+
+
+@pytest.mark.parametrize("method", ["add", "stop"])
+@pytest.mark.parametrize("program", [*discarded_assertions.DISCARDING, discarded_assertions.in_callback])
+def test_a_discarded_assertion_fails_the_test(spec, program, method):
+    counter = Counter()
+    setattr(counter, method, lambda *_: program())
+    with pytest.raises((AssertionError, pytest.fail.Exception), match=r"^wrong"):
+        dscheck.drive(counter, spec, ["Counter add"])
+
+
+@pytest.mark.parametrize(
+    ("program", "ignored"),
+    [*((program, []) for program in discarded_assertions.EXPECTING), (discarded_assertions.in_task, ["tests.support"])],
+)
+def test_expected_and_ignored_assertions_pass(spec, program, ignored):
+    counter = Counter()
+    counter.stop = program
+    counter.ignore_assertions_in = ignored
+    initialize = AssertionError.__init__
+    dscheck.drive(counter, spec, ["Counter add"])
+    assert AssertionError.__init__ is initialize
+
+
+@pytest.mark.parametrize("observation", [{}, {"Counter": {}}, None])
+@pytest.mark.parametrize("steps", [1, 3])
+def test_driving_without_an_observed_value_is_an_error(spec, observation, steps):
+    counter = Counter()
+    counter.observe = lambda: observation
+    with pytest.raises(dscheck.WrongAdapter, match=r"reported no variable.*`Counter\.n`"):
+        dscheck.drive(counter, spec, ["Counter add"] * steps)
+
+
+@pytest.mark.parametrize("is_blind", [False, True])
+@pytest.mark.parametrize("runner", ["TestCase", "function"])
+def test_a_machine_must_observe_a_value_in_some_example(spec, is_blind, runner):
+    class Sparse(Counter):
+        def observe(self):
+            return {} if is_blind or self.n != 2 else {"Counter.n": 2}
+
+    spec.write_text(SPEC.replace("n < 3", "n < 99"))
+    machine = dscheck.machine_for(spec, Sparse)
+    options = settings(stateful_step_count=6, phases=[Phase.generate], deadline=None, derandomize=True)
+    machine.TestCase.settings = settings(options, max_examples=5)
+    with pytest.raises(dscheck.WrongAdapter, match="reported no variable") if is_blind else nullcontext():
+        if runner == "TestCase":
+            machine.TestCase().runTest()
+        else:
+            run_state_machine_as_test(machine, settings=settings(options, max_examples=20))

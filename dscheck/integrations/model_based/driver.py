@@ -14,7 +14,7 @@ from typing import Any, Self
 
 from dscheck.host.terminal import dscheck_command
 from dscheck.integrations.model_based.awaiting import AdapterLoop
-from dscheck.integrations.model_based.roles import Roles, roles_of
+from dscheck.integrations.model_based.roles import Roles, WrongAdapter, roles_of
 from dscheck.integrations.model_based.stale_runs import is_spontaneous, require_run_of_spec
 from dscheck.model.layout import State
 from dscheck.options import setting_texts
@@ -83,6 +83,8 @@ class Driver:
     Attributes:
         runs: the model.
         adapter: executes steps on the implementation and observes it.
+        observations: how often the implementation has been observed.
+        has_compared: whether any observation has had a value to compare with the spec.
     """
 
     def __init__(
@@ -111,6 +113,8 @@ class Driver:
         self.runs = runs
         self.adapter = adapter
         self.loop = loop
+        self.observations = 0
+        self.has_compared = False
         self._roles = roles
         self._settled = settled
         self._save_to = None if save_to is None else Path(save_to)
@@ -174,6 +178,8 @@ class Driver:
         """
         __tracebackhide__ = True
         if all(name in broken for broken in self._possible.values()):
+            if self.observations > 1 and not self.has_compared:  # The violation would be the spec's alone.
+                raise nothing_observed(self.runs)
             values = self.runs.values(next(iter(self._possible)))
             states = "\n".join(f"  {key} = {value}" for key, value in values.items())
             message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{_after(self._events)}"
@@ -211,8 +217,12 @@ class Driver:
     def _observe(self) -> None:
         __tracebackhide__ = True
         self._take_spontaneous_steps()
-        values = deepcopy(dict(self.loop.call(self.adapter.observe)))  # The implementation may mutate them later.
+        if (observed := self.loop.call(self.adapter.observe)) is None:
+            raise nothing_observed(self.runs)
+        values = deepcopy(dict(observed))  # The implementation may mutate them later.
         seen = self.runs.observed(values)
+        self.observations += 1
+        self.has_compared |= bool(seen)
         if self._roles.spontaneous:
             quiet = "quiet" if self._settled else True
             self._add_event(Event(NETWORK, 0, variables=values, other={"observes": quiet}))
@@ -302,6 +312,15 @@ class Driver:
             raise
 
 
+def nothing_observed(runs: SpecRuns) -> WrongAdapter:
+    """Return the error for an adapter whose `observe` has never reported a value."""
+    example = f", such as `{runs.variables[0]}`" if runs.variables else ""
+    return WrongAdapter(
+        f"observe() reported no variable, so nothing was compared with {runs.system.protocol}; "
+        f"return a dict with the value of at least one{example}"
+    )
+
+
 def drive(
     adapter: Any,
     spec: str | Path,
@@ -336,13 +355,14 @@ def drive(
             violated.
         AnotherWay: a step is not enabled, or a counterexample to an invariant or step property was not reproduced,
             because spontaneous steps took a different path.
+        WrongAdapter: the adapter does not match the spec, or its `observe` never reports a variable.
     """
     __tracebackhide__ = True
     runs = _runs(str(spec), contents_with_references(Path(spec)), check, tuple(setting_texts(settings).items()))
     roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
     labels = runs.labels_of(steps) if isinstance(steps, Counterexample) else steps
     ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
-    loop = AdapterLoop()
+    loop = AdapterLoop(adapter)
     try:
         driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to)
         for name in runs.properties:
@@ -361,6 +381,8 @@ def drive(
             driver.do(label)
             for name in runs.properties:
                 driver.holds(name)
+        if not driver.has_compared:
+            raise nothing_observed(runs)
         if isinstance(steps, Counterexample) and steps.property in runs.properties:
             raise AnotherWay(
                 f"the replay did not violate `{steps.property}`: pass the same `check` and `settings`, "

@@ -1,11 +1,12 @@
 """Hypothesis state machines built from a spec: one rule per driven step, with guards as preconditions."""
 
 from collections.abc import Iterable, Mapping, Sequence
+from functools import wraps
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar, cast
 
 from dscheck.integrations.model_based.awaiting import AdapterLoop
-from dscheck.integrations.model_based.driver import Driver
+from dscheck.integrations.model_based.driver import Driver, nothing_observed
 from dscheck.integrations.model_based.roles import Roles, class_of, method_of, roles_of
 from dscheck.options import setting_texts
 from dscheck.runs.labelled import Label, SpecRuns
@@ -17,6 +18,7 @@ except ModuleNotFoundError:
     raise ImportError("this needs Hypothesis: pip install 'dscheck[hypothesis]'") from None
 
 FAILURES = Path(".dscheck") / "failures"
+MAX_EMPTY_OBSERVATIONS = 50
 
 
 def machine_for(
@@ -71,7 +73,13 @@ def machine_for(
 
 
 class _Machine(RuleBasedStateMachine):
-    """The base class of generated machines, which override `begin`."""
+    """The base class of generated machines, which override `begin`.
+
+    Attributes:
+        empty_observations: how many observations all examples have made, until one has a value; then None.
+    """
+
+    empty_observations: ClassVar[int | None] = 0
 
     def __init__(self) -> None:
         super().__init__()
@@ -83,8 +91,17 @@ class _Machine(RuleBasedStateMachine):
         raise TypeError("a machine is made by machine_for")
 
     def teardown(self) -> None:
-        if self.under_way is not None:
-            self.under_way.loop.stop(self.under_way.adapter)
+        driver = self.under_way
+        if driver is None:
+            return
+        driver.loop.stop(driver.adapter)
+        # One short example may have nothing to report. Only `TestCase` knows when the last example has ended.
+        total = type(self).empty_observations
+        type(self).empty_observations = total = (
+            None if total is None or driver.has_compared else total + driver.observations
+        )
+        if total is not None and total >= MAX_EMPTY_OBSERVATIONS:
+            raise nothing_observed(driver.runs)
 
 
 def _machine(
@@ -92,7 +109,7 @@ def _machine(
 ) -> type[RuleBasedStateMachine]:
     def begin(_: _Machine) -> Driver:
         instance = adapter()
-        loop = AdapterLoop()
+        loop = AdapterLoop(instance)
         try:
             return Driver(runs, instance, roles, loop, settled=settled, save_to=save_to)
         except BaseException:  # Includes Ctrl-C, so that no server outlives the tests.
@@ -105,7 +122,17 @@ def _machine(
     members["look_once_more"] = _fallback_rule()
     if runs.properties:
         members["keeps_its_properties"] = _invariant(runs.properties)
-    return type(name, (_Machine,), members)
+    machine: Any = type(name, (_Machine,), members)
+    run_examples = machine.TestCase.runTest
+
+    @wraps(run_examples)
+    def run_test(case: Any) -> None:
+        run_examples(case)
+        if machine.empty_observations:
+            raise nothing_observed(runs)
+
+    machine.TestCase.runTest = run_test
+    return cast("type[RuleBasedStateMachine]", machine)
 
 
 def _possible(machine: Any, name: str | None = None) -> list[Label]:
