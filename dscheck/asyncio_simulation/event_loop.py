@@ -82,6 +82,7 @@ class SteppedLoop(BaseSelectorEventLoop):
     _transports: Mapping[int, Any]
     _default_executor: ThreadPoolExecutor | None
     _run_once: Callable[[], None]
+    _check_default_executor: Callable[[], None]
     _asyncgen_firstiter_hook: Callable[[Any], None]
     _asyncgen_finalizer_hook: Callable[[Any], None]
 
@@ -244,8 +245,12 @@ class SteppedLoop(BaseSelectorEventLoop):
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         if self.table.alive and "exception" in context:
             self.errors.append(context["exception"])
+        elif self.table.alive and self.get_exception_handler() is not None:
+            super().call_exception_handler(context)
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> asyncio.Future[Any]:  # type: ignore[override]
+        if executor is None:
+            self._check_default_executor()
         future = self.create_future()
         self.jobs.submit(executor or self._default_executor, future, func, args)
         self.watch_future(future)

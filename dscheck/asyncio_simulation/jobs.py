@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import field
 from functools import partial, wraps
+from queue import SimpleQueue
 from typing import Any
 
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
@@ -39,7 +40,7 @@ class _Worker:
         lock: what it waits for, while it is suspended; None if it sleeps.
     """
 
-    def __init__(self, table: SocketTable) -> None:
+    def __init__(self, table: SocketTable, name: str) -> None:
         self.table = table
         self.task: Callable[[], None] | None = None
         self.packet: Packet | None = None
@@ -54,7 +55,7 @@ class _Worker:
         _acquire(self._yielded)
         run = active_run()
         with entered(None):
-            self._thread = threading.Thread(target=self._serve, args=(run,), name="dscheck job", daemon=True)
+            self._thread = threading.Thread(target=self._serve, args=(run,), name=name, daemon=True)
             self._thread.start()
 
     def _serve(self, run: Any) -> None:
@@ -149,6 +150,7 @@ class _Pool:
     """An executor, as one incarnation of a node sees it."""
 
     size: float
+    thread_name_prefix: str
     initialize: Callable[[], object] | None = None
     idle: list[_Worker] = field(default_factory=list)
     backlog: deque[_Job] = field(default_factory=deque)
@@ -166,8 +168,8 @@ class Jobs:
         """`finish` receives the future of each job with its result or exception."""
         self._table = table
         self._finish = finish
-        self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS)}
-        self._unlimited = _Pool(math.inf)
+        self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS, "asyncio")}
+        self._unlimited = _Pool(math.inf, "worker")
         self._workers: list[_Worker] = []
 
     def submit(self, executor: Any, future: asyncio.Future[Any], function: Any, args: tuple[Any, ...]) -> None:
@@ -195,7 +197,9 @@ class Jobs:
         if executor not in self._pools:
             if getattr(type(executor), "submit", None) is not ThreadPoolExecutor.submit or not _has_threads(executor):
                 escape("a subprocess or custom executor")
-            self._pools[executor] = _Pool(executor._max_workers, _initializer_of(executor))
+            self._pools[executor] = _Pool(
+                executor._max_workers, executor._thread_name_prefix, _initializer_of(executor)
+            )
             self._pools[executor].is_shut_down = executor._shutdown
         return self._pools[executor]
 
@@ -215,7 +219,7 @@ class Jobs:
             self._execute(pool, job, None)
             return
         if not pool.idle:
-            self._workers.append(_Worker(self._table))
+            self._workers.append(_Worker(self._table, f"{pool.thread_name_prefix}_{pool.running - 1}"))
             pool.idle.append(self._workers[-1])
         worker = pool.idle.pop()
         worker.task = partial(self._execute, pool, job, worker)
@@ -293,6 +297,14 @@ def job_replacements() -> Iterator[tuple[Any, str, Any]]:
             run.current.loop.jobs.shut_down(executor, needs_idle=wait or cancel_futures)
 
     yield ThreadPoolExecutor, "shutdown", shutdown
+    original_get = SimpleQueue[Any].get
+
+    def get(queue: SimpleQueue[Any], block: bool = True, timeout: float | None = None) -> Any:
+        if is_job_thread() and block and timeout != 0 and queue.empty():  # Nothing could fill it meanwhile.
+            escape("waiting for a thread")
+        return original_get(queue, block, timeout)
+
+    yield SimpleQueue, "get", get
 
 
 def _cooperative(original: Callable[..., bool]) -> Callable[..., bool]:

@@ -13,10 +13,11 @@ import sys
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
+from dis import opname
 from functools import lru_cache
 from inspect import CO_COROUTINE
 from traceback import walk_tb
-from types import FrameType
+from types import FrameType, TracebackType
 from typing import Any
 
 from dscheck.host.patching import replaced
@@ -152,7 +153,7 @@ def _exception_being_logged(caller: FrameType) -> BaseException | None:
 
 
 def _was_discarded(error: BaseException) -> bool:
-    """Return whether an exception ended in a catch-all handler or ended a task."""
+    """Return whether an exception was stopped by anything that did not expect it."""
     if error.__traceback__ is None:  # It was never raised.
         return False
     frame = error.__traceback__.tb_frame  # The traceback begins in the frame that stopped the exception.
@@ -164,7 +165,16 @@ def _was_discarded(error: BaseException) -> bool:
             return False
         if names & _CATCH_ALL:
             return True
-    return bool(frame.f_code.co_flags & CO_COROUTINE)
+    return not _reached_c_caller(error.__traceback__)
+
+
+def _reached_c_caller(traceback: TracebackType) -> bool:
+    """Return whether the outermost frame passed its exception on, to C code other than a task or the finalizer."""
+    frame = traceback.tb_frame
+    code = frame.f_code
+    if code.co_flags & CO_COROUTINE or code.co_name == "__del__":
+        return False
+    return frame.f_lasti == traceback.tb_lasti or opname[code.co_code[frame.f_lasti]] == "RERAISE"
 
 
 def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:

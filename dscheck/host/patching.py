@@ -6,13 +6,16 @@ object. Its layout is verified first.
 """
 
 import ctypes
+import gc
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, nullcontext
+from functools import partial
 from types import BuiltinFunctionType
 from typing import Any
 
 _IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE
-_FLAGS_INDEX = 19  # of `tp_flags`, in words after the object header
+# Fields of PyTypeObject, in words after the object header.
+_FLAGS_INDEX, _DICT_INDEX, _MRO_INDEX, _VECTORCALL_INDEX = 19, 31, 41, 48
 _VARARGS_AND_KEYWORDS = 0x3  # METH_VARARGS | METH_KEYWORDS
 
 
@@ -31,32 +34,46 @@ class _MethodDefinition(ctypes.Structure):
 def replaced(owner: Any, name: str, replacement: object) -> Iterator[None]:
     """Set an attribute of a module or class, even of a built-in class, and restore it afterwards."""
     saved = dict(vars(owner))
-    with _writable(owner):
-        setattr(owner, name, replacement)
-    try:
-        yield
-    finally:
-        with _writable(owner):
-            if name in saved:
-                setattr(owner, name, saved[name])
-            else:
-                delattr(owner, name)
+    is_built_in = isinstance(owner, type) and bool(owner.__flags__ & _IMMUTABLE_TYPE)
+    writable = partial(_writable, owner) if is_built_in else nullcontext
+    with ExitStack() as undo:
+        if is_built_in and name == "__init__":  # Calling the class through this shortcut would skip `__init__`.
+            words = _words_of(owner)
+            undo.callback(words.__setitem__, _VECTORCALL_INDEX, words[_VECTORCALL_INDEX])
+            words[_VECTORCALL_INDEX] = 0
+        with writable():
+            setattr(owner, name, replacement)
+        try:
+            _require_layout(not is_built_in or vars(owner).get(name) is replacement)
+            yield
+        finally:
+            with writable():
+                if name in saved:
+                    setattr(owner, name, saved[name])
+                else:
+                    delattr(owner, name)
+
+
+def _words_of(kind: type) -> "ctypes.Array[ctypes.c_size_t]":
+    words = (ctypes.c_size_t * (_VECTORCALL_INDEX + 1)).from_address(id(kind) + object.__basicsize__)
+    _require_layout(words[_MRO_INDEX] == id(kind.__mro__))
+    return words
 
 
 @contextmanager
-def _writable(owner: Any) -> Iterator[None]:
-    if not isinstance(owner, type) or not owner.__flags__ & _IMMUTABLE_TYPE:
-        yield
-        return
-    flags = ctypes.c_ulong.from_address(
-        id(owner) + object.__basicsize__ + _FLAGS_INDEX * ctypes.sizeof(ctypes.c_void_p)
-    )
-    _require_layout(flags.value == owner.__flags__)
+def _writable(kind: type) -> Iterator[None]:
+    words = _words_of(kind)
+    flags = ctypes.c_ulong.from_buffer(words, _FLAGS_INDEX * ctypes.sizeof(ctypes.c_size_t))
+    _require_layout(flags.value == kind.__flags__)
+    own_dict = words[_DICT_INDEX]
+    # Since Python 3.12 the interpreter keeps the dict of some types elsewhere, where `setattr` does not look.
+    words[_DICT_INDEX] = id(gc.get_referents(vars(kind))[0])
     flags.value &= ~_IMMUTABLE_TYPE
     try:
         yield
     finally:
         flags.value |= _IMMUTABLE_TYPE
+        words[_DICT_INDEX] = own_dict
 
 
 @contextmanager

@@ -1,6 +1,8 @@
 """Executor jobs behave as on a real thread pool, and their sleeps take virtual time."""
 
 import asyncio
+import inspect
+import queue
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -15,8 +17,8 @@ from tests.support.asyncio_systems import explore_node
 async def initializer_and_thread_state():
     local = threading.local()
     loop = asyncio.get_running_loop()
-    with ThreadPoolExecutor(1, initializer=setattr, initargs=(local, "log", [])) as pool:
-        await loop.run_in_executor(pool, lambda: local.log.append("first"))
+    with ThreadPoolExecutor(1, "pool", initializer=setattr, initargs=(local, "log", [])) as pool:
+        await loop.run_in_executor(pool, lambda: local.log.append(threading.current_thread().name))
         return await loop.run_in_executor(pool, lambda: local.log), hasattr(local, "log")
 
 
@@ -109,6 +111,26 @@ def test_a_crash_ends_a_sleeping_job_and_no_thread_is_left():
     assert threading.active_count() <= threads
 
 
+def test_every_executor_argument_and_method_is_modelled_or_unknown():
+    def signatures():
+        methods = inspect.getmembers(ThreadPoolExecutor, inspect.isfunction)
+        return {name: inspect.signature(method, follow_wrapped=False) for name, method in methods if name[0] != "_"}
+
+    async def main(node):
+        assert signatures()["shutdown"].parameters.keys() - {"executor"} == real["shutdown"].parameters.keys() - {
+            "self"
+        }
+
+    real = signatures()
+    arguments = inspect.signature(ThreadPoolExecutor).parameters.values()
+    named = [argument.name for argument in arguments if argument.kind is not argument.VAR_KEYWORD]
+    assert named == ["max_workers", "thread_name_prefix", "initializer", "initargs"]  # all are compared above
+    explore_node(main)
+    for name in real.keys() - {"shutdown"}:
+        with pytest.raises(SimulationUnknown, match="a thread"):
+            explore_node(lambda node, name=name: getattr(ThreadPoolExecutor(), name)(len, ["x"]))
+
+
 class CustomExecutor(ThreadPoolExecutor):
     def submit(self, function, /, *args):
         return super().submit(function, *args)
@@ -141,6 +163,7 @@ async def block_loop_on_lock(node):
         (break_initializer, "initializer raises ValueError"),
         (shut_down_while_busy, "unfinished jobs"),
         (block_loop_on_lock, "waits for a job's threading lock"),
+        (lambda node: asyncio.to_thread(queue.SimpleQueue().get), "waiting for a thread"),
         (lambda node: asyncio.to_thread(threading.Thread().start), "a thread"),
     ],
 )

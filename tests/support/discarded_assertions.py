@@ -2,7 +2,9 @@
 
 import asyncio
 import logging
-from contextlib import suppress
+import sqlite3
+import threading
+from contextlib import closing, suppress
 
 import pytest
 
@@ -56,6 +58,21 @@ async def by_catch_all():
         return f"500 {error}"
 
 
+async def by_context_manager():
+    class Quiet:
+        def __enter__(self):
+            pass
+
+        def __exit__(self, *_):
+            return True
+
+    def handle():
+        with Quiet():
+            fail()
+
+    handle()
+
+
 async def through_pytest_fail():
     with suppress(BaseException):
         pytest.fail("wrong")
@@ -86,12 +103,30 @@ async def expected_by_pytest():
         pytest.fail("wrong")
 
 
+async def consumed_by_c_code():
+    lock = threading.Lock()
+
+    def validate():
+        with lock:
+            try:
+                fail()
+            except KeyError:
+                return
+
+    with closing(sqlite3.connect(":memory:")) as database:
+        for function in (fail, validate):
+            database.create_function("validate", 0, function)
+            with pytest.raises(sqlite3.OperationalError):
+                database.execute("select validate()")
+
+
 DISCARDING = [
     in_task,
     in_group_of_a_task,
     in_nested_group,
     by_catch_all,
+    by_context_manager,
     through_pytest_fail,
     logged_while_logging_is_off,
 ]
-EXPECTING = [expected_by_name, expected_by_pytest]
+EXPECTING = [expected_by_name, expected_by_pytest, consumed_by_c_code]
