@@ -95,10 +95,10 @@ def diverted(function: Any, wrap: Callable[[Callable[..., Any]], Callable[..., A
     ctypes.pythonapi.Py_IncRef(ctypes.py_object(replacement))  # The garbage collector counts `self` as a reference.
     try:
         # One assignment holds the GIL throughout, so no thread sees a mixture.
-        words[:] = ctypes.addressof(forwarding), id(replacement), module, words[3], 0
+        words[:] = [ctypes.addressof(forwarding), id(replacement), module, words[3], 0]
         yield
     finally:
-        words[:] = definition, bound, module, words[3], vectorcall
+        words[:] = [definition, bound, module, words[3], vectorcall]
         ctypes.pythonapi.Py_DecRef(ctypes.py_object(replacement))
 
 
