@@ -10,7 +10,7 @@ from hashlib import sha256
 
 from dscheck.asyncio_simulation.event_log import Record
 from dscheck.record import record
-from dscheck.traces.checks import CONFORMANCE, chosen_checks
+from dscheck.traces.checks import CONFORMANCE, chosen_checks, mutual_exclusion
 from dscheck.traces.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers.json_lines import read_records
@@ -19,8 +19,9 @@ from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner.specs import TraceSpecs
 from dscheck.traces.runner.verification import verify
 
+_UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
-_VACUOUS_KINDS = {"no leader", "no holder", "no success"}
+_VACUOUS_KINDS = {"no leader", "no holder", "no success", _UNCONTESTED}
 _STEP_FIELDS = {"node", "action", "args", "vars"}
 _NAME = "run"
 
@@ -36,6 +37,15 @@ class Verdict:
 def _is_protocol_step(event: Record) -> bool:
     """Return whether an event shows the code's behaviour. The crashes that the simulation injects do not."""
     return event.get("kind") == "send" or "vars" in event or event.get("action") not in (None, "crash", "recover")
+
+
+def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Accept a sole leader or lock holder. `verify` suspects missing logs, but a simulation has those of all nodes."""
+    holders = {event.node for event in trace.events if event.lock is not None}
+    has_separate_locks = finding.check == mutual_exclusion.CHECK and len(holders) > 1
+    if finding.kind == _UNCONTESTED and not has_separate_locks:
+        return replace(finding, outcome=TraceOutcome.ACCEPTED)
+    return finding
 
 
 class TraceChecks:
@@ -127,7 +137,7 @@ class TraceChecks:
             raise KeyboardInterrupt
         if report.errors:
             return Verdict(unknown=report.errors[0].message)
-        return self._verdict(report.traces[0].findings)
+        return self._verdict(_with_all_nodes_seen(trace, finding) for finding in report.traces[0].findings)
 
     def _verdict(self, findings: Iterable[TraceFinding]) -> Verdict:
         unknown = None

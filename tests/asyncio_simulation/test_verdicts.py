@@ -403,6 +403,17 @@ def test_a_pause_makes_two_nodes_hold_a_lock(pause):
         assert_explored(scenario, pause=pause, samples=0)
 
 
+@pytest.mark.parametrize("holders", ["a", "ab"])
+def test_a_sole_lock_holder_passes_but_a_lock_per_node_is_unknown(holders):
+    async def main(node):
+        if node.name in holders:
+            node.record(lock=node.name, hold=True)
+            node.record(lock=node.name, hold=False)
+
+    with pytest.raises(SimulationUnknown, match="the same lock") if holders == "ab" else nullcontext():
+        assert_explored(lambda world: [world.node(name, main) for name in "ab"], samples=2)
+
+
 TICKETS = """protocol Tickets
 message Want, Ticket(n: 0..2)
 process Desk:
