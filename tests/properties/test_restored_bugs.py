@@ -17,6 +17,13 @@ NAMES = "test_metamorphic.py::test_locals_may_have_the_names_that_the_lowering_u
 HOOKS = "test_metamorphic.py::test_a_hook_counts_and_tears_like_an_action"
 BOUNDED = "test_search_options.py::test_bounded_checks_agree"
 LIMITED = "test_search_options.py::test_limits_change_no_verdict"
+TRANSLATION = "test_fairness_and_quiescence.py::test_verdicts_agree_with_the_translation"
+GHOSTS = "test_fairness_and_quiescence.py::test_a_ghost_variable_changes_no_verdict"
+DEAD_SENDS = "test_fairness_and_quiescence.py::test_a_dead_send_changes_no_verdict"
+POLLING = "test_fairness_and_quiescence.py::test_a_process_that_polls_in_vain_changes_no_verdict"
+LIVENESS = "test_fairness_and_quiescence.py::test_liveness_properties_change_no_other_verdict"
+RESTARTS = "test_fairness_and_quiescence.py::test_a_result_lists_the_restarted_timers_that_liveness_needs"
+PROOFS = "test_fairness_and_quiescence.py::test_every_size_proves_no_spec_that_fails_with_up_to_five_processes"
 
 # The module relative to `dscheck/model`, its correct text, the wrong text, and the test that must fail.
 BUGS = {
@@ -82,6 +89,53 @@ BUGS = {
         "return value_follows_key or node.key == syntax.Name(binder.name.name)",
         "return True",
         PERMUTATIONS,
+    ),
+    "a fair quorum needs only new votes": (
+        "lowering/quorums",
+        "self._some(self._is_new()), self._enough(self._is_certain())",
+        "self._enough(self._is_new())",
+        TRANSLATION,
+    ),
+    "old votes expire": (
+        "lowering/quorums",
+        "conjunction(self._enough(available), self._some(self._comes_again()))",
+        "self._enough(self._comes_again())",
+        TRANSLATION,
+    ),
+    "a vote behind a cut stays within reach": (
+        "lowering/faults",
+        "effects.extend(after_cutting(lowering, x, y))",
+        "",
+        TRANSLATION,
+    ),
+    "Byzantine signatures are fair": ("lowering/signatures", "lambda _: FALSE", "lambda _: TRUE", TRANSLATION),
+    "a stopped timer must fire": ("lowering/fairness", "if lowering.checks_liveness", "if False", TRANSLATION),
+    "an undone assignment is an effect": (
+        "lowering/changes",
+        "if _written_twice(body) & assignable",
+        "if False",
+        TRANSLATION,
+    ),
+    "a ghost write is an effect": ("lowering/changes", "return substituted(effects, erase)", "return effects", GHOSTS),
+    "a dead send makes a retry": (
+        "lowering/changes",
+        "if not always_runs(body,",
+        "if False and always_runs(body,",
+        DEAD_SENDS,
+    ),
+    "a futile retry is an effect": (
+        "lowering/changes",
+        "return conjunction(is_new, disjunction(*reactions))",
+        "return is_new",
+        POLLING,
+    ),
+    "expiry is a trap": ("lowering/liveness", "conjunction(belongs, nothing_expired(lowering))", "belongs", LIVENESS),
+    "restarted timers are not listed": ("../verdicts/restarted_timers", "if not dependent:", "if True:", RESTARTS),
+    "a futile retry disturbs quiet in proofs": (
+        "../engines/parameterized/quiescence",
+        "_fair_actions(translator, _certainly_disturbs)",
+        "_fair_actions(translator, _certainly_enabled)",
+        PROOFS,
     ),
 }
 

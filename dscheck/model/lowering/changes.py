@@ -143,8 +143,12 @@ class _EffectAnalysis:
 
     def _assume(self, rule: Rule, claim: str) -> None:
         line = self._lowering.checked.source.line_of(rule.span)
-        text = f"`{rule.name}` in line {line} {claim} (its body is too complex to analyse)"
-        if text not in self._lowering.approximations:
+        self._list(f"`{rule.name}` in line {line} {claim} (its body is too complex to analyse)")
+
+    def _list(self, text: str) -> None:
+        """Add an assumption to the result, unless neither deadlock nor quiescence depends on retries."""
+        matters = self._lowering.checks_deadlock or self._lowering.uses_quiescence
+        if matters and text not in self._lowering.approximations:
             self._lowering.approximations.append(text)
 
     def _has_effect(self, rule: Rule, chain: tuple[str, ...]) -> Expression:
@@ -175,6 +179,7 @@ class _EffectAnalysis:
             return FALSE if write.variable in self._marks | self._due else is_new
         key, message = sent
         if len(chain) >= _MAX_RELAYS and key in chain:
+            self._list(f"a retransmission that causes a chain of {_MAX_RELAYS} or more replies has an effect")
             return is_new
         given = {"self": write.indices[1], "sender": write.indices[0], "message": message}
         reactions = [

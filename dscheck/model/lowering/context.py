@@ -283,13 +283,16 @@ class Lowering:
         return any(isinstance(item, syntax.Eventually) and item.form == "always reachable" for item in items)
 
     @cached_property
+    def checks_deadlock(self) -> bool:
+        """Whether some state without a step could be reported as a deadlock."""
+        final = self.checked.final
+        return self.configuration.deadlock and (final is None or final.condition != syntax.Name("true"))
+
+    @cached_property
     def tracks_due_messages(self) -> bool:
         """Whether the check needs to know which persistent messages are still in flight."""
-        checked = self.checked
-        may_end_anywhere = checked.final is not None and checked.final.condition == syntax.Name("true")
-        may_deadlock = self.configuration.deadlock and not may_end_anywhere
         may_trap_votes = self.checks_traps and bool(self.configuration.cut)
-        return self.checks_liveness or may_deadlock or may_trap_votes or self.uses_quiescence
+        return self.checks_liveness or self.checks_deadlock or may_trap_votes or self.uses_quiescence
 
     @cached_property
     def uses_quiescence(self) -> bool:
