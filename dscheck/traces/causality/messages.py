@@ -183,7 +183,7 @@ class _SharedIds:
             by_peer = _grouped(sent.get(message, ()), attrgetter("peer"))
             for node, group in by_receiver.items():
                 # A send that names this node excludes those to a foreign peer, which then is another node.
-                to_it = [*(by_peer.get(node) or by_peer.get(_FOREIGN, ())), *by_peer.get(_ANYONE, ())]
+                to_it = [*(by_peer.get(node) or by_peer.get(_FOREIGN, [])), *by_peer.get(_ANYONE, ())]
                 self._match_at_node(sorted(to_it), group)
             for copies in _grouped(sent.get(message, ()), attrgetter("node", "peer_code")).values():
                 # Sends without a peer may each have gone to another receiver.
