@@ -19,7 +19,6 @@ from typing import Any
 from dscheck.host.terminal import dscheck_command
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
-from dscheck.spelling import closest
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import Place, TraceHeader
@@ -221,10 +220,6 @@ def _of_header(shown: Path) -> dict[str, Any]:
     """Read the expectation from the trace's first header. A later header may only repeat it."""
     headers = [header.other for header in _headers_in(str(shown))]
     for fields in headers:
-        wanted = _EXPECTATION[1:] if "expect" in fields else _EXPECTATION[:1]
-        for name in fields:
-            if name not in _EXPECTATION and (near := closest(name.lower(), wanted, 0.75)):
-                raise WrongSidecar(f"{shown}: the header has the key `{name}`; did you mean `{near}`?")
         if any(name in fields and fields[name] != headers[0].get(name) for name in _EXPECTATION):
             raise WrongSidecar(f"{shown}: its executions have different expectations; put them in separate files")
     return _checked({name: fields[name] for fields in headers[:1] for name in _HEADER_KEYS if name in fields}, shown)

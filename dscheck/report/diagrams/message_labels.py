@@ -53,24 +53,38 @@ def place_names(
         texts = labels[number]
         width = name_width(texts, size)
         height = line * len(texts)
-        candidates = dict.fromkeys(
-            candidate for fraction in _FRACTIONS for candidate in _candidates(route, fraction, width, height)
-        )
-        costs = sorted(
-            (_cost(candidate, dots, boxes, lanes), at, candidate[1]) for at, candidate in enumerate(candidates)
-        )
-        best = (math.inf, *costs[0][1:])
-        for cost, at, box in costs:  # Crossings are expensive to measure and can only raise the cost.
-            if cost <= best[0]:
-                near = route_index.between(box.top - _DOT, box.bottom + _DOT)[:_MAX_CROSSINGS]
-                others = [other for other in near if other is not route or other.end != "arrives"]
-                best = min(best, (_with_crossings(cost, box, others), at, box))
-        box = best[2]
+        box = _best_box(route, width, height, dots, boxes, route_index, lanes)
         boxes.add(box.top, box.bottom, box)
         lines = tuple(LabelLine(text, "message", width) for text in texts)
         middle = (box.left + box.right) / 2
         names[number] = Label(lines, round(middle, 1), round(box.top + size - 0.5, 1), "middle", box)
     return tuple(names[number] for number in range(len(routes)))
+
+
+def _best_box(
+    route: Route,
+    width: float,
+    height: float,
+    dots: RowIndex[Point],
+    boxes: RowIndex[Box],
+    routes: RowIndex[Route],
+    lanes: Sequence[tuple[float, float, float]],
+) -> Box:
+    """Return the first candidate of least cost. Each term only raises a cost, so most candidates are cut short."""
+    least = math.inf
+    best = None
+    for fraction in _FRACTIONS if route.end in {"arrives", "refused"} else (1.0,):
+        if abs(fraction - 0.5) * _OFF_MIDDLE >= least:
+            continue
+        for off, box in _candidates(route, fraction, width, height):
+            if off * _OFF_MIDDLE >= least or (cost := _cost((off, box), dots, boxes, lanes)) >= least:
+                continue
+            near = routes.between(box.top - _DOT, box.bottom + _DOT)[:_MAX_CROSSINGS]
+            cost = _with_crossings(cost, box, [other for other in near if other is not route or other.end != "arrives"])
+            if cost < least:
+                least, best = cost, box
+    assert best is not None
+    return best
 
 
 def name_width(lines: Sequence[str], size: float) -> float:
@@ -123,7 +137,6 @@ def _candidates(route: Route, fraction: float, width: float, height: float) -> I
         case "refused":
             shifts = (Point(0, 0), Point(0, -height * 0.8), Point(0, height * 0.8))
         case _:
-            fraction = 1.0
             aside += math.copysign(5, aside) if route.end == "lost" else 0  # Leave room for the cross.
             shifts = (Point(aside, 0), Point(aside, 4), Point(aside, -4))
     at = point_along(route.points, fraction)
