@@ -103,6 +103,12 @@ def test_files_that_may_count_from_different_origins(logs, first, second, verdic
     assert dscheck.verify(logs(section("a", *first), section("b", *second))).outcome == verdict
 
 
+def test_nodes_of_one_file_may_use_different_zones(logs):
+    acquire, release = section("a", "2025-06-02 09:00:00", "2025-06-02 09:00:05").splitlines(keepends=True)
+    files = logs(acquire + section("b", "2025-06-02 11:00:02", "2025-06-02 11:00:03") + release)
+    assert dscheck.verify(files).outcome == "unknown"
+
+
 def test_elections_with_terms_need_no_comparable_times(logs):
     assert dscheck.verify(logs("09:00:00 role=leader term=2\n", f"{NINE} role=follower term=2\n")).ok
 
@@ -269,6 +275,15 @@ def election(leader, follower, second):
         ((host("a", "b", 0), host("c", "d", 10)), "accepted", "accepted", "accepted"),
         ((election("a", "b", 0), election("c", "d", 5)), "accepted", "unknown", "rejected"),
         ((election("a", "b", 0), election("b", "a", 5)), "accepted", "unknown", "rejected"),
+        (
+            (
+                "23:59:59 node=a role=leader term=2\n23:59:59 node=b role=x\n",
+                "00:00:01 node=c role=leader term=2\n00:00:01 node=d role=x\n",
+            ),
+            "accepted",
+            "unknown",
+            "rejected",
+        ),
         ((election("a", "b", 0), election("b", "a", 3600)), "accepted", "accepted", "rejected"),
         (
             (host("a", "b", 0) + f"time={NINE + 30} node=a lock=jobs hold=true\n", host("c", "d", 3600)),

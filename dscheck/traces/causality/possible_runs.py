@@ -7,7 +7,7 @@ from dscheck.record import record
 from dscheck.traces.arrays import np
 from dscheck.traces.event import Trace
 from dscheck.traces.formats.time_bases import MINUTE, time_bases_of, time_range
-from dscheck.traces.formats.timestamps import SECONDS
+from dscheck.traces.formats.timestamps import DAY, SECONDS
 from dscheck.traces.history import OPERATION_KINDS
 from dscheck.traces.packed_events import column_of, kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.recorded_values import frozen
@@ -25,6 +25,7 @@ class RunOutline:
         subjects: its locks, keys and terms.
         held: the locks that are still held at its end.
         times: its first and last timestamp in nanoseconds; None unless all events have one, on one scale.
+        period: the nanoseconds after which its timestamps repeat; 0 if they never do.
         is_dated: its timestamps are dates or Unix times, and not counted from the start of the run.
     """
 
@@ -33,6 +34,7 @@ class RunOutline:
     held: frozenset[_Subject]
     times: tuple[int, int] | None
     scale: str
+    period: int
     is_dated: bool
     has_header: bool
 
@@ -53,13 +55,15 @@ def outline_of(trace: Trace) -> RunOutline | None:
         subjects.update(("lock", lock) for lock, _ in holds)
     if not subjects:
         return None
-    scales = {base.scale for base in time_bases_of(trace).values()}
+    bases = time_bases_of(trace).values()
+    scales = {base.scale for base in bases}
     return RunOutline(
         frozenset(nodes_in(events)),
         frozenset(subjects),
         frozenset(("lock", lock) for (lock, _), is_held in holds.items() if is_held),
         time_range(trace) if len(scales) == 1 and marks_of(events, "time").all() else None,
         min(scales, default=""),
+        max((base.period for base in bases), default=0),
         is_dated=bool(scales - {"", SECONDS}),
         has_header=trace.has_header,
     )
@@ -94,8 +98,12 @@ def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
     (first, (start, end)), (_, (next_start, next_end)) = sorted(
         ((one, one.times), (other, other.times)), key=lambda pair: pair[1]
     )
+    pause = next_start - end
+    if period := max(one.period, other.period):
+        # Midnight may lie between them. A year without a number may be a day shorter than the period.
+        pause = min(pause, period - (DAY if period > DAY else 0) - (next_end - start))
     # Hosts log at different moments, so only a pause that is long for these logs separates two runs.
-    if next_start - end <= max(_MIN_PAUSE, end - start, next_end - next_start):
+    if pause <= max(_MIN_PAUSE, end - start, next_end - next_start):
         return shared
     return frozenset() if has_same_node else shared & first.held
 

@@ -1,6 +1,6 @@
 """Determines the unit of a trace and the time base of each node, and puts the files of one run on one time axis."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -44,6 +44,16 @@ class Timing:
     is_mixed: bool = False
 
 
+@record
+class _Source:
+    """A file or a node, with its first and last timestamp in nanoseconds."""
+
+    name: str
+    times: tuple[int, int] | None
+    nodes: Collection[str]
+    bases: Collection[TimeBase]
+
+
 def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUnit | None = None) -> Timing:
     """Interpret the timestamps that `parser` produced for the events.
 
@@ -79,7 +89,30 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
     if (sizes != size).any():
         events.numbers("time")[timed] = times * sizes // size
     bases = {name: _combined(name, spellings[name], size) for name in names if name in spellings}
+    if any(base.scale.startswith(LOCAL) for base in bases.values()):
+        bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
     return Timing(events, unit, bases, notes, is_mixed=bool((sizes != sizes[0]).any()))
+
+
+def _with_zones_of_nodes(
+    bases: dict[str, TimeBase], names: Sequence[str], codes: Numbers, times: Numbers
+) -> dict[str, TimeBase]:
+    """Set the nodes of one file apart that seem to use another zone, if its lines jump back by as much."""
+    if not (np.diff(times) < MINUTE - _ZONE_DIFFERENCES.start).any():
+        return bases
+    first = np.full(len(names), times.max())
+    last = np.full(len(names), times.min())
+    np.minimum.at(first, codes, times)
+    np.maximum.at(last, codes, times)
+    sources = [
+        _Source(name, (int(first[code]), int(last[code])), (name,), (bases[name],))
+        for code, name in enumerate(names)
+        if name in bases
+    ]
+    return {
+        source.name: replace(bases[source.name], scale=bases[source.name].scale + origin)
+        for source, origin in zip(sources, _origins(sources), strict=True)
+    }
 
 
 def _integer_units(times: Numbers, given: TimeUnit | None) -> tuple[TimeUnit, Numbers]:
@@ -173,7 +206,10 @@ def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
 def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tuple[str, ...]]:
     """Return the time bases of a run from those of its files, which have one unit, and notes on what is assumed."""
     of_node: dict[str, list[TimeBase]] = {}
-    for trace, origin in zip(traces, _origins(traces), strict=True):
+    sources = [
+        _Source(trace.name, time_range(trace), nodes_in(trace.events), trace.time_bases.values()) for trace in traces
+    ]
+    for trace, origin in zip(traces, _origins(sources), strict=True):
         for node, base in time_bases_of(trace).items():
             of_node.setdefault(node, []).append(replace(base, scale=base.scale + origin))
     bases = {node: _combined(node, several) for node, several in of_node.items()}
@@ -185,27 +221,27 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
     return bases, ()
 
 
-def _origins(traces: Sequence[Trace]) -> list[str]:
-    """Return a suffix for the scales of each file, which sets it apart if its times seem to have another origin.
+def _origins(sources: Sequence[_Source]) -> list[str]:
+    """Return a suffix for the scales of each source, which sets it apart if its times seem to have another origin.
 
-    That is so if a gap separates it from all earlier files, and another zone, day or year would close the gap.
+    That is so if a gap separates it from all earlier ones, and another zone, day or year would close the gap.
     """
-    origins = [""] * len(traces)
-    ranges = sorted((found, index) for index, trace in enumerate(traces) if (found := time_range(trace)))
+    origins = [""] * len(sources)
+    ranges = sorted((source.times, index) for index, source in enumerate(sources) if source.times)
     origin = ""
     nodes: set[str] = set()
     first, last = ranges[0][0] if ranges else (0, 0)
     for (start, end), index in ranges:
-        trace = traces[index]
+        source = sources[index]
         if start > last:
-            is_local = any(base.scale.startswith(LOCAL) for base in trace.time_bases.values())
+            is_local = any(base.scale.startswith(LOCAL) for base in source.bases)
             is_shifted = any(start - last - MINUTE <= shift <= end - first + MINUTE for shift in _ZONE_DIFFERENCES)
-            is_wrapped = any(0 < base.period < 2 * (start - last) for base in trace.time_bases.values())
-            if is_wrapped or (is_local and is_shifted and nodes.isdisjoint(nodes_in(trace.events))):
-                origin = f" of {trace.name}, which may count from another {'day or year' if is_wrapped else 'zone'}"
+            is_wrapped = any(0 < base.period < 2 * (start - last) for base in source.bases)
+            if is_wrapped or (is_local and is_shifted and nodes.isdisjoint(source.nodes)):
+                origin = f" of {source.name}, which may count from another {'day or year' if is_wrapped else 'zone'}"
             first = start
         last = max(last, end)
-        nodes.update(nodes_in(trace.events))
+        nodes.update(source.nodes)
         origins[index] = origin
     return origins
 
