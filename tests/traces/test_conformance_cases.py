@@ -299,13 +299,6 @@ def test_acceptance_says_what_was_compared_skipped_and_hidden():
     )
 
 
-@pytest.mark.parametrize("length", [2_100, pytest.param(50_000, marks=pytest.mark.slow)])
-def test_overlap_is_rejected_at_any_length(length):
-    padding = [(0, ("enter", "leave")[at % 2], 5000 + 1000 * at) for at in range(length)]
-    found = verdict("free", [SKEW, *sections(*OVERLAP, *padding)])
-    assert (found.outcome, found.events[0].place.line) == ("rejected", 3)
-
-
 def test_concurrent_steps_that_no_property_reads_are_not_interleaved():
     both = [act(action, f"Node[{node}]") for node in (0, 1) for action in ("enter", "leave", "enter")]
     assert verdict("busy", [*both, *[act("tick", "Clock")] * 200], effort=300).outcome == "rejected"

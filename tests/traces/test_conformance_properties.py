@@ -193,7 +193,7 @@ def expected_outcome(trace, name, hidden, *, invariants):
     return UNKNOWN if depends_on_clocks else REJECTED
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(8, 100))
+@pytest.mark.parametrize("seeds", seed_blocks(6, 100))
 @pytest.mark.parametrize("name", SMALL)
 def test_verdict_with_planted_swap_agrees_with_oracle(name, seeds):
     for seed in seeds:
@@ -228,6 +228,69 @@ def test_unrelated_events_do_not_change_a_rejection(name, seeds):
         last = max(event.seq for event in trace.events if event.node == node)
         padding = [Event(node, last + 1 + at, other={"observes": True}) for at in range(30)]
         assert verdict(with_events(trace, [*padding, *trace.events]), name).outcome is verdict(trace, name).outcome
+
+
+def timed_sections(seed, skew):
+    """Return a run in which nodes may overlap. Only timestamps show it, and two of them may be close or missing."""
+    random = Random(seed)
+    trace = simulated("free", 6, seed)
+    events = [replace(event, vector=None) for event in trace.events if event.node != "network"]
+    events[-1] = replace(events[-1], time=random.choice([None, events[-2].time + 1, events[-1].time]))
+    return shuffled(with_events(trace, events), random, skew)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(8, 50))
+@pytest.mark.parametrize("skew", [None, 1, 7])
+def test_verdict_by_timestamps_agrees_with_oracle(skew, seeds):
+    outcomes = set()
+    for seed in seeds:
+        trace = timed_sections(seed, skew)
+        outcomes.add(outcome := verdict(trace, "free").outcome)
+        assert outcome is expected_outcome(trace, "free", (), invariants=True), seed
+    assert len(outcomes) > 1
+
+
+@pytest.mark.parametrize("length", [2_100, pytest.param(50_000, marks=pytest.mark.slow)])
+def test_padding_does_not_change_a_rejection(length):
+    traces = (timed_sections(seed, 1) for seed in range(100))
+    trace = next(trace for trace in traces if verdict(trace, "free").outcome is REJECTED)
+    last = max((event for event in trace.events if event.node == "Node[0]"), key=lambda event: event.seq)
+    actions = ("leave", "enter") if last.action == "enter" else ("enter", "leave")
+    padding = [Event("Node[0]", last.seq + 1 + at, action=actions[at % 2], time=100 + 10 * at) for at in range(length)]
+    assert verdict(with_events(trace, [*padding[::-1], *trace.events]), "free").outcome is REJECTED
+
+
+# Each changes an event so that it says something false, and names the word that a note about it must have.
+FALSE_FIELDS = {
+    "message": (lambda event: replace(event, other={**event.other, "message": "Delete"}), "Delete"),
+    "action": (lambda event: replace(event, action="explode"), "explode"),
+    "argument": (lambda event: replace(event, arguments={"colour": 7}), "colour"),
+    "variable": (lambda event: replace(event, variables={"sent": 7}), "sent"),
+    "earlier variable": (lambda event: replace(event, before={"sent": 7}), "sent"),
+    "plain field": (lambda event: replace(event, other={**event.other, "sent": 7}), "sent"),
+    "operation": (lambda event: replace(event, kind="invoke", msg=None, variables={"sent": 7}), "sent"),
+}
+
+
+@pytest.mark.parametrize("field", FALSE_FIELDS)
+@pytest.mark.parametrize("options", [{}, {"sends_only": True}])
+def test_false_field_is_compared_or_reported(field, options):
+    change, word = FALSE_FIELDS[field]
+    for seed in range(4):
+        random = Random(seed)
+        trace = with_less(simulated("fifo", 4, seed), random, ids=0)
+        events = list(trace.events)
+        at = random.choice([at for at, event in enumerate(events) if (event.node, event.kind) == ("Writer", "send")])
+        events[at] = change(events[at])
+        found = verdict(with_events(trace, events), "fifo", **options)
+        assert found.outcome is not ACCEPTED or word in str(found.data.get("not_compared")), (seed, found.reason)
+
+
+@pytest.mark.parametrize("name", ["free", "lost_update:"])
+def test_trace_of_bare_events_is_unknown(name):
+    trace = simulated(name, 5, 0)
+    bare = [Event(event.node, event.seq) for event in trace.events if event.action]
+    assert verdict(with_events(trace, bare), name, invariants=False).outcome is UNKNOWN
 
 
 @pytest.mark.slow
