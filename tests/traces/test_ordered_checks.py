@@ -110,6 +110,7 @@ def test_causality_is_unknown_if_a_clock_grows_without_any_delivery():
     records = [send("a", "m", "a1"), event("b", "a1 b1")]
     assert finding_of("causality", records).outcome is UNKNOWN
     assert finding_of("causality", records, header={"sends_only": True}).outcome is ACCEPTED
+    assert finding_of("causality", records, sends_only=True).outcome is ACCEPTED
 
 
 def test_causality_claims_an_exact_merge_only_where_it_was_checked():

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from dscheck.traces.checks import clock_bounds, could_precede
+from dscheck.traces.checks import WrongQuestion, clock_bounds, could_precede
 from dscheck.traces.event import Event, Trace
 from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -210,4 +210,5 @@ def test_the_question_is_asked_alone_or_beside_checks() -> None:
     unnamed = dscheck.verify(trace, checks="could-precede")
     assert unnamed.outcome is UNKNOWN
     assert "no two events were named" in str(unnamed)
-    assert dscheck.verify(trace, could_precede=(":1", ":2"), drift_ppm=1_000_000).outcome is UNKNOWN
+    with pytest.raises(WrongQuestion, match="drift"):
+        dscheck.verify(trace, could_precede=(":1", ":2"), drift_ppm=1_000_000)

@@ -176,7 +176,8 @@ def has_unrecorded_causes(trace: Trace) -> Marks:
 def may_receive(trace: Trace) -> Marks:
     """Return a mask of the events that may merge a clock. If messages have ids, a delivery is marked as one."""
     has_ids = (marks_of(trace.events, "msg") & kinds_of(trace.events, ("send", "recv"))).any()
-    if not has_ids or header_value(trace.header, "sends_only"):
+    omits_deliveries = header_value(trace.header, "sends_only") and not kinds_of(trace.events, ("recv",)).any()
+    if not has_ids or omits_deliveries:
         return np.ones(len(trace.events), bool)
     return ~kinds_of(trace.events, ("internal", "send"))
 

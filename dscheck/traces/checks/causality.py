@@ -89,7 +89,7 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     if fault is not None and fault.kind == UNRECORDED:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, fault.reason, kind=UNRECORDED, counts=counts)
     if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
-        reason = f"{fault.reason}. The trace records sends but no delivery. Record them, or declare `sends_only`"
+        reason = f"{fault.reason}. The trace records sends but no delivery. Record them, or pass --sends-only"
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, fault.kind, counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)
