@@ -206,7 +206,7 @@ HISTORIES = {
     "stale read beside a close pair": ([*STALE, *CLOSE], {"skew": 10}, REJECTED),
     "stale read within the skew": (STALE, {"skew": 60}, UNKNOWN),
     "unsorted beside an untimed event": ([START, *STALE[4:], *WRITES], {}, REJECTED),
-    "unsorted beside an untimed operation": ([*STALE[4:], *WRITES, *operation("x", "read", 2)], {}, REJECTED),
+    "unsorted beside an untimed operation": ([*STALE[4:], *WRITES, *operation("x", "read", 2)], {"skew": 0}, REJECTED),
     "message against the lines": (
         [
             *operation("w", "write", 1),

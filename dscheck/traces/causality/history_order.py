@@ -13,7 +13,7 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happ
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER
 from dscheck.traces.event import Trace
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.packed_events import kinds_of, marks_of, packed, times_of
 
@@ -29,13 +29,15 @@ OF_LINES = (
 
 
 def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
-    """Apply the `order` option, put the events of a history in real-time order, and note all assumptions."""
+    """Apply `order` and `sends_only`, put the events of a history in real-time order, and note all assumptions."""
     header = trace.header
     if options.reading.order is not None and not trace.files:  # The option describes the lines of a single file.
         other = {name: value for name, value in header.other.items() if name != "sort"}
         header = replace(header, order=options.reading.order, other=other)
     elif header_value(header, "sort") == "time":  # Sorted lines say no more than their timestamps.
         header = replace(header, order="per-node")
+    if options.sends_only:
+        header = header_with_field(header, "sends_only", value=True)
     trace = replace(trace, header=header, notes=(*trace.notes, *_backwards(trace)))
     if header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
         return trace
@@ -138,7 +140,8 @@ def in_known_order(trace: Trace) -> Trace | None:
     may then overlap, which only allows more.
     """
     order = known_order(trace)
-    if isinstance(order, KnownOrder) and order.contradiction is not None:
+    # Clocks are not assumed to agree against causes, or against the lines that order the untimed operations.
+    if isinstance(order, KnownOrder) and (order.contradiction is not None or not _is_timed(trace)):
         order = certain_order(trace)
     if isinstance(order, NoOrder) or order.contradiction is not None:
         return None

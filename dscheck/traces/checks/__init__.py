@@ -37,9 +37,7 @@ from dscheck.traces.options import DELIVERY_WORDS, ISOLATION_LEVELS, VerifyOptio
 
 CONFORMANCE = "conformance"
 _DEFAULT_SEARCH_SECONDS = 60.0  # the time limit of a search without --timeout
-_CONFIRMATION_SECONDS = (
-    10.0  # that of the second search, in the known order alone, where more operations are concurrent
-)
+_CONFIRMATION_SECONDS = 10.0  # that of a second search, in the known order alone
 _COARSE_TIMESTAMPS = (
     "The timestamps are too coarse to order the operations. Record finer ones, or pass --skew to treat close "
     "operations as concurrent. In one order that they allow:"
@@ -157,16 +155,22 @@ def _in_real_time(
                 if repeated.outcome is not TraceOutcome.ACCEPTED:
                     reason = f"{_COARSE_TIMESTAMPS}\n{repeated.reason}"
                     return replace(repeated, outcome=TraceOutcome.UNKNOWN, kind="coarse timestamps", reason=reason)
-        if finding.outcome is not TraceOutcome.UNKNOWN or finding.kind not in ("clocks", "order"):
-            return finding
-        known = in_known_order(trace)
-        if known is None:
-            return finding
-        seconds = options.timeout if options.timeout is not None else _CONFIRMATION_SECONDS
-        confirmed = decide(known, replace(options, timeout=seconds))
-        return confirmed if confirmed.outcome is TraceOutcome.REJECTED else finding
+        if finding.outcome is TraceOutcome.UNKNOWN and finding.kind == "order":
+            return _violation_in_known_order(decide, trace, options) or finding
+        return finding
 
     return run
+
+
+def _violation_in_known_order(
+    decide: Callable[[Trace, VerifyOptions], TraceFinding], trace: Trace, options: VerifyOptions
+) -> TraceFinding | None:
+    known = in_known_order(trace)
+    if known is None:
+        return None
+    seconds = options.timeout if options.timeout is not None else _CONFIRMATION_SECONDS
+    finding = decide(known, replace(options, timeout=seconds))
+    return finding if finding.outcome is TraceOutcome.REJECTED else None
 
 
 def _isolation(trace: Trace, options: VerifyOptions) -> TraceFinding:
@@ -231,6 +235,8 @@ def _search_linearization(trace: Trace, options: VerifyOptions) -> TraceFinding:
         with_order=options.with_order,
     )
     unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
+    if unclear and (confirmed := _violation_in_known_order(_search_linearization, trace, options)):
+        return confirmed
     if unclear and _sequential(trace, options).outcome is not TraceOutcome.REJECTED:
         reason = f"{finding.reason}\nHowever, clock skew or equal timestamps may have reordered the operations."
         finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="clocks")
