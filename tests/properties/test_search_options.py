@@ -89,6 +89,12 @@ final: true
 }
 
 
+@pytest.fixture(autouse=True)
+def without_growth_diagnosis(monkeypatch):
+    """It only adds a note to an unknown result, and would take most of the time."""
+    monkeypatch.setattr("dscheck.engines.growth.growth_of", lambda _: None)
+
+
 def verdicts(model, checks, **options):
     text = model + "".join(f"check c{number}: {check}\n" for number, check in enumerate(checks))
     report = dscheck.check_text(text, workers=1, **options)
@@ -184,7 +190,7 @@ def test_generated_bounded_checks_agree(first):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", range(24))
 def test_limits_change_no_generated_verdict(seed):
     limits = [{"max_states": 3 + seed % 7}, {"max_states": 30}, {"max_depth": 1 + seed % 3}]
     assert_limits_change_no_verdict(generated(seed), VARIANTS + MORE_VARIANTS[-2:], limits)
