@@ -57,13 +57,14 @@ def text_of(report):
         ("2025-06-02 11:00 Europe/Berlin", 60 * 10**9, "UTC"),
         ("2025-06-02 07:00:00 PM UTC+10", 10**9, "UTC"),
         ("Mon Jun 02 2025 11:00:00 GMT+0200 (CEST)", 10**9, "UTC"),
+        ("Jun 2, 2025, 9:00:00\u202fAM", 10**9, "local time"),
         ("2025-06-02 09:00:00,0", 10**8, "local time"),
         ("2025-06-02 09:00:00 CST", 10**9, "local time (CST)"),
     ],
 )
 def test_a_date_keeps_its_resolution_and_scale(text, resolution, scale):
     assert parse_date(text)[:3] == (NINE * 10**9, resolution, scale)
-    assert parse_line(f"{text} INFO x=1")["@time"] == text
+    assert parse_line(f"{text} INFO x=1")["@time"].split() == text.split()
 
 
 def test_the_repeated_hour_of_a_region_is_not_utc():
@@ -214,9 +215,19 @@ def test_a_repeated_key_that_nothing_reads_is_harmless(logs):
     assert dscheck.verify(logs(f"{ELECTED}node=b role=leader term=3 term=3 id=1 id=2\n")).ok
 
 
-@pytest.mark.parametrize("extra", ['"Role":"leader"', '"role":"leader","role":"follower"'])
-def test_a_native_trace_with_a_doubtful_key_is_unknown(logs, extra):
+def test_a_log_with_capitalized_keys_converts_to_an_accepted_trace(logs):
+    assert run(["convert", *logs(ELECTED.title().replace("\n", " Msg=x\n")), "--to", "native", "-o", "converted"]) == 0
+    assert dscheck.verify("converted").ok
+
+
+@pytest.mark.parametrize("padding", [0, pytest.param(60_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "extra", ['"Role":"leader"', '"role":"leader","role":"follower"', '"ts":1,"ts":2', '"key":1,"key":2']
+)
+def test_a_native_trace_with_a_doubtful_key_is_unknown(logs, extra, padding):
     lines = ['"format":"dscheck-trace/1"', '"node":"a","role":"leader"', '"node":"b","role":"x"', f'"node":"b",{extra}']
+    lines[3:3] = ['"node":"b","role":"x","ts":1'] * padding
+    lines += ['"node":"b","role":"x","ts":3'] * (padding // 10)
     assert dscheck.verify(logs("".join(f"{{{line}}}\n" for line in lines))).outcome == "unknown"
 
 

@@ -6,6 +6,7 @@ The field names are those of `dscheck-trace/1`; mapping files and tables use the
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from functools import lru_cache
 from typing import Any
 
 from dscheck.spelling import closest
@@ -226,6 +227,15 @@ _NUMBERED = _GUESSED | {
 _WITH_POINT = re.compile(r"(-?\d+)[.,]0", re.ASCII)
 
 
+@lru_cache(maxsize=1024)
+def miscased_fields(names: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the names that differ from a native field only in case.
+
+    An unread `group` only joins elections, so it hides no violation.
+    """
+    return tuple(name for name in names if name not in FIELDS and name.lower() in FIELDS.keys() - {"group"})
+
+
 def is_valid(name: str, value: Any) -> bool:
     """Return whether the native field `name` can hold a value."""
     _, convert = FIELDS[name]
@@ -358,10 +368,6 @@ class EventBuilder:
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
         return (f"No check reads {', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}.",) if descriptions else ()
-
-    def other_spellings(self) -> list[tuple[str, Place]]:
-        """Return each unread field that differs from a native one only in case, with its first location."""
-        return [(name, place) for name, place in self.unknown.items() if name.lower() in FIELDS]
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)

@@ -15,7 +15,7 @@ from dscheck.traces.event import NOTHING
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.key_values import DamagedLine, pairs_in
 from dscheck.traces.formats.tagged_values import encode
-from dscheck.traces.formats.timestamps import DATE_PATTERN
+from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
 
 FILE = "@file"
 CONTAINER = "@container"
@@ -178,8 +178,9 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
     position = 0
     message_start = 0
     has_level = False
+    spaced = with_plain_spaces(line)
     while True:
-        if TIME not in fields and (match := _TIMESTAMP.match(line, position)):
+        if TIME not in fields and (match := _TIMESTAMP.match(spaced, position)):
             fields[TIME] = match[1]
         elif not has_level and (match := _LEVEL.match(line, position)):
             has_level = True

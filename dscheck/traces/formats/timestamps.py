@@ -112,13 +112,18 @@ class Timestamp(NamedTuple):
     period: int = 0
 
 
+def with_plain_spaces(text: str) -> str:
+    """Replace no-break spaces, which Java writes before AM and PM, and which text copied from a web page has."""
+    return text if text.isascii() else text.replace("\u00a0", " ").replace("\u202f", " ")
+
+
 def parse_date(text: str, zone: str | None = None, year: int | None = None) -> Timestamp | None:
     """Parse a date, given the zone and year to use if it has none. Return None if the format is unknown.
 
     Raises:
         ValueError: the day does not exist.
     """
-    text = text.strip()
+    text = with_plain_spaces(text.strip())
     if text.startswith("["):
         text = text[1:].removesuffix("]")
     for form in _FORMS:
@@ -162,7 +167,7 @@ def _start_of_minute(
     zone = zone_named(name) if name else None
     # The offset of a region depends on the day, and has two values in the hour in which summer time ends.
     is_dated = day is not None and local.year != _LEAP_YEAR
-    offset = zone and zone.utcoffset(local if is_dated else None)
+    offset = None if zone is None else zone.utcoffset(local if is_dated else None)
     if zone is None or offset is None:
         return seconds, f"{LOCAL} ({name})" if name else LOCAL
     is_repeated = offset != zone.utcoffset(local.replace(fold=1))

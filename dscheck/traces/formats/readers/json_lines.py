@@ -16,7 +16,7 @@ from dscheck.traces.event import Event, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.fields import FIELDS, EventBuilder
+from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, KINDS, expected, header_duration
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
@@ -160,6 +160,9 @@ class _NativeReader:
         if number <= LEADING_LINES and self._header is None:
             self._sample.add(record)
         self.events.append(self._builder.event(record, place))
+        for name in miscased_fields(tuple(record)) if self._builder.unknown else ():
+            if str(record[name]).lower() != str(record.get(name.lower())).lower():
+                self._skipped.doubt(number, f"has `{name}`, which is not read as `{name.lower()}`")
 
     def scanned_fields(self) -> Mapping[str, Column]:
         """Return the fields that have columns, and the unknown fields that are already noted and will not be read."""
@@ -167,12 +170,15 @@ class _NativeReader:
             return _SCANNED_FIELDS | {"step": Column.STEP}
         dropped = self._builder.unknown if "other" in self.events.unread else {}
         names = [name for name in dropped if name not in (*_IRREGULAR_FIELDS, *CHECKED_OTHER_FIELDS, "init")]
+        names = [name for name in names if name.lower() not in FIELDS]
         return _SCANNED_FIELDS | dict.fromkeys(names[:_MAX_DROPPED_FIELDS], Column.NONE)
 
     def template(self, text: str) -> Event | None:
         """Parse the fields that many events share."""
         record = object_or_none(text)
-        if record is None or not _IRREGULAR_FIELDS.isdisjoint(record) or repeated_keys(text, record):
+        if record is None or not _IRREGULAR_FIELDS.isdisjoint(record):
+            return None
+        if repeated_keys(text, record) or miscased_fields(tuple(record)):
             return None
         return EventBuilder().event(record, Place(self._file, 0))
 
@@ -215,8 +221,6 @@ class _NativeReader:
             *clock_notes,
             *self._builder.unread(),
         )
-        for field, place in self._builder.other_spellings():
-            self._skipped.doubt(place.line, f"has `{field}`, which is not read as `{field.lower()}`")
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
