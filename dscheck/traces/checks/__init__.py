@@ -127,18 +127,6 @@ def _conventions(trace: Trace, options: VerifyOptions) -> Conventions:
     return Conventions(_words(trace, options), options.strict_null, ignored_results)
 
 
-def _require_known_model(finding: TraceFinding, trace: Trace, options: VerifyOptions) -> TraceFinding:
-    """Make a finding unknown if the header names a model that does not exist. A detected model is no substitute."""
-    declared = header_value(trace.header, "model")
-    known = declared is None or declared in MODELS or names_a_spec(declared)
-    if known or options.model is not None or options.object is not None or finding.outcome is TraceOutcome.NOT_ASKED:
-        return finding
-    near = hint(declared, MODELS, f"choose from {', '.join(MODELS)}")
-    return TraceFinding(
-        finding.check, TraceOutcome.UNKNOWN, f"the header names the model `{declared}`: {near}", kind="model"
-    )
-
-
 def _in_real_time(
     decide: Callable[[Trace, VerifyOptions], TraceFinding],
 ) -> Callable[[Trace, VerifyOptions], TraceFinding]:
@@ -220,7 +208,7 @@ def _by_dependency_graph(trace: Trace, options: VerifyOptions) -> TraceFinding |
     data = {"object": MULTI_REGISTER.name, "methods": ["dependency graph"], **finding.data}
     counts = {"operations": finding.counts["transactions"], "objects": 1, **finding.counts}
     del counts["transactions"]
-    return _require_known_model(replace(finding, check=linearizability.CHECK, counts=counts, data=data), trace, options)
+    return replace(finding, check=linearizability.CHECK, counts=counts, data=data)
 
 
 def _search_linearization(trace: Trace, options: VerifyOptions) -> TraceFinding:
@@ -249,19 +237,18 @@ def _search_linearization(trace: Trace, options: VerifyOptions) -> TraceFinding:
     if finding.outcome is TraceOutcome.REJECTED and leased:
         reason = f"{finding.reason}\nHowever, a lease may have expired. Record `lock` and `hold` to check leases."
         finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="lease")
-    return _require_known_model(finding, trace, options)
+    return finding
 
 
 def _sequential(trace: Trace, options: VerifyOptions) -> TraceFinding:
     seconds = options.timeout if options.timeout is not None else _DEFAULT_SEARCH_SECONDS
-    finding = sequential.check(
+    return sequential.check(
         trace,
         object_name=_model(trace, options),
         initial=options.initial,
         conventions=_conventions(trace, options),
         seconds=seconds,
     )
-    return _require_known_model(finding, trace, options)
 
 
 def _could_precede(trace: Trace, options: VerifyOptions) -> TraceFinding:
