@@ -19,6 +19,7 @@ _EXIT_CODES = {
     TraceOutcome.REJECTED: EXIT_NOT_MET,
     TraceOutcome.UNKNOWN: EXIT_UNKNOWN,
 }
+_ASSUMED = ("by_timestamps", "by_groups", "by_crashes")
 _UNCHECKED_COUNTS = ("wildcard reads", "ignored results")
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
@@ -68,12 +69,12 @@ class TraceResult:
 
     @property
     def assumptions(self) -> tuple[str, ...]:
-        """The notes, and the reasons of the acceptances that trust the clocks or leave results unchecked."""
+        """The notes, and the reasons of the acceptances that trust the clocks or groups, or leave results unchecked."""
         conditional = [
             f"{finding.check}: {finding.reason}"
             for finding in self.findings
             if finding.outcome is TraceOutcome.ACCEPTED
-            and (finding.data.get("by_timestamps") or any(map(finding.counts.get, _UNCHECKED_COUNTS)))
+            and (any(map(finding.data.get, _ASSUMED)) or any(map(finding.counts.get, _UNCHECKED_COUNTS)))
         ]
         return (*self.notes, *conditional)
 

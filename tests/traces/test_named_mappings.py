@@ -192,6 +192,15 @@ def test_a_patroni_leader_that_demotes_itself_after_the_promotion_is_rejected(tm
     assert verify(as_files(logs), tmp_path).outcome == "rejected"
 
 
+@pytest.mark.parametrize(
+    "message", ["ERROR: Error communicating with DCS", "WARNING: Loop time exceeded, rescheduling immediately."]
+)
+def test_a_patroni_leader_that_reports_errors_after_the_promotion_has_not_crashed(message, tmp_path):
+    logs = logs_in(FAILOVERS / "patroni")
+    logs["n2"].append(f"2026-12-25 22:35:00,000 {message}")
+    assert verify(as_files(logs), tmp_path).outcome == "rejected"
+
+
 @pytest.mark.parametrize("line", ["node=a lock=jobs hold=true", "5d923f548df014c6 is now elected as the leader"])
 def test_an_event_that_the_named_mapping_does_not_know_prevents_acceptance(line, tmp_path):
     logs = logs_in(FAILOVERS / "etcd")

@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 import dscheck
 from dscheck.traces.checks import single_leader
+from dscheck.traces.formats.writers.json_lines import event_record
 from tests.support.log_reading import one
 
 
@@ -43,6 +44,8 @@ CASES = [
     ),
     ("a - term=1; b - term=2", "unknown", "no `role`"),
     ("a leader term=1; a - term=2; b leader term=2", "unknown", "a is a leader when it enters term 2"),
+    ("a - term=1; a leader; a - term=3; b - term=2; b leader; b - term=3", "unknown", "which a also enters"),
+    ("a leader term=2 group=; b leader term=2 group=x; c follower group=x", "rejected", "two leaders"),
     ("a leader term=1; a - term=2; a follower; b leader term=2", "accepted", "2 terms"),
     ("a leader term=1; a leader term=2; b leader term=3; a leader term=4", "accepted", "2 changes of leader"),
     ("a leader term=1; b follower term=1", "accepted", "no change of leader; other roles"),
@@ -121,6 +124,45 @@ def test_with_gaps_only_a_recorded_term_proves_two_leaders(finding, more, outcom
 def test_groups_are_equal_whether_or_not_they_are_quoted():
     text = '{"node":"a","role":"leader","term":1,"group":7}\n{"node":"b","role":"leader","term":1,"group":"7"}\n'
     assert single_leader.check(one(text)).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("term", "is_assumed"), [(2, True), (3, False)])
+def test_an_acceptance_that_needs_the_groups_is_listed_as_an_assumption(tmp_path, term, is_assumed):
+    path = tmp_path / "run.jsonl"
+    path.write_text(trace_text(f"a leader term=2 group=east; b leader term={term} group=west; c follower group=west"))
+    (trace,) = dscheck.verify(path).traces
+    assert trace.outcome == "accepted"
+    assert ("each `group` has its own election" in " ".join(trace.assumptions)) == is_assumed
+
+
+@pytest.mark.parametrize("groups", [(["a"], ["b", "c"], ["b", "c"]), (False, True, True)])
+def test_a_list_of_members_or_a_flag_does_not_identify_an_election(groups):
+    rows = zip("abc", ("leader", "leader", "follower"), groups, strict=True)
+    text = "".join(json.dumps({"node": n, "role": role, "term": 1, "group": group}) + "\n" for n, role, group in rows)
+    assert single_leader.check(one(text)).outcome == "rejected"
+
+
+@pytest.mark.parametrize("group", ["x", 7, 1.5, True, None, ["a"], {"id": 1}])
+def test_a_group_is_also_among_the_other_fields_and_is_written_once(group):
+    (event,) = one(json.dumps({"node": "a", "group": group}) + "\n").events
+    assert event.other == {"group": group}
+    record = event_record(event)
+    assert group is None or "other" not in record
+    assert one(json.dumps(record) + "\n").events[0].other == event.other
+
+
+@pytest.mark.parametrize(
+    ("text", "name", "group"),
+    [("node,role,group\na,leader,7\n", "t.csv", "7"), ("node=a role=leader group=7\n", "t.log", 7)],
+)
+def test_a_group_in_text_has_the_type_of_any_other_field(tmp_path, text, name, group):
+    (tmp_path / name).write_text(text)
+    assert dscheck.read_trace(tmp_path / name).events[0].other == {"group": group}
+
+
+def test_another_spelling_of_group_does_not_prevent_acceptance(tmp_path):
+    (tmp_path / "run.jsonl").write_text(trace_text("a leader term=1 Group=x; b leader term=2 Group=y"))
+    assert dscheck.verify(tmp_path / "run.jsonl").ok
 
 
 @given(

@@ -36,12 +36,14 @@ def verify(tmp_path):
 
 JOBS = {"lock.name": "jobs"}
 LEADER = {"role": "leader"}
+APART = [span("a", "job", 1, 2, JOBS), span("b", "job", 3, 4, JOBS)]
 # Each function gives the spans of a node that holds a lock, or leads, from `t` to `t + 4`.
 STYLES = {
     "section": lambda node, t: [span(node, "process job", t, t + 4, JOBS)],
     "nested section": lambda node, t: [
         span(node, "process job", t, t + 4, JOBS, traceId="aa", spanId=f"{t}01"),
         span(node, "write", t + 1, t + 2, JOBS, traceId="aa", spanId=f"{t}02", parentSpanId=f"{t}01"),
+        span(node, "refresh cache", t + 2, t + 3, JOBS, traceId="aa", spanId=f"{t}03", parentSpanId=f"{t}01"),
     ],
     "calls": lambda node, t: [
         span(node, "lock.acquire", 1, t, JOBS),
@@ -85,6 +87,19 @@ def test_terms_are_read_from_spans_and_span_events(verify, term, outcome):
     assert verify([first, second]).outcome == outcome
 
 
+def test_the_term_of_an_election_span_applies_to_the_roles_within_it(verify):
+    spans = [span(node, "tick", 1, 2, {"role": "follower", "term": term}) for node, term in (("a", 0), ("b", 1))]
+    spans += [span(node, "election", 3, 5, {"term": 2}, [(4, "became leader", {})]) for node in "ab"]
+    assert verify(spans).outcome == "rejected"
+
+
+def test_a_holding_span_counts_outside_the_acquires_and_releases_of_its_node(verify):
+    spans = [span("a", "acquire", 1, 2, JOBS), span("a", "hold lock", 2, 3, JOBS), span("a", "release", 3, 4, JOBS)]
+    spans.append(span("b", "hold lock", 12, 16, JOBS))
+    assert verify([*spans, span("a", "hold lock", 10, 11, JOBS)]).ok
+    assert verify([*spans, span("a", "hold lock", 10, 14, JOBS)]).outcome == "rejected"
+
+
 def test_elections_in_spans_are_checked_per_shard(verify):
     roles = [("a", 1, "leader"), ("b", 1, "follower"), ("a", 2, "follower"), ("b", 2, "leader")]
     assert verify([span(node, "tick", 1, 2, {"role": role, "term": 2, "shard.id": n}) for node, n, role in roles]).ok
@@ -100,6 +115,12 @@ def test_a_mapping_names_the_attribute_in_files_of_one_run(verify):
     [
         ([span("a", "lock", 1, 2, JOBS), span("b", "lock", 3, 4, JOBS)], "only acquire it"),
         ([span("a", "job", 1, 5, {"lock.id": "1"}), span("b", "job", 3, 7, {"lock.id": "2"})], "an acquisition"),
+        ([*APART, span("a", "refresh token", 3, 4, JOBS)], "whether it holds"),
+        ([*APART, span("a", "job", 2, 5, {}, [(3, "got lock", JOBS)])], "whether it holds"),
+        (
+            [span(node, "tick", t, t + 1, LEADER | {"raft.current_term": 2}) for node, t in (("a", 1), ("b", 3))],
+            "term =",
+        ),
     ],
 )
 def test_a_span_with_two_readings_is_unknown(verify, spans, words):

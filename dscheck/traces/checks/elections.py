@@ -84,8 +84,10 @@ def statuses_in(trace: Trace) -> list[Status]:
 
 
 def _group_of(event: Event) -> tuple[str | None, str]:
-    if event.group is not None:
-        return as_text(event.group), ""
+    group = event.group
+    lists_members = isinstance(group, list) and event.node in group
+    if group not in (None, "") and not isinstance(group, bool) and not lists_members:
+        return as_text(group), ""
     for name in GROUP_SYNONYMS if event.other else ():
         if event.other.get(name) is None:
             continue

@@ -62,6 +62,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         "terms": len({(group, term) for group, term, _ in leaders if term is not None}),
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
+    assumed = checker.assumed() if result.outcome is TraceOutcome.ACCEPTED else {}
     return TraceFinding(
         CHECK,
         result.outcome,
@@ -70,7 +71,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         core=result.core,
         kind=result.kind,
         counts=counts | ({"groups": len(checker.groups)} if checker.by_group else {}),
-        data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps},
+        data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **assumed},
         evidence=Evidence(roles.total(), tuple(leads), omissions),
     )
 
@@ -126,6 +127,26 @@ class _Checker:
         return (
             np.argsort(order.linear_extension) if isinstance(order, KnownOrder) else np.arange(len(self._trace.events))
         )
+
+    @cached_property
+    def _needs_groups(self) -> bool:
+        """Whether the trace would not be accepted as a single election."""
+        if not self.by_group:
+            return False
+        (whole,) = elections_in(self._statuses, self._roles, by_group=False)
+        result = self._result_of(whole)
+        return result is not None and result.outcome is not TraceOutcome.ACCEPTED
+
+    @cached_property
+    def _needs_crashes(self) -> bool:
+        """Whether leaders without terms are compared, and may end without a record."""
+        leaders = ({each.node for each in election.leaderships if each.term is None} for election in self._checked)
+        return self._crashes and any(len(nodes) > 1 for nodes in leaders)
+
+    def assumed(self) -> dict[str, bool]:
+        """Return a flag for each assumption that an acceptance rests on."""
+        flags = {"by_groups": self._needs_groups, "by_crashes": self._needs_crashes}
+        return {name: True for name, is_set in flags.items() if is_set}
 
     def result(self) -> Exclusion:
         """Return the worst result of all elections, or an acceptance that says what was tested."""
@@ -239,7 +260,9 @@ class _Checker:
         parts.append((counted(changes, "change") if changes else "no change") + f" of leader{scope}")
         if any(election.compared_terms for election in self._checked):
             parts.append("the term of a node never decreases")
-        if comparison and self._crashes:
+        if self._needs_groups:
+            parts.append(f"it is assumed that each `{self._synonym or 'group'}` has its own election")
+        if self._needs_crashes:
             parts.append("a leader that falls silent is assumed to have crashed")
         return "; ".join(parts)
 
@@ -286,12 +309,15 @@ class _Checker:
     def _unclear_term(self, election: Election) -> Omission | None:
         """Find a leader that enters the term of another leader, and does not say that it has stepped down."""
         leader_of = {leadership.term: leadership.node for leadership in election.leaderships}
+        entered_by: dict[int | None, str] = {}
         for leadership in election.leaderships:
             for status in leadership.later_terms:
-                if leader_of.get(status.term, status.node) != status.node:
+                other = leader_of.get(status.term) or entered_by.setdefault(status.term, status.node)
+                if other != status.node:
+                    does = "leads" if status.term in leader_of else "also enters as a leader"
                     reason = (
                         f"{status.node} is a leader when it enters term {status.term} "
-                        f"({self._trace.events[status.at].place}), which {leader_of[status.term]} leads."
+                        f"({self._trace.events[status.at].place}), which {other} {does}."
                     )
                     return Omission(_MISSING_FIELD, reason, "Record `role` whenever a leader steps down.")
         return None
@@ -300,8 +326,5 @@ class _Checker:
         """Whether a synonym may be trusted: the verdict does not need it, or nodes and groups meet as replicas do."""
         led = [election for election in self._checked if election.leaderships]
         memberships = Counter(node for election in self._checked for node in election.nodes)
-        if all(len(election.nodes) > 1 for election in led) and max(memberships.values()) > 1:
-            return True
-        (whole,) = elections_in(self._statuses, self._roles, by_group=False)
-        result = self._result_of(whole)
-        return result is None or result.outcome is TraceOutcome.ACCEPTED
+        are_replicas = all(len(election.nodes) > 1 for election in led) and max(memberships.values()) > 1
+        return are_replicas or not self._needs_groups

@@ -206,7 +206,7 @@ _TYPED = frozenset(
     {"seq", "args", "vars", "vars_before", "ts", "ts_err", "lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
     | {"hold", "term", "src"}
 )
-_GUESSED = frozenset({"key", "value", "result", "group"})
+_GUESSED = frozenset({"key", "value", "result"})
 _SCALARS = frozenset({"seq", "ts", "ts_err", "lc", "hold", "term"})
 _WHOLE = re.compile(r"-?\d+", re.ASCII)
 # pandas writes an integer column with a missing value as `7.0` or `7,0`. These fields read that as 7.
@@ -220,6 +220,7 @@ _NUMBERED = _GUESSED | {
     "msg",
     "op",
     "lock",
+    "group",
     "args",
     "vars",
     "vars_before",
@@ -296,7 +297,7 @@ class EventBuilder:
         """Convert a record to an event.
 
         Null fields are absent. Unknown fields, and the members of a field called `other`, are kept in
-        `Event.other`.
+        `Event.other`. So is `group`, which may have a meaning of its own in a trace without elections.
         """
         time = record.get("ts")
         if time is not None and not (self._times_are_whole and time.__class__ is int):
@@ -318,6 +319,8 @@ class EventBuilder:
                     setattr(event_draft, attribute, value if value.__class__ is trusted_type else checked(value))
         except _InvalidField as expected:
             raise _field_error(place, name, value, str(expected)) from None
+        if "group" in record:
+            event_draft.other = {"group": record["group"], **event_draft.other}
         node = event_draft.node
         if node is None:
             raise TraceError(

@@ -179,8 +179,9 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     for key, written in renamed.items():
         if written is None or key.startswith("@"):
             continue
-        if not _is_native(key, renamed):
-            other[key] = typed("value", written) if untyped and written.isdecimal() else written
+        if key == "group" or not _is_native(key, renamed):  # a group is typed like any other key
+            fields = native if key == "group" else other
+            fields[key] = typed("value", written) if untyped and written.isdecimal() else written
             continue
         value = typed(key, written, written_as_text=untyped) if isinstance(written, str) else written
         if key in _COMMON_WORDS and not is_valid(key, value):

@@ -6,6 +6,7 @@ interval, and its name decides which moment counts: a lock is held only after `a
 """
 
 import re
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
@@ -39,10 +40,12 @@ _WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 _ACQUIRES = frozenset({"acquire", "acquired", "obtain", "obtained", "trylock", "try", "locked", "granted"})
 _RELEASES = frozenset({"release", "released", "unlock", "unlocked"})
 _ONLY_MENTIONS = frozenset({"wait", "waiting", "renew", "renewed", "extend", "refresh", "acquiring", "failed"})
+_NAMES_OF_LOCKS = frozenset({"lock", "locks", "mutex", "lease"})
 _HOLDS = frozenset({"hold", "held", "holding", "with", "critical", "section"})
 _CHANGES_ROLE = frozenset(
     {"acquire", "become", "became", "campaign", "change", "changed", "elect", "elected", "election", "promote", "won"}
 )
+_ANY_TERM = re.compile(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
 _ERROR_CODES = (2, "STATUS_CODE_ERROR")
 
 Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or the position of one of its events
@@ -112,22 +115,29 @@ class SpanStates:
         # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
         spanned = {_use(record) for record in records if record.first != record.last and record.words & _HOLDS}
         sections = []
-        explicit = set()
+        unclear = []
+        explicit: dict[tuple[str, str], list[tuple[int, bool]]] = {}  # the times at which `hold` is set
         for record in records:
             lock = record.fields["lock"]
             self._set(record.first, lock=lock)
             if _releases(record):
                 self._set(record.first, hold=False)
-                explicit.add(_use(record))
+                explicit.setdefault(_use(record), []).append((_time(record.span, record.first), False))
             elif _acquires(record, is_released=lock in released):
                 succeeds = record.fields.get("hold", record.first == record.last or not _failed(record.span))
                 if succeeds and (lock in released or _use(record) not in spanned or record.words & _HOLDS):
                     self._set(record.last, lock=lock, hold=True)
-                    explicit.add(_use(record))
+                    explicit.setdefault(_use(record), []).append((_time(record.span, record.last), True))
             elif record.first != record.last and record.words.isdisjoint(_ONLY_MENTIONS):
                 sections.append(record)
-        # Where a node records its acquires or releases, its other spans only say which lock they run under.
-        self._read_sections([record for record in sections if _use(record) not in explicit], spans)
+            elif not _only_mentions_lock(record):
+                unclear.append(record)
+        for changes in explicit.values():
+            changes.sort()
+        own = [record for record in sections if _is_own_section(record, explicit.get(_use(record), ()))]
+        if len(own) < len(sections):
+            self._assumptions["Where a node records acquires or releases, only these say when it holds a lock."] = None
+        self._read_sections(own, [record for record in unclear if _use(record) not in explicit], spans)
         holders = Counter(lock for _, lock in set(map(_use, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
         if key is not None and max(holders.values(), default=0) == 1:
@@ -136,10 +146,22 @@ class SpanStates:
                 "the attribute in a mapping file: `lock = NAME`."
             )
 
-    def _read_sections(self, records: Sequence[_Record], spans: Sequence["Span"]) -> None:
-        """Make each span a critical section, unless it is nested in another one of its node and lock."""
+    def _read_sections(self, records: Sequence[_Record], unclear: Sequence[_Record], spans: Sequence["Span"]) -> None:
+        """Make each span a critical section, unless it is nested in another one of its node and lock.
+
+        Args:
+            unclear: records that may or may not hold their lock, which is harmless only within a section.
+        """
         parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if records else {}
         sections = {(record.span.key, record.span.node, record.fields["lock"]) for record in records}
+        for record in unclear:
+            keys = (record.span.key, *_ancestors(record.span.key, parents)) if record.span.span_id else ()
+            if not any((key, *_use(record)) in sections for key in keys):
+                self.doubts.append(
+                    f"The span {shortened(record.span.name)} ({record.span.place}) names a lock, but does not say "
+                    "whether it holds it. Record acquires and releases, or use a name such as `hold lock`."
+                )
+                break
         ambiguous = None
         for record in records:
             lock = record.fields["lock"]
@@ -163,15 +185,30 @@ class SpanStates:
         for record in records:
             group = {name: value for name, value in record.fields.items() if name in ("group", *GROUP_SYNONYMS)}
             state = {name: value for name, value in record.fields.items() if name in ("role", "term")}
-            is_change = not record.words.isdisjoint(_CHANGES_ROLE)
+            is_change = "role" in state and not record.words.isdisjoint(_CHANGES_ROLE)
             if state:
                 self._set(record.last if is_change and record.span.end is not None else record.first, **state, **group)
             if "role" in state and not (is_change or records_other_roles or record.first == record.last):
                 tenures.setdefault((record.span.node, str(group)), []).append(record._replace(fields=group))
+        if not any("term" in record.fields for record in records):
+            self._doubt_unread_term(records)
         for of_node in tenures.values():
             self._assumptions["A span with a leader's role leads from its start to its end."] = None
             for record in _last_of_overlapping(of_node):
                 self._set(record.last, role=RESIGNED, **record.fields)
+
+    def _doubt_unread_term(self, records: Sequence[_Record]) -> None:
+        """Report an attribute of a leader that may be its term, since leaders of one term need not overlap."""
+        for record in (record for record in records if mentions_leader(record.fields.get("role", ""))):
+            _, part = record.first
+            own = record.span.events[part][2] if isinstance(part, int) else {}
+            for key, value in {**record.span.attributes, **own}.items():
+                if _ANY_TERM.fullmatch(key) and str(value).removesuffix(".0").isdecimal():
+                    self.doubts.append(
+                        f"The leader at {record.span.place} has no term, but the attribute {shortened(key)}. If that "
+                        f"is its term, pass a mapping file with `term = {key}`."
+                    )
+                    return
 
 
 @lru_cache(maxsize=4096)
@@ -208,6 +245,32 @@ def _announces_leader(name: str) -> bool:
 
 def _use(record: _Record) -> tuple[str, str]:
     return record.span.node, record.fields["lock"]
+
+
+def _time(span: "Span", moment: Moment) -> int:
+    """Return the time of a moment of a span, or else that of its start."""
+    _, part = moment
+    time = span.events[part][0] if isinstance(part, int) else span.end if part == "end" else None
+    return span.start if time is None else time
+
+
+def _only_mentions_lock(record: _Record) -> bool:
+    """Whether a verb such as `wait` refers to the lock. In `refresh token`, it may name the work done under it."""
+    rest = record.words - _ONLY_MENTIONS - _ACQUIRES
+    return not record.words.isdisjoint(_ONLY_MENTIONS) and (not rest or not rest.isdisjoint(_NAMES_OF_LOCKS))
+
+
+def _is_own_section(record: _Record, changes: Sequence[tuple[int, bool]]) -> bool:
+    """Whether a span is a critical section, given the sorted acquires and releases of its node and lock.
+
+    If there are any, it must say that it holds the lock, and lie wholly outside the periods that they enclose.
+    """
+    if not changes:
+        return True
+    at = bisect_left(changes, (record.span.start, False))
+    follows_acquire = at > 0 and changes[at - 1][1]
+    meets_next = at < len(changes) and (changes[at][0] <= _time(record.span, record.last) or not changes[at][1])
+    return not (follows_acquire or meets_next or record.words.isdisjoint(_HOLDS))
 
 
 def _releases(record: _Record) -> bool:

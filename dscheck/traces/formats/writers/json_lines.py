@@ -64,6 +64,8 @@ def event_record(event: Event) -> dict[str, Any]:
     record["src"] = [event.place.file, event.place.line]
     hidden: dict[str, Any] = {}
     for name, value in event.other.items():
+        if name == "group" and name in record and value == record[name]:
+            continue
         # At the top level, such a name would be read back as a native field, or as a misspelled one.
         (hidden if name.lower() in FIELDS or name in ("other", "format") else record)[name] = value
     if hidden:
