@@ -102,6 +102,16 @@ def test_services_of_one_host_are_different_nodes():
     assert one(lines(entries)).header.nodes == ("a/db@1", "a/db@2")
 
 
+def test_different_events_with_one_id_are_all_read():
+    assert single_leader.check(one(lines(event | {"eventId": "7"} for event in EVENTS))).outcome == "rejected"
+
+
+def test_a_custom_field_that_contradicts_the_message_is_reported():
+    trace = one(lines([ENTRIES[0] | {"TERM": "3"}]))
+    assert trace.events[0].term == 2
+    assert "two values" in trace.unparsed[0]
+
+
 def test_custom_journal_fields_are_read():
     (event,) = one(lines([ENTRIES[0] | {"MESSAGE": "elected", "NODE": "n1", "ROLE": "leader", "TERM": "7"}])).events
     assert (event.node, event.role, event.term) == ("n1", "leader", 7)

@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 import dscheck
 from dscheck.traces.checks import single_leader
+from dscheck.traces.formats import bulk_reading
 from dscheck.traces.formats.writers.json_lines import event_record
 from tests.support.log_reading import one
 
@@ -158,6 +159,12 @@ def test_a_group_is_also_among_the_other_fields_and_is_written_once(group):
 def test_a_group_in_text_has_the_type_of_any_other_field(tmp_path, text, name, group):
     (tmp_path / name).write_text(text)
     assert dscheck.read_trace(tmp_path / name).events[0].other == {"group": group}
+
+
+def test_groups_are_kept_when_a_trace_is_read_in_bulk(finding, monkeypatch):
+    monkeypatch.setattr(bulk_reading, "BULK_FROM", 300)
+    padding = "c follower term=1 group=1;" * 500
+    assert finding(f"{padding} d - kind=internal other=1; {padding}{TWO_SHARDS.format('group')}").outcome == "accepted"
 
 
 def test_another_spelling_of_group_does_not_prevent_acceptance(tmp_path):

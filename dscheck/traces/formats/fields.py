@@ -355,10 +355,11 @@ class EventBuilder:
             self.given.add("seq")
         if columns.operations.table:
             self.given.add("op")
-        if any(name not in self.unknown for template in templates.table for name in template.other):
+        new = {name for template in templates.table for name in template.other}.difference(self.unknown, FIELDS)
+        if new:
             offsets = first_occurrences(templates.codes, len(templates.table)).tolist()
             for template, offset in zip(templates.table, offsets, strict=True):
-                for name in template.other:
+                for name in filter(new.__contains__, template.other):
                     self.unknown.setdefault(name, columns.place(offset))
         return completed
 

@@ -51,7 +51,10 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     messages: dict[object, LoggedLine] = {}
     for line, event in _json_events(source, skipped) if is_json else _csv_events(source):
         identity = event.get("eventId") or event.get("@ptr") or (event.get("id") if "logStream" in event else None)
-        messages.setdefault(str(identity) if identity else len(messages), _message(event, Place(source.name, line)))
+        message = _, envelope, text = _message(event, Place(source.name, line))
+        # A query may extract an `eventId` of the service's own, so the id alone does not identify an event.
+        key = (str(identity), envelope[TIME], envelope.get(CONTAINER), text) if identity else len(messages)
+        messages.setdefault(key, message)
     ordered = list(messages.values())
     times = [envelope[TIME] for _, envelope, _ in ordered]
     if len(set(times)) > 1 and times == sorted(times, reverse=True):

@@ -90,7 +90,11 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
                 add_known_spellings(record, mapped_keys)
             if '"#' in text or "{'" in text:
                 decoded(record, place)
-        record.update(prefix)
+        for key, value in prefix.items():
+            if key.startswith("@"):
+                record[key] = value
+            else:  # a custom field of a collector, which the message may contradict
+                record.add_default(key, value)
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):
         skipped.add_truncated(*damaged)
