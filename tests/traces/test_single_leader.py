@@ -161,10 +161,11 @@ def test_a_group_in_text_has_the_type_of_any_other_field(tmp_path, text, name, g
     assert dscheck.read_trace(tmp_path / name).events[0].other == {"group": group}
 
 
-def test_groups_are_kept_when_a_trace_is_read_in_bulk(finding, monkeypatch):
+def test_group_is_not_an_unread_field_when_a_trace_is_read_in_bulk(tmp_path, monkeypatch):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 300)
-    padding = "c follower term=1 group=1;" * 500
-    assert finding(f"{padding} d - kind=internal other=1; {padding}{TWO_SHARDS.format('group')}").outcome == "accepted"
+    (tmp_path / "run.jsonl").write_text(trace_text("c follower term=1 group=1;" * 900 + TWO_SHARDS.format("group")))
+    report = dscheck.verify(tmp_path / "run.jsonl")
+    assert (report.outcome, report.traces[0].notes) == ("accepted", ())
 
 
 def test_another_spelling_of_group_does_not_prevent_acceptance(tmp_path):
