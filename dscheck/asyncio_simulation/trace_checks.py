@@ -21,7 +21,7 @@ from dscheck.traces.runner.verification import verify
 
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
-_VACUOUS_KINDS = {"no leader", "no holder", "no success", _UNCONTESTED}
+_VACUOUS_KINDS = {"no leader", "no holder", "no success", "no read", _UNCONTESTED}
 _STEP_FIELDS = {"node", "action", "args", "vars"}
 _NAME = "run"
 

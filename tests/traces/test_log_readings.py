@@ -211,6 +211,10 @@ def test_a_line_with_two_readings_is_unknown(logs, line, phrase):
     assert phrase in text_of(report)
 
 
+def test_a_guessed_log_in_which_one_node_has_roles_is_unknown(logs):
+    assert dscheck.verify(logs("node=a role=leader term=2\nnode=b mode=boss term=2\n")).outcome == "unknown"
+
+
 def test_a_repeated_key_that_nothing_reads_is_harmless(logs):
     assert dscheck.verify(logs(f"{ELECTED}node=b role=leader term=3 term=3 id=1 id=2\n")).ok
 

@@ -33,7 +33,7 @@ from dscheck.traces.formats.time_bases import scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.linearizability.objects.locks import LOCK, OWNED_LOCK
-from dscheck.traces.packed_events import at_nodes, column_of, kinds_of, marks_of
+from dscheck.traces.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in
 
 INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"
@@ -252,7 +252,11 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
     elif present and subject.contested is not None:
         nodes = compress(column_of(trace.events, "node"), selected)
         names = compress(column_of(trace.events, subject.contested), selected) if subject.contested else repeat(None)
-        yield from _uncontested(set(zip(names, nodes, strict=False)), subject, evidence)
+        uses = set(zip(names, nodes, strict=False))
+        # Other nodes that are recorded could have competed, unless a guessed reading has missed their events.
+        is_sole_user = len({node for _, node in uses}) == 1 < len(nodes_in(trace.events))
+        if trace.is_guessed or not is_sole_user:
+            yield from _uncontested(uses, subject, evidence)
 
 
 def _uncontested(uses: Collection[tuple[object, str]], subject: _Subject, evidence: Evidence) -> Iterator[Omission]:
