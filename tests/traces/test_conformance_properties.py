@@ -154,6 +154,7 @@ def with_hidden_action(trace, random):
     """Perhaps drop the events of one action. Return the trace, and the actions to hide."""
     actions = sorted({event.action for event in trace.events if event.action})
     hidden = {random.choice(actions)} if len(actions) > 1 and random.random() < 0.3 else set()
+    trace = replace(trace, header=replace(trace.header, gaps=bool(hidden)))  # The clocks still count those events.
     return with_events(trace, [event for event in trace.events if event.action not in hidden]), hidden
 
 

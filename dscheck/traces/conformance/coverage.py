@@ -1,11 +1,10 @@
 """What the conformance check compared, and what a trace records beyond that."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 
 from dscheck.model.system import System
 from dscheck.record import record
-from dscheck.traces.conformance.constraints import EventConstraint
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.event import Event
 from dscheck.traces.event_descriptions import counted, listed
@@ -59,24 +58,23 @@ class Coverage:
 
 def coverage_of(grouped: GroupedSteps) -> Coverage:
     """Count what the recorded steps compare."""
-    totals: Counter[str] = Counter()
+    actions = messages = arguments = variables = quiet = 0
     for index, times in Counter([step.index for step in grouped.steps.values()]).items():
         step = grouped.steps[index]
-        totals["quiet"] += times * step.quiet
-        events: Sequence[EventConstraint] = (step.first, *step.sends)
-        totals["variables"] += times * sum(len(event.before) + len(event.after) for event in events)
-        if not step.observes:
-            totals["actions"] += times * any(event.event.action and event.rules is not None for event in events)
-            totals["messages"] += times * sum(event.message is not None for event in events)
-            totals["arguments"] += times * sum(len(event.event.arguments.keys() & _compared(event)) for event in events)
-    return Coverage(
-        linked=len(grouped.links.linked),
-        **{name: totals[name] for name in ("actions", "messages", "arguments", "variables", "quiet")},
-    )
-
-
-def _compared(constraint: EventConstraint) -> Iterable[str]:
-    return constraint.arguments if constraint.message is None else constraint.message.fields
+        quiet += times * step.quiet
+        has_action = False
+        for event in (step.first, *step.sends):
+            variables += times * (len(event.before) + len(event.after))
+            if step.observes:
+                continue
+            has_action = has_action or (bool(event.event.action) and event.rules is not None)
+            if event.message is None:
+                arguments += times * len(event.arguments)
+            else:
+                messages += times
+                arguments += times * len(event.event.arguments.keys() & event.message.fields.keys())
+        actions += times * has_action
+    return Coverage(actions, messages, len(grouped.links.linked), arguments, variables, quiet)
 
 
 def unread_in_operations(events: Iterable[Event]) -> Iterator[str]:

@@ -228,7 +228,13 @@ class Moves:
         """Return the unmatched messages and the tags, once for each way of matching the recorded sends."""
         if not self._pairs_sends(item):
             return [((), tags)]
-        ways = {(self.matcher.sent(step, state if self._keeps_origins else None), tags): None}
+        sent = self.matcher.sent(step, state if self._keeps_origins else None)
+        if len(sent) == len(item.sends) == 1 and item.links:
+            # The common case leaves no choice: the one send event has been compared with the one message.
+            assert item.actor is not None
+            named = self.tags.named(tags, item.actor, sent, item.links[1])
+            return [] if named is None else [((), named)]
+        ways = {(sent, tags): None}
         for at, event in enumerate((item.first, *item.sends)):
             if event.event.kind == "send":
                 link = item.links[at] if item.links else None
