@@ -28,7 +28,7 @@ from dscheck.model.lowering.paths import always_runs, avoiding, substituted
 from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.sending import channel_name, queued_by
-from dscheck.model.rewriting import children_of, has_requirement, reads_in, rewritten, rewritten_in, writes_in
+from dscheck.model.rewriting import children_of, has_requirement, parts_of, reads_in, rewritten, rewritten_in, writes_in
 from dscheck.model.system import Rule
 
 _MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
@@ -212,7 +212,8 @@ def _net_change(
 ) -> Expression:
     """Like `changes`, but compare the final values of the `assignable` variables, since a write can undo another.
 
-    The body runs on copies of those variables, so that `of_write` still refers to the state before the step.
+    The body runs on copies of those variables. The formulas of `of_write` refer to the state before the step and can
+    be large, so placeholders stand for them until the precondition is derived.
 
     Raises:
         GuardTooLarge: The formula would be too large.
@@ -224,6 +225,8 @@ def _net_change(
         if write.variable in assignable
     }
 
+    placeholders: dict[str, tuple[tuple[Bound, ...], Expression]] = {}
+
     def read_copy(part: Expression) -> Expression | None:
         if isinstance(part, Read) and part.variable in entries:
             return replace(part, variable=_COPY + part.variable)
@@ -234,11 +237,20 @@ def _net_change(
             return None
         if effect.variable in entries:
             return (replace(effect, variable=_COPY + effect.variable),)
-        return (If(of_write(effect), (Write(flag.variable, (), TRUE),), ()),)
+        parts = (part for operand in children_of(effect) for part in parts_of(operand))
+        names = tuple(dict.fromkeys(part for part in parts if isinstance(part, Bound)))
+        placeholder = Read(f"write {len(placeholders)}·", names, BOOL)
+        placeholders[placeholder.variable] = names, of_write(effect)
+        return (If(placeholder, (Write(flag.variable, (), TRUE),), ()),)
 
     def initial_value(part: Expression) -> Expression | None:
         if isinstance(part, Read) and part.variable.startswith(_COPY):
             return replace(part, variable=part.variable.removeprefix(_COPY))
+        if isinstance(part, Read) and part.variable in placeholders:
+            names, formula = placeholders[part.variable]
+            for name, value in zip(names, part.indices, strict=True):  # Unrolling a loop renames its variables.
+                formula = formula if name == value else Let(name.name, value, formula, BOOL)
+            return formula
         return FALSE if part == flag else None
 
     differs = (Apply("!=", (rewritten(entry, read_copy), entry), BOOL) for entry in entries.values())
