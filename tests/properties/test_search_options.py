@@ -30,7 +30,7 @@ MORE_VARIANTS = [
 ]
 
 SPECS = {
-    "dead messages precede the deadlock": """
+    "dead_messages_precede_the_deadlock": """
 message Note
 process Sender:
     var n: 0..2 = 0
@@ -42,7 +42,7 @@ process Sink:
         pass
 final: Sender.n == 0
 """,
-    "other processes go first": """
+    "other_processes_go_first": """
 process Walker[3] ordered:
     var n: 0..2 = 0
     action walk when n < 2:
@@ -54,7 +54,7 @@ process Clock:
 invariant early: Clock.t < 3
 final: true
 """,
-    "a bound is exceeded on a short cycle": """
+    "a_bound_is_exceeded_on_a_short_cycle": """
 message Ping
 process Pinger:
     var is_waiting: bool = false
@@ -65,7 +65,7 @@ process Pinger:
         is_waiting = false
 bound few: sent(Ping) <= 2
 """,
-    "one branch stops": """
+    "one_branch_stops": """
 process Walker:
     var short: 0..2 = 0
     var long: 0..5 = 0
@@ -76,7 +76,7 @@ process Walker:
 eventually arrives: Walker.long == 5
 final: true
 """,
-    "the last step is not fair": """
+    "the_last_step_is_not_fair": """
 process Rocket:
     var stage: 0..4 = 0
     fair action prepare when stage != 2 and stage < 4:
@@ -178,7 +178,7 @@ def test_bounded_checks_agree(name, variants):
 @pytest.mark.parametrize("variants", ALL_VARIANTS)
 @pytest.mark.parametrize("name", list(SPECS)[:2])
 def test_limits_change_no_verdict(name, variants):
-    limits = [{"max_states": 4}, {"max_states": 12}, {"max_depth": 3}]
+    limits = [{"max_states": 4}, {"max_states": 12}, {"max_depth": 2}, {"max_depth": 3}]
     assert_limits_change_no_verdict(f"protocol P\n{SPECS[name]}", variants, limits)
 
 
