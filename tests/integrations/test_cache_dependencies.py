@@ -59,3 +59,20 @@ def test_a_changed_python_model_invalidates_the_cached_result(pytester, changed,
     run().stdout.fnmatch_lines(["*PASSED (*"])
     (folder / changed).write_text(text)
     run().assert_outcomes(failed=1)
+
+
+def test_each_python_model_imports_the_modules_of_its_own_folder(pytester):
+    def run():
+        return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")
+
+    for name in ("first", "second"):
+        folder = pytester.mkdir(name)
+        (folder / "a.trace.jsonl").write_text(TRACE.replace(',"model":"cell.dsc"', ""))
+        (folder / "a.trace.toml").write_text('model = "cell.py:Cell"')
+        (folder / "cell.py").write_text(PYTHON_MODEL)
+        (folder / "cell_offset.py").write_text("OFFSET = 0")
+    run().assert_outcomes(passed=2)
+    (folder / "cell_offset.py").write_text("OFFSET = 100")
+    run().assert_outcomes(passed=1, failed=1)
+    (pytester.path / "first" / "cell.py").write_text(PYTHON_MODEL + "# edited")
+    run().assert_outcomes(passed=1, failed=1)

@@ -1,9 +1,12 @@
 """Loads the Python class that `--model FILE.py:CLASS` names. Only an option can name one, never a trace."""
 
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
+from pkgutil import iter_modules
 
 from dscheck.host.terminal import shell_command
 from dscheck.spelling import hint
@@ -35,13 +38,33 @@ def _classes_in(path: str) -> dict[str, type]:
     spec = spec_from_file_location(f"dscheck_model_{Path(path).stem}", path)
     assert spec is not None  # The name ends with .py.
     module = sys.modules[spec.name] = module_from_spec(spec)
-    sys.path.insert(0, folder := str(Path(path).parent))
     try:
-        # Cached bytecode would hide an edit that keeps the file's size and is made within the same second.
-        exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))  # noqa: S102
+        with _importing_from(Path(path).parent.resolve()):
+            # Cached bytecode would hide an edit that keeps the file's size and is made within the same second.
+            exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))  # noqa: S102
     except (Exception, SystemExit) as error:
         message = f"the model {path} cannot be loaded: {type(error).__name__}: {error}"
         raise WrongQuestion(message, f"check that `{shell_command(['python', path])}` runs") from error
-    finally:
-        sys.path.remove(folder)
     return {name: value for name, value in vars(module).items() if isinstance(value, type)}
+
+
+@contextmanager
+def _importing_from(folder: Path) -> Iterator[None]:
+    """Let imports find the modules in a folder, even if modules of the same names were loaded from elsewhere."""
+    names = {found.name for found in iter_modules([str(folder)])} - sys.stdlib_module_names - {"dscheck"}
+    taken = {name for name in names if name in sys.modules and not _is_loaded_from(name, folder)}
+    others = {name: sys.modules.pop(name) for name in list(sys.modules) if name.partition(".")[0] in taken}
+    sys.path.insert(0, str(folder))
+    try:
+        yield
+    finally:
+        sys.path.remove(str(folder))
+        for name in [name for name in sys.modules if name.partition(".")[0] in taken]:
+            # It stays listed under another name, since the result cache covers the files of all loaded modules.
+            sys.modules[f"dscheck_model_{folder / name}"] = sys.modules.pop(name)
+        sys.modules.update(others)
+
+
+def _is_loaded_from(name: str, folder: Path) -> bool:
+    file = getattr(sys.modules[name], "__file__", None)
+    return file is not None and Path(file).resolve().parent in (folder, folder / name)
