@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from dscheck import pipeline
+from dscheck.inputs import find_specs
 from dscheck.options import CheckOptions, Limits, SearchMode, setting_text, setting_texts
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import report_as_text, result_as_text
@@ -288,9 +289,15 @@ class MemoizedCheck:
         self._check = check
         self._known: dict[tuple[object, ...], Report] = {}
 
-    def __call__(self, path: str | PathLike[str], **options: Any) -> Report:
-        """Return `dscheck.check(path, **options)`, cached by the spec's path, contents and options."""
-        key = (fspath(Path(path).resolve()), contents_with_references(Path(path)), repr(sorted(options.items())))
+    def __call__(self, path: str | PathLike[str] | Iterable[str | PathLike[str]], **options: Any) -> Report:
+        """Return `dscheck.check(path, **options)`, cached by the specs' paths and contents, and the options."""
+        paths = [Path(entry) for entry in ([path] if isinstance(path, str | PathLike) else path)]
+        files = [Path(file) for file in find_specs(paths)[0]]
+        try:
+            contents = tuple((file.resolve(), contents_with_references(file)) for file in files)
+        except OSError:  # The report describes the error.
+            return self._check(paths, **options)
+        key = (contents, repr(sorted(options.items())))
         if key not in self._known:
-            self._known[key] = self._check(path, **options)
+            self._known[key] = self._check(paths, **options)
         return self._known[key]

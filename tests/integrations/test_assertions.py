@@ -178,8 +178,8 @@ def test_each_process_has_its_own_recorder(tmp_path):
     assert len(dscheck.verify([client.trace, server.trace]).traces) == 1
 
 
-def test_ids_are_those_of_one_process(monkeypatch):
-    recorder = dscheck.TraceRecorder()
+def test_ids_are_those_of_one_process(monkeypatch, tmp_path):
+    recorder = dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl")
     before = recorder.send("a", "b", "x")
     monkeypatch.setattr("os.getpid", lambda: -1)  # as after a fork
     after = recorder.send("a", "b", "x")
@@ -288,3 +288,14 @@ def test_how_clocks_differ(left, right, told):
 
 def test_other_values_are_left_to_pytest():
     assert differences("==", P, 3) is None
+
+
+def test_the_memoized_check_takes_directories_and_lists(tmp_path):
+    text = "protocol Lamp\nshared var lit: bool = false\ninvariant dark: not lit\n"
+    (tmp_path / "lamp.dsc").write_text(text)
+    check = MemoizedCheck(dscheck.check)
+    assert check(tmp_path, engine="reference") is check(tmp_path, engine="reference")
+    assert check(iter([tmp_path / "lamp.dsc"]), engine="reference")
+    assert not check(tmp_path / "missing.dsc")
+    (tmp_path / "lit.dsc").write_text(text.replace("false", "true"))
+    assert not check(tmp_path, engine="reference")
