@@ -37,9 +37,10 @@ if TYPE_CHECKING:
         assert_linearizable,
         assert_violates,
     )
-    from dscheck.integrations.model_based.driver import AnotherWay, Deviation, PropertyBroken, drive
+    from dscheck.integrations.model_based.driver import Deviation, PropertyBroken, drive
     from dscheck.integrations.model_based.hypothesis_machine import machine_for
     from dscheck.integrations.model_based.roles import WrongAdapter
+    from dscheck.integrations.model_based.stale_runs import AnotherWay
     from dscheck.report.diagrams.run_as_diagram import diagram_of
     from dscheck.results.counterexample import Counterexample
     from dscheck.results.graph import GraphTooLarge
@@ -132,7 +133,7 @@ _EXPORT_MODULES = {
     "SimulationResult": "dscheck.asyncio_simulation.summary",
     "SimulatedWorld": "dscheck.asyncio_simulation.cluster",
     "SimulatedNode": "dscheck.asyncio_simulation.nodes",
-    "AnotherWay": "dscheck.integrations.model_based.driver",
+    "AnotherWay": "dscheck.integrations.model_based.stale_runs",
     "Deviation": "dscheck.integrations.model_based.driver",
     "PropertyBroken": "dscheck.integrations.model_based.driver",
     "drive": "dscheck.integrations.model_based.driver",

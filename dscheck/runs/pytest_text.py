@@ -78,6 +78,8 @@ def test_run(dscheck_adapter, steps):
             SPEC,
             steps,
 {arguments}        )
+    except AssertionError:  # Includes a run that the spec no longer has.
+        raise
     except AnotherWay as other:
         pytest.skip(str(other))
 """

@@ -30,6 +30,10 @@ class TraceError(Exception):
         return "\n".join(lines)
 
 
+class NothingRecognized(TraceError):
+    """A file has records, but none of them is an event."""
+
+
 def shortened(text: str, width: int = 60) -> str:
     """Quote text for a message, truncated to the given width."""
     return repr(text if len(text) <= width else text[: width - 1] + "…")

@@ -145,13 +145,25 @@ def test_the_path_of_the_spec_stays_text(generated, name):
     assert dscheck_command("generate", [name]) in found["__doc__"]
 
 
-class Idle:
-    """An implementation that has every step and shows nothing."""
+class Pair:
+    """An implementation of `PAIR` that shows only `Left.x`. Unless it is settled, deliveries are driven."""
 
-    def __getattr__(self, name):
-        if name.startswith("on_P"):
-            raise AttributeError(name)
-        return lambda *_, **__: {}
+    def __init__(self, *, settled):
+        self.x = 0
+        if not settled:
+            self.on_Ping = lambda *_, **__: None
+
+    def tick(self, process):
+        if process == "Left":
+            self.x = 1
+
+    tock = tick
+
+    def on_ping(self, _):
+        self.x = 2
+
+    def observe(self):
+        return {"Left.x": self.x}
 
 
 @pytest.mark.parametrize("arguments", [(), ("--settled",)])
@@ -159,8 +171,9 @@ class Idle:
 def test_a_case_fails_when_the_spec_no_longer_has_its_step(generated, arguments, old, new):
     found = generated(PAIR, *arguments)
     steps = next(steps for steps in found["RUNS"].values() if "Left tick" in steps)
-    found["test_run"](Idle(), steps)
+    found["test_run"](Pair(settled=bool(arguments)), steps)
     Path("spec.dsc").write_text(PAIR.replace(old, new))
     with pytest.raises((AssertionError, pytest.skip.Exception)) as raised:
-        found["test_run"](Idle(), steps)
+        found["test_run"](Pair(settled=bool(arguments)), steps)
+    assert isinstance(raised.value, AssertionError)
     assert "no run of Pair takes `Left tick`" in str(raised.value)

@@ -204,6 +204,8 @@ def test_drive(ticket):
         dscheck.drive(Tickets("goes back"), ticket, ["Guest[1] take (n = 1)", "Guest[1] drop"])
     with pytest.raises(AssertionError, match=r"no run of Ticket takes `Guest\[1\] drop` as step 1; .* Guest\[0\] take"):
         dscheck.drive(Tickets(), ticket, ["Guest[1] drop"])
+    with pytest.raises(AnotherWay):
+        dscheck.drive(Tickets(), ticket, ["Guest[1] drop"])
 
 
 class Restless:

@@ -78,10 +78,28 @@ def test_a_path_that_matches_nothing_is_a_usage_error(pytester, run, entry):
     assert f"`{entry}` matches no spec or trace" in result.stderr.str()
 
 
-def test_a_path_that_pytest_does_not_search_is_named(pytester, run):
-    (pytester.mkdir("build") / "steps.dsc").write_text(VACUOUS)
-    pytester.makeini("[pytest]\ndscheck_paths = build")
-    run().stdout.fnmatch_lines(["dscheck: `build` of dscheck_paths was not checked: *"])
+@pytest.mark.parametrize(("folder", "setting"), [("build", ""), ("models", "testpaths = tests")])
+def test_a_path_that_pytest_does_not_search_is_an_error(pytester, run, folder, setting):
+    (pytester.mkdir(folder) / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("tests") / "test_other.py").write_text("def test_other(): pass")
+    pytester.makeini(f"[pytest]\ndscheck_paths = {folder}\n{setting}")
+    result = run()
+    assert result.ret == pytest.ExitCode.INTERRUPTED
+    result.stdout.fnmatch_lines([f"*pytest does not search `{folder}`*"])
+    assert run("tests").ret == pytest.ExitCode.OK
+    result = run("--ignore", folder)
+    assert result.ret == pytest.ExitCode.OK
+    result.stdout.fnmatch_lines([f"dscheck: 1 file of dscheck_paths was not searched by pytest: {folder}/steps.dsc"])
+
+
+@pytest.mark.parametrize("arguments", [(), (".",)])
+def test_files_of_a_path_that_pytest_passes_over_are_named(pytester, run, arguments):
+    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("models/build") / "steps.dsc").write_text(VACUOUS)
+    pytester.makeini("[pytest]\ndscheck_paths = models")
+    result = run("--collect-only", *arguments)
+    assert result.ret == pytest.ExitCode.OK
+    result.stdout.fnmatch_lines(["dscheck: 1 file of dscheck_paths was not searched by pytest: models/build/steps.dsc"])
 
 
 def test_strict(pytester, run):
@@ -225,3 +243,29 @@ def test_the_cache_works_without_locks(spec, run, pytester):
     result = run("-k", "all")
     result.assert_outcomes(passed=1, deselected=1)
     result.stdout.fnmatch_lines(["*dscheck could not write*", "*1 passing result was read from the cache*"])
+
+
+def test_a_test_that_skips_a_run_which_the_spec_does_not_have_fails(spec, run, pytester):
+    test = pytester.makepyfile("""
+        import pytest
+        from dscheck import AnotherWay, drive
+
+        class Adapter:
+            def rise(self, process): pass
+            def observe(self): return {"x": 0}
+
+        def test_stale():
+            try:
+                drive(Adapter(), "steps.dsc", ["P climb"])
+            except AnotherWay as other:
+                pytest.skip(str(other))
+
+        def test_another_way():
+            try:
+                raise AnotherWay("a legal path")
+            except AnotherWay as other:
+                pytest.skip(str(other))
+    """)
+    result = run(test)
+    result.assert_outcomes(failed=1, skipped=1)
+    result.stdout.fnmatch_lines(["*no run of Steps takes `P climb`*"])

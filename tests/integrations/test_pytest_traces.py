@@ -258,3 +258,44 @@ def test_our_own_traces_are_reported_when_they_are_damaged(run, pytester, damage
     (pytester.path / "own.trace.jsonl").write_bytes(data if isinstance(data, bytes) else data.encode())
     (pytester.path / "gone.trace.toml").write_text("trace = gone.log\n")
     run("--continue-on-collection-errors").assert_outcomes(failed=1, errors=1)
+
+
+def test_a_path_that_matches_a_sidecar_selects_its_trace(put, run, pytester):
+    put("lock_by_luck.jsonl", "luck.trace.jsonl")
+    (pytester.path / "luck.trace.toml").write_text('expect = "accepted"')
+    pytester.makeini("[pytest]\ndscheck_paths = *.trace.toml")
+    run().assert_outcomes(failed=1)
+
+
+def test_the_header_of_a_trace_that_a_sidecar_names_sets_the_expectation(put, run, pytester):
+    put("lock_passed_on.jsonl", "passed.jsonl", expect="rejected")
+    (pytester.path / "passed.trace.toml").write_text('trace = "passed.jsonl"')
+    run().assert_outcomes(failed=1)
+    (pytester.path / "passed.trace.toml").write_text('trace = "passed.jsonl"\nexpect = "accepted"')
+    run().assert_outcomes(passed=1)
+
+
+DOOR = """protocol Door
+process P:
+    var is_open: bool = false
+    action unlock:
+        is_open = true
+    action enter when is_open:
+        is_open = false
+"""
+
+
+@pytest.mark.parametrize(
+    ("setting", "actions"), [({"hidden": ["unlock"]}, ["enter"]), ({"ignored": ["enter"]}, ["enter", "unlock"])]
+)
+def test_the_header_of_one_execution_does_not_excuse_another(run, pytester, setting, actions):
+    def execution(**fields):
+        header = {"format": "dscheck-trace/1", "order": "total", "spec": "door.dsc", **fields}
+        events = [{"node": "P", "action": action} for action in actions]
+        return "".join(f"{json.dumps(record)}\n" for record in (header, *events))
+
+    (pytester.path / "door.dsc").write_text(DOOR)
+    (pytester.path / "door.trace.jsonl").write_text(execution(**setting) + execution(**setting))
+    assert run("door.trace.jsonl").ret == pytest.ExitCode.OK
+    (pytester.path / "door.trace.jsonl").write_text(execution(**setting) + execution())
+    assert run("door.trace.jsonl").ret != pytest.ExitCode.OK

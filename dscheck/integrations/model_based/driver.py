@@ -15,7 +15,7 @@ from typing import Any, Self
 from dscheck.host.terminal import dscheck_command
 from dscheck.integrations.model_based.awaiting import AdapterLoop
 from dscheck.integrations.model_based.roles import Roles, WrongAdapter, roles_of
-from dscheck.integrations.model_based.stale_runs import is_spontaneous, require_run_of_spec
+from dscheck.integrations.model_based.stale_runs import AnotherWay, is_spontaneous, require_run_of_spec
 from dscheck.model.layout import State
 from dscheck.options import setting_texts
 from dscheck.results.counterexample import Counterexample, upgrade_label
@@ -51,10 +51,6 @@ class Deviation(AssertionError):
 
 class PropertyBroken(AssertionError):
     """The implementation reached a state that violates a property of its spec."""
-
-
-class AnotherWay(Exception):
-    """The run cannot be completed, because spontaneous steps took a different path that the spec also allows."""
 
 
 class ProcessName(str):
@@ -354,7 +350,8 @@ def drive(
         AssertionError: the spec does not allow an observation or has no run with these steps, or a property is
             violated.
         AnotherWay: a step is not enabled, or a counterexample to an invariant or step property was not reproduced,
-            because spontaneous steps took a different path.
+            because spontaneous steps took a different path. The error for steps that no run of the spec takes is
+            both an `AnotherWay` and an `AssertionError`.
         WrongAdapter: the adapter does not match the spec, or its `observe` never reports a variable.
     """
     __tracebackhide__ = True

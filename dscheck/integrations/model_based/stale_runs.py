@@ -9,6 +9,14 @@ from dscheck.runs.labelled import SpecRuns
 _MAX_STATES = 20_000
 
 
+class AnotherWay(Exception):
+    """The run cannot be completed, because spontaneous steps took a different path that the spec also allows."""
+
+
+class StaleRun(AnotherWay, AssertionError):
+    """The run cannot be completed on any path, because the spec has no run with its steps."""
+
+
 def is_spontaneous(runs: SpecRuns, roles: Roles, text: str) -> bool:
     """Return whether a label, of the form `PROCESS RULE …`, names a spontaneous step of that process."""
     node, _, rest = text.partition(" ")
@@ -32,7 +40,7 @@ def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Iterable[str], *, s
         settled: whether a step is driven only when no spontaneous step is enabled.
 
     Raises:
-        AssertionError: no implementation can take the steps.
+        StaleRun: no implementation can take the steps.
     """
     __tracebackhide__ = True
     states = set(runs.initial())
@@ -51,7 +59,7 @@ def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Iterable[str], *, s
         states = {label.successor for label in enabled if label.text == text and label.successor is not None}
         if not states:
             others = ", ".join(sorted({label.text for label in enabled})) or "none"
-            raise AssertionError(
+            raise StaleRun(
                 f"no run of {runs.system.protocol} takes `{text}` as step {number}; the possible steps are: {others}\n"
                 "If the spec has changed, generate the tests again."
             )

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.host.terminal import dscheck_command
+from dscheck.integrations.pytest_support.selection import SIDECAR, sidecar_of
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
 from dscheck.traces.durations import in_unit
@@ -33,8 +34,6 @@ from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 
-SIDECAR = ".trace.toml"
-RECORDED = (".trace.jsonl", ".trace.jsonl.gz")
 _OUTCOMES = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
 _TEXTS = ("spec", "check", "expect", "by", "model", "format", "mapping", "trace", "time_zone", "time_unit")
 _DURATIONS = ("skew", "delay_min", "delay_max", "lease")
@@ -43,7 +42,6 @@ _LISTS = ("checks", "hidden", "ignored", "delivery")
 _TABLES = ("set", "nodes", "words")
 KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
 _EXPECTATION = ("expect", "by", "line")
-_HEADER_KEYS = (*_EXPECTATION, "hidden", "ignored")  # The trace reader handles the other header keys.
 
 
 class WrongSidecar(Exception):
@@ -73,11 +71,6 @@ class ExpectedTrace:
     command: str
 
 
-def sidecar_of(trace: Path) -> Path:
-    """Return the path that the sidecar of `NAME.trace.jsonl` has, if there is one."""
-    return trace.with_name(trace.name.removesuffix(".gz").removesuffix(RECORDED[0]) + SIDECAR)
-
-
 def expected_of(path: Path, shown: Path, timeout: float | None = None) -> ExpectedTrace:
     """Read the expectation for a trace.
 
@@ -98,10 +91,13 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
             raise WrongSidecar(f'{shown}: there is no {beside}.trace.jsonl, and no line `trace = "FILE"` names another')
         names = [table["trace"]] if isinstance(table["trace"], str) else table["trace"]
         traces = tuple(file for name in names for file in _files_called(name, shown))
+        if "expect" not in table:
+            table = {**_expectation_in(_header_fields(traces), shown), **table}
     else:
         sidecar = sidecar_of(path)
         traces = (shown,)
-        table = _of_header(shown)
+        headers = _header_fields(traces)
+        table = {**_expectation_in(headers, shown), **_ignored_in(headers, shown)}
         if sidecar.is_file():
             table = {**table, **_sidecar(sidecar, shown.with_name(sidecar.name))}
         if table.get("trace", path.name) not in (path.name, [path.name]):
@@ -216,13 +212,25 @@ def _check_duration(name: str, text: str, shown: Path) -> None:
         raise WrongSidecar(f"{shown}: `{name}` is invalid: {error}") from None
 
 
-def _of_header(shown: Path) -> dict[str, Any]:
-    """Read the expectation from the trace's first header. A later header may only repeat it."""
-    headers = [header.other for header in _headers_in(str(shown))]
+def _header_fields(traces: Iterable[Path]) -> list[Mapping[str, Any]]:
+    return [header.other for trace in traces for header in _headers_in(str(trace))]
+
+
+def _expectation_in(headers: list[Mapping[str, Any]], shown: Path) -> dict[str, Any]:
+    """Read the expectation from the first header. A later header may only repeat it."""
     for fields in headers:
         if any(name in fields and fields[name] != headers[0].get(name) for name in _EXPECTATION):
             raise WrongSidecar(f"{shown}: its executions have different expectations; put them in separate files")
-    return _checked({name: fields[name] for fields in headers[:1] for name in _HEADER_KEYS if name in fields}, shown)
+    return _checked({name: fields[name] for fields in headers[:1] for name in _EXPECTATION if name in fields}, shown)
+
+
+def _ignored_in(headers: list[Mapping[str, Any]], shown: Path) -> dict[str, Any]:
+    """Read the sidecar's key `ignored` from the first header. It applies to all executions, so all must have it."""
+    if not headers or "ignored" not in headers[0]:
+        return {}
+    if any(fields.get("ignored") != headers[0]["ignored"] for fields in headers):
+        raise WrongSidecar(f"{shown}: its executions differ in `ignored`; write `ignore`, which applies to one only")
+    return _checked({"ignored": headers[0]["ignored"]}, shown)
 
 
 def _headers_in(file: str) -> Iterator[TraceHeader]:

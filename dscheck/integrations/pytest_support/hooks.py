@@ -5,6 +5,7 @@ Every pytest run in an environment that has dscheck loads this module, so the ch
 
 from __future__ import annotations
 
+import sys
 import warnings
 from typing import TYPE_CHECKING, Any
 
@@ -68,11 +69,29 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Fil
     return None
 
 
+def _is_whole_project(config: pytest.Config) -> bool:
+    """Whether pytest was asked to search its root directory, instead of selected paths."""
+    here = config.invocation_params.dir
+    return any((here / path).resolve() == config.rootpath.resolve() for path in config.option.file_or_dir or ["."])
+
+
+def pytest_collection_modifyitems(config: pytest.Config) -> None:
+    """Report a collection error for an entry of `dscheck_paths` that pytest passes over without being told to."""
+    is_narrowed = any(config.getoption(name, default=None) for name in ("ignore", "ignore_glob", "lf"))
+    if is_narrowed or not _is_whole_project(config):
+        return
+    for entry in config.stash[SELECTION].unsearched_entries():
+        message = (
+            f"dscheck_paths: pytest does not search `{entry}`, so nothing in it was checked; "
+            "add it to testpaths, take it out of norecursedirs, or remove the entry"
+        )
+        config.hook.pytest_collectreport(report=pytest.CollectReport(entry, "failed", message, []))
+
+
 def pytest_collection_finish(session: pytest.Session) -> None:
     """Keep the notices about uncollected files for the summary, which under xdist another process prints."""
     config = session.config
-    is_whole_project = not config.option.file_or_dir and config.invocation_params.dir == config.rootpath
-    config.stash[_NOTICES] = config.stash[SELECTION].notices(is_whole_project=is_whole_project)
+    config.stash[_NOTICES] = config.stash[SELECTION].notices(is_whole_project=_is_whole_project(config))
     if hasattr(config, "workeroutput"):
         config.workeroutput["dscheck_notices"] = config.stash[_NOTICES]
 
@@ -154,11 +173,13 @@ def trace_recorder(request: pytest.FixtureRequest, tmp_path_factory: pytest.Temp
 
 @pytest.hookimpl(hookwrapper=True)  # `wrapper=True` would need pluggy 1.1.
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Any:
-    """Save the trace recorded by a failed test."""
+    """Fail a test that skips a run which its spec does not have, and save the trace recorded by a failed test."""
     outcome = yield
     if outcome.excinfo is not None:
         return
     report = outcome.get_result()
+    if call.excinfo is not None and (stale := _skipped_stale_run(call.excinfo.value)):
+        report.outcome, report.longrepr = "failed", str(stale)
     if call.when == "call" and report.failed and _RECORDED in item.stash:
         recorder, folders = item.stash[_RECORDED]
         if recorder.trace.events:
@@ -167,6 +188,13 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
             path = folders.mktemp("recorded") / "recorded.jsonl"
             recorder.save(path)
             report.sections.append(("recorded by dscheck", dscheck_command("verify", [path])))
+
+
+def _skipped_stale_run(error: BaseException) -> BaseException | None:
+    """Return the `StaleRun` that a test turned into a skip, as one does that skips on every `AnotherWay`."""
+    stale_runs = sys.modules.get("dscheck.integrations.model_based.stale_runs")
+    is_stale = stale_runs is not None and isinstance(error.__context__, stale_runs.StaleRun)
+    return error.__context__ if is_stale and isinstance(error, pytest.skip.Exception) else None
 
 
 @pytest.fixture

@@ -10,9 +10,16 @@ from pathlib import Path
 import pytest
 
 SPEC_SUFFIX = ".dsc"
-SUFFIXES = (SPEC_SUFFIX, ".trace.jsonl", ".trace.jsonl.gz", ".trace.toml")
+SIDECAR = ".trace.toml"
+RECORDED = (".trace.jsonl", ".trace.jsonl.gz")
+SUFFIXES = (SPEC_SUFFIX, *RECORDED, SIDECAR)
 SELECTION = pytest.StashKey["Selection"]()
 _MAX_NAMED_FILES = 5
+
+
+def sidecar_of(trace: Path) -> Path:
+    """Return the path that the sidecar of `NAME.trace.jsonl` has, if there is one."""
+    return trace.with_name(trace.name.removesuffix(".gz").removesuffix(RECORDED[0]) + SIDECAR)
 
 
 class Selection:
@@ -26,7 +33,8 @@ class Selection:
         """Interpret the entries relative to pytest's root directory. Without any, all files are included."""
         self._root = root
         self._patterns = {entry: self._relative(root / entry) for entry in entries}
-        self._unvisited = set(entries)
+        self._matched: dict[str, set[str]] = {}  # The files of each entry, whether or not pytest comes across them.
+        self._visited: set[str] = set()
         self.skipped: list[str] = []
 
     def _relative(self, path: Path) -> str:
@@ -50,7 +58,9 @@ class Selection:
             pytest.UsageError: one of them does not.
         """
         for entry, pattern in self._patterns.items():
-            if not any(file.name.endswith(SUFFIXES) and self._matches(file, pattern) for file in self._near(pattern)):
+            files = (file for file in self._near(pattern) if file.name.endswith(SUFFIXES))
+            self._matched[entry] = {self._relative(file) for file in files if self._matches(file, pattern)}
+            if not self._matched[entry]:
                 raise pytest.UsageError(
                     f"dscheck_paths: `{entry}` matches no spec or trace; correct or remove it. "
                     f"Entries are relative to {self._root}"
@@ -69,25 +79,34 @@ class Selection:
         return files_below(path)[0] if path.is_dir() else [path]
 
     def includes(self, path: Path) -> bool:
-        """Return whether a file that pytest has come across is to be checked."""
-        entries = {entry for entry, pattern in self._patterns.items() if self._matches(path, pattern)}
-        self._unvisited -= entries
-        return bool(entries) or not self._patterns
+        """Return whether a file that pytest has come across is to be checked. A sidecar stands for its trace."""
+        self._visited.add(self._relative(path))
+        files = [path]
+        if path.name.endswith(RECORDED) and sidecar_of(path).is_file():
+            files.append(sidecar_of(path))
+        return not self._patterns or any(
+            self._matches(file, pattern) for file in files for pattern in self._patterns.values()
+        )
 
     def skip(self, path: Path) -> None:
         """Record that a file belongs to another tool."""
         self.skipped.append(self._relative(path))
 
+    def unsearched_entries(self) -> list[str]:
+        """Return the entries of which pytest has not come across any file."""
+        return [entry for entry, names in self._matched.items() if names.isdisjoint(self._visited)]
+
     def notices(self, *, is_whole_project: bool) -> list[str]:
-        """Describe what was not collected. Entries that pytest never reached matter only if no path was given."""
+        """Describe what was not collected. Files that pytest never reached matter only in a whole project."""
         notices = []
-        if names := sorted(set(self.skipped)):
+        if names := set(self.skipped):
             files = "1 file of another tool was" if len(names) == 1 else f"{len(names):,} files of other tools were"
-            more = ", ..." if len(names) > _MAX_NAMED_FILES else ""
-            notices.append(f"{files} skipped: {', '.join(names[:_MAX_NAMED_FILES])}{more}")
-        if is_whole_project:
-            notices += [
-                f"`{entry}` of dscheck_paths was not checked: pytest did not search it; see testpaths and norecursedirs"
-                for entry in sorted(self._unvisited)
-            ]
+            notices.append(f"{files} skipped: {_listed(names)}")
+        if is_whole_project and (names := set[str]().union(*self._matched.values()) - self._visited):
+            files = "1 file of dscheck_paths was" if len(names) == 1 else f"{len(names):,} files of dscheck_paths were"
+            notices.append(f"{files} not searched by pytest: {_listed(names)}")
         return notices
+
+
+def _listed(names: set[str]) -> str:
+    return ", ".join(sorted(names)[:_MAX_NAMED_FILES]) + (", ..." if len(names) > _MAX_NAMED_FILES else "")

@@ -7,9 +7,10 @@ import tomllib
 from pathlib import Path
 from typing import Any
 
-from dscheck.integrations.pytest_support.expected_trace import KEYS, RECORDED, SIDECAR, sidecar_of
+from dscheck.integrations.pytest_support.expected_trace import KEYS
+from dscheck.integrations.pytest_support.selection import RECORDED, SIDECAR, sidecar_of
 from dscheck.spelling import closest
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import NothingRecognized, TraceError
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.readers import READERS, choose, jaeger, otlp, read_source
 from dscheck.traces.formats.reading import ReadOptions
@@ -17,7 +18,6 @@ from dscheck.traces.formats.sources import open_source
 from dscheck.traces.verdict import TraceReport
 
 _SIMILARITY = 0.75  # A key that is this close to one of ours counts as misspelled.
-_NO_EVENTS = "no line was recognized"
 
 
 def is_read_with_trace(path: Path) -> bool:
@@ -61,7 +61,7 @@ def _is_other_json(path: str) -> bool:
                 return False
         read_source(open_source(path), None, ReadOptions(unmatched="skip"))
     except TraceError as error:
-        return error.message.startswith(_NO_EVENTS)  # Any other error means that the reader got further.
+        return isinstance(error, NothingRecognized)  # Any other error means that the reader got further.
     return False
 
 

@@ -160,7 +160,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
         traces = [with_declared_time_bases(trace, source.name) for trace in traces]
     except TraceError as error:
-        raise TraceError(error.place, error.message, "\n".join(filter(None, (note, error.help))), why) from None
+        raise type(error)(error.place, error.message, "\n".join(filter(None, (note, error.help))), why) from None
     return tuple(replace(trace, notes=(note, *trace.notes)) if note else trace for trace in traces)
 
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from itertools import chain, islice
 from typing import Any, NamedTuple
 
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.ambiguities import Ambiguities
 from dscheck.traces.formats.clock_parsing import with_names
@@ -184,7 +184,7 @@ class MappedReader:
         elif self._header_record is not None:
             raise no_event(self._file, "the mapping keeps no record")
         elif self._sample.records:
-            raise TraceError(Place(self._file, 0), "no line was recognized as an event", self._advice())
+            raise NothingRecognized(Place(self._file, 0), "no line was recognized as an event", self._advice())
         else:
             raise no_event(self._file, self.skipped.first_problem or "no record was found")
 
