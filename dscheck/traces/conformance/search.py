@@ -24,6 +24,7 @@ from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.long_runs import report_progress
 
 _STATES_BETWEEN_REPORTS = 10_000
+_STATES_BETWEEN_COLLECTIONS = 100_000
 
 
 class SearchLimitExceeded(Exception):
@@ -141,6 +142,7 @@ class Search:
                 raise SearchLimitExceeded(f"{most:,}")
             if len(seen) % _STATES_BETWEEN_REPORTS == 0:
                 report_progress("steps", length - rest, length)
+            if len(seen) % _STATES_BETWEEN_COLLECTIONS == 0:
                 gc.collect(0)  # The caller pauses the collector. This frees cycles, and scans each object only once.
             for item, index, beyond in self.step_order.following(explanation.read):
                 for successor, stepped in moves.matching(configuration, item, index):
