@@ -58,6 +58,8 @@ def text_of(report):
         ("2025-06-02 07:00:00 PM UTC+10", 10**9, "UTC"),
         ("Mon Jun 02 2025 11:00:00 GMT+0200 (CEST)", 10**9, "UTC"),
         ("Jun 2, 2025, 9:00:00\u202fAM", 10**9, "local time"),
+        ("2025-06-02 11:00:00 (CEST)", 10**9, "UTC"),
+        ("2025-06-02 09:00:00 TRT", 10**9, "local time (TRT)"),
         ("2025-06-02 09:00:00,0", 10**8, "local time"),
         ("2025-06-02 09:00:00 CST", 10**9, "local time (CST)"),
     ],
@@ -108,6 +110,12 @@ def test_nodes_of_one_file_may_use_different_zones(logs):
     acquire, release = section("a", "2025-06-02 09:00:00", "2025-06-02 09:00:05").splitlines(keepends=True)
     files = logs(acquire + section("b", "2025-06-02 11:00:02", "2025-06-02 11:00:03") + release)
     assert dscheck.verify(files).outcome == "unknown"
+
+
+def test_a_field_may_name_the_zone(logs):
+    first = section("a", "2025-06-02 09:00:00", "2025-06-02 09:00:05").replace("\n", " tz=UTC\n")
+    second = section("b", "2025-06-02 11:00:02", "2025-06-02 11:00:03").replace("\n", " tz=CEST\n")
+    assert dscheck.verify(logs(first + second)).outcome == "rejected"
 
 
 def test_elections_with_terms_need_no_comparable_times(logs):
@@ -174,6 +182,7 @@ def test_conversion_keeps_the_time_bases(logs, form):
         ("v=map[a:[1 2]] k=[1, 5)", {"v": "map[a:[1 2]]", "k": "[1, 5)"}),
         ("v=<Mode.LEADER: 2> k=a<b", {"v": "<Mode.LEADER: 2>", "k": "a<b"}),
         ("v=<Order id=7 by=<User n=1>> k=x", {"v": "<Order id=7 by=<User n=1>>", "k": "x"}),
+        ("time=2025-06-02 11:00:00 CEST took k=x.", {"time": "2025-06-02 11:00:00 CEST", "k": "x"}),
         ("v=f(1 k=x", {"v": "f(1", "k": "x"}),
         ("can't stop (v=f(1), k=x) now", {"v": "f(1)", "k": "x"}),
         ("v=1,2,k=x;n=", {"v": "1,2", "k": "x", "n": None}),
@@ -202,6 +211,8 @@ def test_key_value_pairs(line, fields):
         ("node=b role=leader for term 2", "says 'term 2'"),
         ('{"node":"b","role":"leader","level":1,"raft":{"term":2}}', "has no field `term`"),
         ("msg=x ctx=(node=b lock=jobs hold=true)", "looks like an event"),
+        ("node=b role=leader (currentTerm 2)", "says 'Term 2'"),
+        ('node=b role=leader term=1 msg="elected for term 2"', "says 'elected for term 2'"),
         ("node=w 1 role=leader term=3\nnode=w 2 role=leader term=3", "unquoted `node`"),
     ],
 )

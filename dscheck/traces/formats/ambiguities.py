@@ -6,12 +6,13 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.formats.field_mapping import FieldMapping
-from dscheck.traces.formats.log_fields import is_interpreted, is_role, is_term, normalized
+from dscheck.traces.formats.log_fields import is_interpreted, is_role, is_term, message_text, normalized
 from dscheck.traces.formats.log_lines import LogRecord
 from dscheck.traces.formats.node_detection import IDENTIFYING_KEYS
 
 _TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
-_TERM_IN_TEXT = re.compile(r"""(?<![a-z])(?:term|epoch|ballot|view)["']?[ :=#(]{0,3}["']?\d+""", re.IGNORECASE)
+_TERM_IN_TEXT = re.compile(r"""(?:term|epoch|ballot|(?<![a-z])view)["']?[ :=#(]{0,3}["']?\d+""", re.IGNORECASE)
+_TERM_WON = re.compile(r"\b(?:elected|election|leader) (?:for|in|at|of) term (\d{1,18})\b", re.IGNORECASE)
 _LEADER = re.compile("lead|master|primary", re.IGNORECASE)
 _NUMBER = re.compile(r"#?\d+(?!\S)")
 _NAMES = ("node", "client", "key", "lock")
@@ -75,4 +76,5 @@ def _other_term(logged: Mapping[str, Any], term: Any) -> str:
     for key, value in logged.items():
         if key != "term" and normalized(key) in _TERM_KEYS and is_term(value) and int(value) != term:
             return f"has the term {term}, but `{key}` is {value}"
-    return ""
+    won = _TERM_WON.search(message_text(logged))
+    return f"has the term {term}, but says {shortened(won[0])}" if won and int(won[1]) != term else ""

@@ -69,6 +69,8 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
             if text[end : end + 1].isspace():
                 following = text[end : brackets.end_of_words(pair.start()) if pair else None].strip()
         word = word.rstrip(",;:")
+        if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
+            word = word[:-1]  # the end of a sentence
         yield key, _LITERALS.get(word, word), in_span, following
 
 

@@ -6,6 +6,7 @@ is usually the text of the line, and `src` a source location. Common aliases of 
 
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from functools import lru_cache
 from typing import Any
 
@@ -13,6 +14,7 @@ from dscheck.spelling import closest
 from dscheck.traces.formats.fields import FIELDS, KINDS, is_valid, typed
 from dscheck.traces.formats.log_lines import TEXT, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.log_pattern import put
+from dscheck.traces.formats.timestamps import parse_date
 from dscheck.traces.formats.whole_operations import FIELDS_OF_OPERATIONS
 
 # A record with one of these fields gives some check something to examine.
@@ -35,6 +37,7 @@ _ALIASES = {
     "value": ("result",),
 }
 _DOTTED_FIELDS = ("vars.", "vars_before.", "args.", "vc.", "vv.")
+_ZONE_KEYS = frozenset({"tz", "timezone", "time_zone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
@@ -190,8 +193,21 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             put(native, key, value)
     if isinstance(other.get("other"), dict):
         other.update(other.pop("other"))
+    if not _ZONE_KEYS.isdisjoint(other):
+        _move_zone_to_timestamp(native, other)
     native["other"] = other
     return native
+
+
+def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> None:
+    """Complete a date without a zone from a field such as `tz=CEST`."""
+    field = "ts" if "ts" in native else "timestamp"
+    key = min(_ZONE_KEYS.intersection(other))
+    completed = f"{native.get(field)} {other[key]}"
+    with suppress(ValueError):  # an invalid date is reported when it is parsed again
+        if parse_date(completed) is not None:
+            native[field] = completed
+            del other[key]
 
 
 def _is_native(key: str, record: Mapping[str, Any]) -> bool:

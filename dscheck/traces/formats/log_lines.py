@@ -28,6 +28,7 @@ _KUBECTL_PREFIX = re.compile(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
 # Written by `--timestamps`, and with the stream by CRI runtimes.
 _RUNTIME_TIME = re.compile(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7,9}(?:Z|[+-]\d\d:\d\d)) (?:std(?:out|err) [FP] )?")
 _TIMESTAMP = re.compile(rf"\[?({DATE_PATTERN}|\d{{10}}(?:\d{{3}}){{0,3}}(?:\.\d+)?)(?:\][,:]?\s*|[,:]?\s+)", re.ASCII)
+_TIME_KEYS = ("ts", "time", "timestamp", "datetime", "asctime")
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|panic"
 _LEVEL = re.compile(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = re.compile(r"[-|>:]++\s+")
@@ -51,14 +52,15 @@ class LogRecord(dict[str, Any]):
         following: for each key of a `key=value` pair, the words that may be the rest of its value.
     """
 
-    conflicts: Mapping[str, tuple[Any, Any]] = NOTHING
+    conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
     following: Mapping[str, str] = NOTHING
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
         earlier = self.get(key)
         if earlier is not None and value is not None and str(earlier).lower() != str(value).lower():
-            self.conflicts = {**self.conflicts, key: (earlier, value)}
+            self.conflicts = self.conflicts or {}
+            self.conflicts[key] = (earlier, value)
         self[key] = earlier if value is None else value
 
     def add_default(self, key: str, value: Any) -> None:
@@ -167,6 +169,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         else:
             record[key] = value
             following[key] = words
+            if words and key.lower() in _TIME_KEYS and (date := _TIMESTAMP.match(f"{value} {words} ")):
+                record[key] = date[1]  # an unquoted date has spaces before its time or its zone
     for key, value in reversed(spans):
         record.add_context(key, value)
     return record

@@ -14,13 +14,17 @@ _HOURS_EAST = {
     }.items()
     for name in names.split()
 }  # fmt: skip
-# Each of these is common in several zones: CST in Chicago and in Shanghai, IST in India, Ireland and Israel.
-_AMBIGUOUS = ("CST", "IST", "AST")
+# These name several zones, as CST does in Chicago and Shanghai, or their offset has changed. They count as omitted, but
+# two different ones are not taken for the same zone.
+_AMBIGUOUS = (
+    "CST", "IST", "AST", "GST", "SST", "AMT", "ART", "AZT", "BDT", "BRST", "CLT", "CLST", "COT", "HDT", "IRST", "MMT",
+    "MYT", "NPT", "PET", "PHT", "TRT", "UZT", "VET", "WIT", "WITA",
+)  # fmt: skip
 _NAME = "|".join(sorted([*_HOURS_EAST, *_AMBIGUOUS], key=len, reverse=True))
 _REGION = r"(?:Africa|America|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific|US)/[\w/+-]+"
 _OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?", re.ASCII)
 
-ZONE_PATTERN = rf"(?:UTC|GMT)[+-]\d\d?(?::?\d\d)?|[+-]\d\d(?::?\d\d)?|{_NAME}|{_REGION}"
+ZONE_PATTERN = rf"(?:UTC|GMT)[+-]\d\d?(?::?\d\d)?|[+-]\d\d(?::?\d\d)?|{_NAME}|\((?:{_NAME})\)|{_REGION}"
 # What may repeat an offset: Go writes `+0200 CEST m=+0.5`, Java `+02:00[Europe/Berlin]`, and JavaScript `(CEST)`.
 ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_REGION}|UTC)\])?(?: m=[+-][\d.]+)?"
 
@@ -28,6 +32,7 @@ ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_R
 @lru_cache(maxsize=256)
 def zone_named(name: str) -> tzinfo | None:
     """Return the zone for a text such as `CEST`, `+02:00` or `Europe/Berlin`; None if it is unknown or ambiguous."""
+    name = name.strip("()")
     if name in _HOURS_EAST:
         return timezone(timedelta(hours=_HOURS_EAST[name]))
     try:
