@@ -1,5 +1,7 @@
 """A cached pass must not outlive a change to any file that the check read."""
 
+import shutil
+
 import pytest
 
 MODEL = """protocol Cell
@@ -76,3 +78,20 @@ def test_each_python_model_imports_the_modules_of_its_own_folder(pytester):
     run().assert_outcomes(passed=1, failed=1)
     (pytester.path / "first" / "cell.py").write_text(PYTHON_MODEL + "# edited")
     run().assert_outcomes(passed=1, failed=1)
+
+
+def test_a_copy_of_a_project_does_not_inherit_the_result_for_another_python_model(pytester, monkeypatch):
+    def run(folder):
+        monkeypatch.chdir(folder)
+        return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")
+
+    original = pytester.mkdir("original")
+    (original / "pytest.ini").touch()
+    (original / "a.trace.jsonl").write_text(TRACE.replace(',"model":"cell.dsc"', ""))
+    (original / "a.trace.toml").write_text('model = "cell.py:Cell"')
+    (original / "cell.py").write_text(PYTHON_MODEL)
+    (original / "cell_offset.py").write_text("OFFSET = 0")
+    run(original).assert_outcomes(passed=1)
+    copy = shutil.copytree(original, pytester.path / "copy")
+    (copy / "cell.py").write_text(PYTHON_MODEL.replace("+ 0", "+ 1"))
+    run(copy).assert_outcomes(failed=1)

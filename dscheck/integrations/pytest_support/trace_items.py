@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -45,6 +46,7 @@ class TraceItem(CheckItem):
     def __init__(self, *, expected: ExpectedTrace, **arguments: Any) -> None:
         super().__init__(**arguments)
         self.expected = expected
+        self._has_python_model = ".py:" in (expected.question.model or "")
 
     def runtest(self) -> None:
         """Verify the trace unless a passing result is cached.
@@ -54,6 +56,8 @@ class TraceItem(CheckItem):
             KeyboardInterrupt: the user stopped the search.
         """
         settings = {"trace": self.expected.command, "expect": str(self.expected.outcome)}
+        if self._has_python_model:  # Modules are recorded by absolute path, which says nothing about a copy of them.
+            settings["folders"] = f"{self.path.parent} {Path.cwd()}"
         self.run_cached(
             self.run_check, lambda: b"\0".join(contents_with_references(path) for path in self.expected.files), settings
         )
@@ -64,7 +68,7 @@ class TraceItem(CheckItem):
             report = trace_answers.verify(map(str, self.expected.traces), self.expected.question)
         except WrongQuestion as error:
             raise NotMet(f"{error}\n{error.help}".rstrip()) from None
-        if ".py:" in (self.expected.question.model or ""):
+        if self._has_python_model:
             record_loaded_modules()
         if report.interrupted:
             raise KeyboardInterrupt
