@@ -79,7 +79,7 @@ def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
 
 def _similar_path(path: Path) -> str:
     try:
-        names = [other.name for other in path.parent.iterdir()]
+        names = [other.name for other in path.parent.iterdir() if other.name != path.name]
     except OSError:
         return ""
     suggestion = closest(path.name, names, 0.5)

@@ -10,6 +10,7 @@ import click
 from dscheck.cli.console import reading, style_for, write_stderr
 from dscheck.cli.output_file import OutputFile, write_output
 from dscheck.cli.report_formats import note_omitted_runs, print_file_errors
+from dscheck.diagnostics import Severity
 from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.report.formats import FORMATS, render_report
@@ -19,7 +20,7 @@ from dscheck.report.text.columns import IN_ASCII
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.style import Style, plain
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, Report
+from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report
 from dscheck.traces.verdict import TraceReport
 
 
@@ -111,11 +112,14 @@ def select_results(results: Report | TraceReport, names: Sequence[str], number: 
 
 
 def _select_by_name(results: Report | TraceReport, names: Sequence[str]) -> Report | TraceReport:
+    """Keep the named results, and the problems with the input, which concern every name."""
     known: dict[str, None] = {}
     if isinstance(results, TraceReport):
+        from dscheck.traces.checks.evidence import INPUT
+
         known.update((finding.check, None) for trace in results.traces for finding in trace.findings)
         traces = (
-            replace(trace, findings=tuple(finding for finding in trace.findings if finding.check in names))
+            replace(trace, findings=tuple(finding for finding in trace.findings if finding.check in (*names, INPUT)))
             for trace in results.traces
         )
         selected: Report | TraceReport = replace(results, traces=tuple(traces))
@@ -130,11 +134,15 @@ def _select_by_name(results: Report | TraceReport, names: Sequence[str]) -> Repo
             )
             for file in results.files
         )
-        selected = replace(results, files=tuple(file for file in files if file.questions))
+        selected = replace(results, files=tuple(file for file in files if file.questions or _has_errors(file)))
     missing = [name for name in names if name not in known]
     if missing:
         raise NoSuchResult(f"the report has no check `{missing[0]}`", f"it has {', '.join(known)}")
     return selected
+
+
+def _has_errors(file: FileResult) -> bool:
+    return any(diagnostic.severity is Severity.ERROR for diagnostic in file.diagnostics)
 
 
 def _select_by_diagram(results: Report | TraceReport, picture: Figure) -> Report | TraceReport:

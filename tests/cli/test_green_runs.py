@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+import dscheck
 import dscheck as api
 from dscheck.host.terminal import split_command
 from dscheck.search.watchdog import OutOfTime
@@ -176,3 +177,13 @@ def test_a_drawing_that_reaches_the_limit_is_not_a_pass(dscheck, write, monkeypa
     assert code == 3
     assert "could not be drawn within --timeout" in err
     assert not Path("page.html").exists()
+
+
+def test_a_broken_link_is_not_suggested_in_place_of_itself(tmp_path):
+    try:
+        (tmp_path / "lamp.dsc").symlink_to("moved.dsc")
+    except OSError:
+        pytest.skip("this user cannot create symbolic links")
+    (diagnostic,) = dscheck.check(tmp_path).files[0].diagnostics
+    assert diagnostic.message.startswith("there is no file")
+    assert not diagnostic.help

@@ -103,3 +103,25 @@ def test_traces(tmp_path, capsys):
     assert 'class="event guilty"' in svg
     assert run(["verify", trace, "--format", "svg"]) == 1
     assert capsys.readouterr().out == svg
+
+
+def test_a_selection_keeps_the_files_that_could_not_be_checked(tmp_path, capsys):
+    (tmp_path / "lamp.dsc").write_text("protocol Lamp\ncheck safe: expect holds\n")
+    (tmp_path / "torn.dsc").write_text("protocl Torn\ncheck safe: expect holds\n")
+    saved = str(tmp_path / "saved.json")
+    assert run(["check", str(tmp_path), "--engine", "reference", "--format", "json", "-o", saved]) == 2
+    assert run(["report", saved, "--check", "safe", "--format", "junit"]) == 0
+    assert "<error " in capsys.readouterr().out
+
+
+def test_a_selection_keeps_doubts_about_the_input_of_a_trace(tmp_path, capsys):
+    records = [
+        {"format": "dscheck-trace/1", "order": "total", "delivry": ["lossless"]},
+        {"node": "a", "kind": "send", "msg": "m", "peer": "b"},
+        {"node": "b", "kind": "recv", "msg": "m", "peer": "a"},
+    ]
+    (tmp_path / "run.jsonl").write_text("".join(f"{json.dumps(record)}\n" for record in records))
+    saved = str(tmp_path / "saved.json")
+    assert run(["verify", str(tmp_path / "run.jsonl"), "--checks", "causality", "--format", "json", "-o", saved]) == 3
+    assert run(["report", saved, "--check", "causality", "--format", "json"]) == 0
+    assert json.loads(capsys.readouterr().out)["verdict"] == "unknown"
