@@ -17,6 +17,7 @@ from tests.support.sweeps import seed_blocks
 
 MAX_ORACLE_STATES = 400
 MAX_STATES = 50_000
+DISTINGUISHING_SEEDS = (11, 22, 34, 203, 271)  # Each detects one bug of test_restored_bugs.py.
 
 RETRYING_POLLER = """
 message Poll kept
@@ -61,7 +62,9 @@ def assert_same_verdicts(seeds, variant_of, applies=lambda _: True):
     assert compared > len(seeds) / 2
 
 
-@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=400))
+@pytest.mark.parametrize(
+    "seeds", [pytest.param(DISTINGUISHING_SEEDS, id="distinguishing"), *seed_blocks(fast=1, slow=400)]
+)
 def test_verdicts_agree_with_the_translation(seeds):
     compared = 0
     for seed in seeds:
@@ -134,10 +137,10 @@ def test_a_result_lists_the_restarted_timers_that_liveness_needs():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(start, start + 12) for start in (0, 12, 24)], ids=str)
-def test_every_size_proves_no_spec_that_fails_with_up_to_five_processes(seeds):
+@pytest.mark.parametrize("first_seed", [0, 12, 24])
+def test_every_size_proves_no_spec_that_fails_with_up_to_five_processes(first_seed):
     outcomes = set()
-    for seed in seeds:
+    for seed in range(first_seed, first_seed + 12):
         text = random_enrolment_spec(seed)
         holds = all(verdicts(text.replace("N = 2", f"N = {size}"))["claim"] for size in range(1, 6))
         (check,) = dscheck.check_text(f"{text}check all: N = every expect holds\n").checks

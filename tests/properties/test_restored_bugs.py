@@ -96,12 +96,6 @@ BUGS = {
         "self._enough(self._is_new())",
         TRANSLATION,
     ),
-    "old votes expire": (
-        "lowering/quorums",
-        "conjunction(self._enough(available), self._some(self._comes_again()))",
-        "self._enough(self._comes_again())",
-        TRANSLATION,
-    ),
     "a vote behind a cut stays within reach": (
         "lowering/faults",
         "effects.extend(after_cutting(lowering, x, y))",

@@ -39,7 +39,15 @@ def with_starts_discharging(rules: Sequence[Rule], timers: Iterable[str]) -> lis
     obligations = timeout_obligations(rules)
     result = list(rules)
     for timer in timers:
-        result = [part for rule in result for part in _discharging(rule, timer, TRUE, obligations[timer])]
+        # A redelivery that only starts a running timer changes no state, so nothing else keeps it from recurring.
+        # If its message is sent forever, first deliveries do the same.
+        result = [
+            part
+            for rule in result
+            for part in (
+                (rule,) if rule.fault_variant == "repeat" else _discharging(rule, timer, TRUE, obligations[timer])
+            )
+        ]
     return result
 
 
