@@ -232,7 +232,8 @@ def _omissions(context: Context, plan: Plan) -> Iterator[Omission]:
 
 
 def _other_encoding(context: Context) -> str:
-    if context.has("pendingVotes") or (context.has("pendingMsgs") and context.features.has_liveness):
+    sends_kept = any(route.kind in context.features.kept for route in context.features.routes)
+    if context.has("pendingVotes") or (sends_kept and context.features.has_liveness):
         return "the two record pending deliveries of persistent messages differently"
     if context.epochs:
         return "the export also stores whether a timer has been stopped an odd number of times"
