@@ -42,10 +42,10 @@ from dscheck.verdicts.check_results import (
     replay_command,
     result_of,
     skipped_result,
+    with_proofs,
     with_resume_command,
 )
 from dscheck.verdicts.expectations import (
-    assumption_texts,
     awaited,
     depth_bound,
     end_text,
@@ -335,15 +335,16 @@ def _check(
 ) -> CheckResult:
     """Run one check, which has already used `spent` seconds. `blocks` has the results that its assumptions need."""
     limits = limits_of(plan, options.limits)
+    proofs = _proofs(checked, plan, system, blocks, options)
     if plan.scenario is not None:
         from dscheck.verdicts.opening import Opener
         from dscheck.verdicts.scenarios import check_scenario
 
         rerun = replay_command(checked, plan, options)
         with guarded(limits):
-            return check_scenario(plan, system, rerun, Opener(checked, plan, options, rerun).command)
+            result = check_scenario(plan, system, rerun, Opener(checked, plan, options, rerun).command)
+        return with_proofs(result, system, proofs, blocks)
     searched = constrained(system)
-    proofs = _proofs(checked, plan, system, blocks, options)
 
     def report_progress(progress: Progress) -> None:
         observer(replace(progress, file=checked.source.path, check=plan.name))
@@ -398,21 +399,22 @@ def _check(
         if any(stops(assumption.name) for assumption in system.assumed):
             from dscheck.verdicts.suppressed_timeouts import with_suppressed_timeouts
 
-            exploration = with_suppressed_timeouts(system, exploration, follow_up)
+            remaining = limits.after(time.monotonic() - start_time)
+            exploration = with_suppressed_timeouts(system, exploration, follow_up, remaining)
         if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
             exploration = with_constant_mappings(system, exploration, follow_up)
             lower_probe = partial(lower, checked, plan.configuration)
             if not plan.prefix:  # The probes would start from the initial states.
                 exploration = with_hidden_branches(system, exploration, lower_probe, follow_up)
     else:
-        from dscheck.verdicts.random_runs import at_random
+        from dscheck.verdicts.random_runs import at_random, without_unjudged_length
 
         runs = replace(
             options.at_random, depth=min(options.at_random.depth, limits.max_depth or options.at_random.depth)
         )
         exploration = at_random(searched, runs, limits.after(spent), stops)
-        if not isinstance(plan.expectation, syntax.ExpectHolds):  # A random execution need not be a shortest one.
-            plan = replace(plan, expectation=replace(plan.expectation, steps=None))
+        expectation, exploration = without_unjudged_length(plan.expectation, exploration)
+        plan = replace(plan, expectation=expectation)
     exploration = replace(exploration, notes=(*exploration.notes, *map(system.asymmetry_note, system.asymmetric)))
     exploration = without_releases(after_pruning(system, exploration), system.assumed)
     exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
@@ -430,13 +432,12 @@ def _check(
 
         elapsed = spent + result.statistics.seconds
         result = with_chances(result, system, plan.expectation, limits, elapsed, report_progress, recorder)
-    reasons = assumption_texts(system.assumed, proofs)
     graph = None
     if options.graph:
         from dscheck.verdicts.reachable_states import state_graph_of
 
         graph = state_graph_of(system, of=plan.name)
-    return replace(result, assumptions=(*reasons, *result.assumptions), graph=graph)
+    return replace(with_proofs(result, system, proofs, blocks), graph=graph)
 
 
 def _proofs(

@@ -188,6 +188,23 @@ def refuted_result(
     )
 
 
+def with_proofs(
+    result: CheckResult, system: System, proofs: Mapping[str, BlockResult], reported: Mapping[str, BlockResult]
+) -> CheckResult:
+    """Add the timing assumptions, and the warnings of the proofs that are not among the `reported` blocks."""
+    warnings = [
+        replace(warning, text=f"{name}: {warning.text}")
+        for name, block in proofs.items()
+        for warning in block.warnings
+        if name not in reported or warning not in reported[name].warnings
+    ]
+    return replace(
+        result,
+        assumptions=(*assumption_texts(system.assumed, proofs), *result.assumptions),
+        warnings=(*result.warnings, *warnings),
+    )
+
+
 def with_resume_command(result: CheckResult, options: CheckOptions) -> CheckResult:
     """Make `dscheck resume` the replay command of an undecided check that has a checkpoint."""
     if options.native.checkpoint is None or result.outcome is not Outcome.UNKNOWN:

@@ -6,7 +6,9 @@ from dataclasses import replace
 
 from dscheck.engines.errors import Refused
 from dscheck.engines.native.walks import walks
+from dscheck.engines.restarts import with_notes
 from dscheck.host.memory import peak_resident_bytes
+from dscheck.language import syntax
 from dscheck.model.domains import Int
 from dscheck.model.effects import Choose, Count, Effect, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Apply, Expression, Literal, Read
@@ -21,6 +23,7 @@ from dscheck.search.limits import memory_limit
 from dscheck.search.queries import queries_of
 from dscheck.search.watchdog import end_of, guarded
 from dscheck.semantics.replay import Schedule, ScheduledStep
+from dscheck.verdicts.expectations import expected_property
 from dscheck.verdicts.shortening import Finding, Shrinker
 
 _COUNTED = Int(0, 10**8)
@@ -74,6 +77,19 @@ def at_random(system: System, budget: RandomRuns, limits: Limits, stop_at: Calla
     )
     coverage = {"fired": (0,) * len(system.rules), "branches": bytes(2 * len(system.branches))}
     return answers.exploration(kinds, end, statistics, engine="native", notes=notes, **coverage)
+
+
+def without_unjudged_length(
+    expectation: syntax.Expectation, exploration: Exploration
+) -> tuple[syntax.Expectation, Exploration]:
+    """Remove `in n steps` with a note, unless a shorter run refutes it. Random runs prove no minimum length."""
+    if isinstance(expectation, syntax.ExpectHolds) or expectation.steps is None:
+        return expectation, exploration
+    violation = exploration.violations.get(expected_property(expectation) or "")
+    if violation is not None and violation.length < expectation.steps:
+        return expectation, exploration
+    note = f"`in {expectation.steps} steps` is not judged, because random runs prove no minimum length"
+    return replace(expectation, steps=None), with_notes(exploration, note)
 
 
 def _by_invariants(system: System) -> System:

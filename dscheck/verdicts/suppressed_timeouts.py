@@ -3,26 +3,53 @@
 The main search finds a delayed timeout only in a final state. Here it is delayed in a state from which no run of
 protocol steps ends the delay: a trap of `always reachable not delayed`. As for final states, faults do not count as a
 way out. An additional step therefore ends all faults, and the goal is required only after it.
+
+A delay also pauses while the timeout's own guard is false. If it always comes back, the timeout is suppressed too.
+No property of the engines expresses that, so the same search only tests a necessary condition: after a delay, the timer
+can neither fire nor stop. Where that occurs, the state graph is examined here.
 """
 
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
+from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.model.constraints import constrained
 from dscheck.model.domains import Id, element_of
 from dscheck.model.effects import Write
-from dscheck.model.expressions import Expression, Let, Literal, Quantified, Read
+from dscheck.model.expressions import Bound, Expression, Let, Literal, Quantified, Read
+from dscheck.model.layout import State
 from dscheck.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
 from dscheck.model.system import Instance, Property, Rule, System, Variable
+from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, SearchEnd, Violation
-from dscheck.semantics.replay import Schedule
+from dscheck.search.stepper import Formulas
+from dscheck.search.watchdog import guarded
+from dscheck.semantics.replay import Schedule, ScheduledStep
 from dscheck.verdicts.follow_up_searches import Search
 
 _FAULTS_ENDED = Read("faults have ended", (), BOOL)
 
 
-def with_suppressed_timeouts(system: System, exploration: Exploration, search: Search) -> Exploration:
+class _Timer(NamedTuple):
+    """Formulas about an assumed timer of one process.
+
+    Attributes:
+        is_free: its timeout is enabled, or it is not running.
+    """
+
+    is_delayed: Expression
+    is_free: Expression
+
+
+def with_suppressed_timeouts(system: System, exploration: Exploration, search: Search, limits: Limits) -> Exploration:
     """Recheck the assumptions that hold after a complete search. They become unknown if a limit prevents that."""
+    if exploration.end is SearchEnd.MAX_DEPTH:
+        names = ", ".join(assumption.name for assumption in system.assumed)
+        unchecked = f"the timeout of {names} is not suppressed on a cycle; only a complete search checks that"
+        exploration = replace(exploration, assumptions=(*exploration.assumptions, unchecked))
     held = [
         prop
         for prop in system.properties
@@ -38,8 +65,13 @@ def with_suppressed_timeouts(system: System, exploration: Exploration, search: S
     depths = dict(exploration.depths)
     for prop in held:
         outcomes[prop.name] = result.outcomes[prop.name]
-        if trap := result.violations.get(prop.name):
-            run = _original_run(system, trap.schedule)
+        trap = result.violations.get(prop.name)
+        run = trap and _original_run(system, trap.schedule)
+        if outcomes[prop.name] is Outcome.HOLDS and result.outcomes[_freed(prop)] is not Outcome.HOLDS:
+            with guarded(limits):
+                run = _run_to_recurring_delay(system, _timers(system, prop))
+        if run:
+            outcomes[prop.name] = Outcome.VIOLATED
             violations[prop.name] = Violation(prop.name, "assumption", run)
             if result.end is SearchEnd.EXHAUSTED:
                 depths[prop.name] = len(run.steps) - 1
@@ -67,24 +99,89 @@ def _with_end_of_faults(system: System, assumptions: list[Property]) -> System:
         variables=(*system.variables, Variable(flag, (), BOOL, "shared", ghost=True, hidden=True)),
         initial=(*system.initial, Write(flag, (), FALSE if has_faults else TRUE)),
         rules=(*rules, *[end] * has_faults),
-        properties=tuple(
-            Property(prop.name, "always reachable", TRUE, instances=tuple(map(_delay_ends, _delays(prop))))
-            for prop in assumptions
-        ),
+        properties=tuple(goal for prop in assumptions for goal in _goals(system, prop)),
     )
 
 
-def _delays(assumption: Property) -> list[Expression]:
-    """Return, for each owner of the timer, the formula that its timeout is delayed."""
+def _goals(system: System, assumption: Property) -> tuple[Property, Property]:
+    """Return the properties that a delay without further faults can pause, and that it can end."""
+    pauses, ends = [], []
+    for timer in _timers(system, assumption):
+        is_delayed = conjunction(_FAULTS_ENDED, timer.is_delayed)
+        pauses.append(Instance({}, TRUE, negation(is_delayed)))
+        ends.append(Instance({}, is_delayed, timer.is_free))
+    return (
+        Property(assumption.name, "always reachable", TRUE, instances=tuple(pauses)),
+        Property(_freed(assumption), "always reachable", TRUE, instances=tuple(ends)),
+    )
+
+
+def _freed(assumption: Property) -> str:
+    return f"{assumption.name} freed"
+
+
+def _timers(system: System, assumption: Property) -> list[_Timer]:
+    """Return the formulas for each owner of the timer."""
     someone = dict(assumption.antecedents)[DELAYS]
     assert isinstance(someone, Quantified)
     ids = element_of(someone.over.domain)
     assert isinstance(ids, Id)
-    return [Let(someone.name, Literal(index, ids), someone.body, BOOL) for index in range(ids.size)]
+    timer = assumption.name.rpartition(".")[2]
+    timeouts = (
+        rule for rule in system.rules if (rule.kind, rule.process, rule.about) == ("timeout", ids.process, timer)
+    )
+    is_running = Read(f"{ids.process}.{timer}", (Bound(someone.name, ids),), BOOL)
+    is_free = disjunction(negation(is_running), *(rule.guard for rule in timeouts if not rule.is_fault))
+    return [
+        _Timer(*(Let(someone.name, Literal(index, ids), formula, BOOL) for formula in (someone.body, is_free)))
+        for index in range(ids.size)
+    ]
 
 
-def _delay_ends(is_delayed: Expression) -> Instance:
-    return Instance({}, TRUE, negation(conjunction(_FAULTS_ENDED, is_delayed)))
+def _run_to_recurring_delay(system: System, timers: Sequence[_Timer]) -> Schedule | None:
+    """Return a shortest run to a delay that can always come back and never end, unless there is another fault."""
+    is_pruned = FALSE if system.constraint is None else negation(system.constraint)
+    formulas = [formula for timer in timers for formula in (timer.is_delayed, disjunction(is_pruned, timer.is_free))]
+    system = constrained(system)
+    stepper = ReferenceStepper(system, Formulas(queried=tuple(formulas)))
+    states, _ = stepper.initial()
+    parents: dict[State, tuple[State, int] | None] = dict.fromkeys(states)
+    predecessors: dict[State, list[State]] = {}
+    for state in states:  # The list grows during iteration, in breadth-first order.
+        for rule, raw, _, _ in stepper.edges(state):
+            if raw is None:
+                continue
+            successor = stepper.normalise(raw)
+            if successor not in parents:
+                parents[successor] = state, rule
+                states.append(successor)
+            if not system.rules[rule].is_fault:
+                predecessors.setdefault(successor, []).append(state)
+
+    def leading_to(goals: Iterable[State]) -> set[State]:
+        worklist = list(goals)
+        reached = set(worklist)
+        for state in worklist:
+            new = set(predecessors.get(state, ())) - reached
+            reached |= new
+            worklist += new
+        return reached
+
+    traps: set[State] = set()
+    for number in range(0, len(formulas), 2):
+        delayed = {state for state in states if stepper.answer(number, state)}
+        recurring = leading_to(delayed)
+        traps |= delayed - leading_to(
+            state for state in states if state not in recurring or stepper.answer(number + 1, state)
+        )
+    last = next((state for state in states if state in traps), None)
+    if last is None:
+        return None
+    steps = []
+    while parent := parents[last]:
+        steps.append(ScheduledStep(parent[1], last, None))
+        last = parent[0]
+    return Schedule(last, tuple(reversed(steps)))
 
 
 def _original_run(system: System, run: Schedule) -> Schedule:

@@ -6,6 +6,8 @@ from typing import Any, NamedTuple
 import pytest
 
 import dscheck
+from dscheck import pipeline
+from dscheck.options import CheckOptions, RandomRuns
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import BlockResult, CheckResult, Outcome
 
@@ -348,3 +350,93 @@ def test_a_check_is_not_searched_if_its_block_is_violated() -> None:
     check = answered(spec(NOBODY, "check all expect holds", claim="100"))
     assert (check.met, check.statistics.states) == (False, 0)
     assert of_assumption(check)[0] is Outcome.VIOLATED
+
+
+WATCHER = """protocol Watch
+const LIMIT = 1
+message Done, Ping
+process Worker:
+    var done: bool = false
+    action finish when not done:
+        done = true
+        send Done to Watcher
+    var left: bool = false
+    action leave when not done:
+        done = true, left = true
+    on Ping from p:
+        send Pong to p
+process Watcher:
+    var heard: bool = false
+    var busy: bool = false
+    var retired: bool = false
+    timer patience{after}
+    on start:
+        start patience
+    action poll when not busy and not retired:
+        busy = true
+        send Ping to Worker
+    action retire when {retires}:
+        retired = true
+    on Pong:
+        busy = false
+    on Done:
+        heard = true
+    on timeout patience when {guard} and not retired:
+        pass
+message Pong
+timing math:
+    at asked on p
+    at answered on p after asked by [0, 5]
+    expect T(answered) - T(asked) > LIMIT implies T(answered) > T(asked)
+assume patience waits until heard or Worker.left because math
+final: true
+"""
+
+
+def watcher(checks, *, after="", guard="true", retires="false"):
+    return WATCHER.format(after=after, guard=guard, retires=retires) + checks
+
+
+@pytest.mark.parametrize("engine", ["reference", "native"])
+@pytest.mark.parametrize("interruption", [{"guard": "not busy"}, {"after": " after silence"}])
+def test_a_delay_that_always_comes_back_violates_the_assumption(engine, interruption):
+    text = watcher("check c: network.loss = 1 expect violates patience in 2 steps", **interruption)
+    (check,) = dscheck.check_text(text, engine=engine).checks
+    assert check.met, check.reason
+    text = watcher("check c: network.loss = 1, constraint not Watcher.busy or Worker.done expect holds", **interruption)
+    (check,) = dscheck.check_text(text, engine=engine).checks
+    assert check.met is False
+
+
+def test_a_guard_that_can_turn_false_for_good_ends_the_delay():
+    text = watcher("check c: network.loss = 1 expect holds", guard="not busy", retires="not retired")
+    assert answered(text).met
+
+
+def test_a_bounded_check_lists_the_cycles_that_it_has_not_checked():
+    check = answered(watcher("check c: network.loss = 1 expect holds within 2 steps"))
+    assert check.met
+    assert any("patience is not suppressed" in text for text in check.assumptions)
+
+
+@pytest.mark.parametrize(("limit", "count"), [(2, 0), (9, 1)])
+def test_a_check_warns_if_its_constants_make_the_proof_vacuous(limit, count):
+    check = answered(watcher(f"check c: LIMIT = {limit} expect holds"))
+    assert sum(warning.text.startswith("math: the antecedent") for warning in check.warnings) == count
+
+
+def test_a_scenario_lists_the_assumption_that_refuses_its_timeout():
+    report = dscheck.check_text(watcher("scenario s:\n    refused Watcher timeout patience\n"), checks="s")
+    assert report.checks[0].met
+    assert "patience waits until heard or Worker.left, because math" in str(report)
+
+
+@pytest.mark.parametrize(("steps", "met"), [(1, True), (5, False)])
+def test_random_runs_refute_a_length_but_do_not_confirm_it(tmp_path, steps, met):
+    text = watcher(f"invariant working: not Worker.done\ncheck c: expect violates working in {steps} steps")
+    path = tmp_path / "watch.dsc"
+    path.write_text(text)
+    options = CheckOptions(at_random=RandomRuns(steps=1000, depth=10, seed=0))
+    (check,) = pipeline.check_paths([str(path)], options).checks
+    assert check.met is met
+    assert any("is not judged" in note for note in check.notes) is met
