@@ -8,17 +8,20 @@ D. L. Mills: Internet time synchronization: the network time protocol. IEEE Tran
 """
 
 from collections import Counter
+from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import Any
 
 from dscheck.traces.causality.happens_before import matching_of
+from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.event import Trace
-from dscheck.traces.event_descriptions import all_of, counted
-from dscheck.traces.exclusion.sections import leases_by_lock
-from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.packed_events import marks_of
-from dscheck.traces.real_time.bounds_on_time import ClockModel, clock_model, time_system
-from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.traces.real_time.lease_overlap import find_lease_overlap, released_sections
+from dscheck.traces.event_descriptions import all_of, counted, counted_with, placed
+from dscheck.traces.exclusion.sections import Section, leases_by_lock
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.packed_events import kinds_of, marks_of
+from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, clock_model, time_system
+from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
+from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
 
 CHECK = "clock-bounds"
@@ -42,11 +45,14 @@ def check(trace: Trace) -> TraceFinding:
         missing += _describe_offsets(data["offsets"], header.unit)
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, missing, data=data)
     leases = leases_by_lock(trace) if model.lease is not None else {}
-    system = time_system(trace, model, released_sections(trace, leases))
+    released = released_sections(trace, leases)
+    system = time_system(trace, model, released)
     solved = system.solved()
     counts = {"events": len(trace.events), "times": timed, "bounds": len(system.why)}
     if isinstance(solved, NegativeCycle):
         steps = steps_of(system, solved.bounds, cycle=True)
+        if header.gaps and (late := late_release(trace, system, steps)) is not None:
+            return TraceFinding(CHECK, late.outcome, late.reason, late.core, late.core, late.kind, counts, data=data)
         proof = {"bounds": [describe_step(system, step, header.unit) for step in steps[:100]]}
         return rejected(CHECK, contradiction(system, steps, header.unit), counts, data | proof)
     shared = find_lease_overlap(trace, system, solved, leases) if leases else None
@@ -57,11 +63,53 @@ def check(trace: Trace) -> TraceFinding:
     reason = f"the timestamps satisfy {all_of(len(system.why), 'bound')} ({_describe_model(model, header.unit)})"
     if leases:
         reason += f"; no two nodes can have held {'the lock' if len(leases) == 1 else 'a lock'} simultaneously"
+    reason += "".join(f"; {clause}" for clause in _unchecked(trace, model))
     reason += _describe_offsets(data["offsets"], header.unit)
     counts["rounds"] = solved.rounds
-    return TraceFinding(
-        CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=Evidence(timed, (), system.omissions)
-    )
+    evidence = Evidence(timed, (), (*system.omissions, *_unexplained_copies(trace, released, system, solved)))
+    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=evidence)
+
+
+def _unchecked(trace: Trace, model: ClockModel) -> Iterator[str]:
+    """Yield a clause for each bound that some events lack the data for."""
+    timed = marks_of(trace.events, "time")
+    bounded = timed if model.drift_ppm is not None else has_declared_error(trace)
+    if unbounded := int((timed & ~bounded).sum()):
+        yield f"{counted_with(unbounded, 'timestamp', 'lacks', 'lack')} `ts_err`, and cannot be checked without --skew"
+    if model.delay_min or model.delay_max is not None:
+        matching = matching_of(trace)
+        checked = int((bounded[matching.send_of.deliveries] & bounded[matching.send_of.sends]).sum())
+        checked += sum(bool(bounded[[got, *sends]].all()) for got, sends in matching.candidates.items())
+        deliveries = int(kinds_of(trace.events, ("recv",)).sum())
+        if not deliveries:
+            yield "no delay is checked, because no delivery is recorded"
+        elif checked < deliveries:
+            lacking = counted(deliveries - checked, "message")
+            yield f"the delay of {lacking} is not checked, because an id, a send or a usable timestamp is missing"
+
+
+def _unexplained_copies(
+    trace: Trace, released: Sequence[Section], system: TimeSystem, times: Times
+) -> Iterator[Omission]:
+    """Yield an omission unless the bounds also hold with one particular send for each delivery that has several.
+
+    Only one choice is tried: the sends whose delays, by a solution of the other bounds, are nearest to the limits.
+    """
+    model = clock_model(trace)
+    matching = matching_of(trace)
+    if not matching.ambiguous or (model.delay_max is None and None not in matching.ambiguous.values()):
+        return
+
+    def excess(delivery: int, send: int) -> int:
+        delay = times.values[delivery] - times.values[send]
+        too_long = 0 if model.delay_max is None else delay - model.delay_max * system.scale
+        return max(model.delay_min * system.scale - delay, too_long, 0)
+
+    copies = {got: min(sends, key=partial(excess, got)) for got, sends in matching.candidates.items()}
+    if isinstance(time_system(trace, model, released, copies=copies).solved(), NegativeCycle):
+        worst = trace.events[max(copies, key=lambda got: excess(got, copies[got]))]
+        reason = f"{placed(worst)}, which was sent several times, and no send was found that fits the bounds."
+        yield Omission("ambiguous send", reason, "Give each send its own id.")
 
 
 def _describe_model(model: ClockModel, unit: str) -> str:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from fractions import Fraction
 from typing import Any
 
-from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, known_order
+from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import described, placed
@@ -46,7 +46,12 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
     least = real.most_between(two, one)
     earlier, later = (trace.events[at] for at in (one, two))
     way = (one, two)
-    if most is not None and most <= 0:
+    order = certain_order(trace)
+    is_cause = isinstance(order, KnownOrder) and order.before(one, two)
+    if is_cause and most == 0:
+        kind = CERTAIN
+        answer = f"yes, certainly: {placed(earlier)} precedes {placed(later)}, although no time passed between them"
+    elif most is not None and most <= 0:
         kind = IMPOSSIBLE
         answer = f"no: {placed(later)} was certainly {_by(-most, unit)}before {placed(earlier)}"
         if not most:
@@ -66,7 +71,7 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
     if steps:
         answer += f". By the bounds:{describe_steps(system, steps, unit)}"
     core = _core(trace, one, two, witnesses(system, steps, unit))
-    if kind == POSSIBLE and _is_impossible_if_clocks_agree(trace, one, two):
+    if kind == POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
         reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core[:2], core[:2], kind="clocks")
     data: dict[str, Any] = {

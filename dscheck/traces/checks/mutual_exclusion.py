@@ -16,15 +16,14 @@ from dscheck.traces.exclusion.sections import LockUse, leases_by_lock, lock_uses
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.packed_events import marks_of
-from dscheck.traces.real_time.bounds_on_time import BoundKind, TimeSystem, clock_model, time_system
+from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.traces.real_time.lease_overlap import find_lease_overlap, released_sections
-from dscheck.traces.real_time.proofs import contradiction, steps_of
+from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
+from dscheck.traces.real_time.proofs import steps_of
 
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"
 NOT_HELD = "released but not held"
-OUTLASTS_LEASE = "held beyond its lease"
 
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
@@ -107,7 +106,7 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     system = time_system(trace, clock_model(trace), released_sections(trace, locks))
     solved = system.solved()
     if isinstance(solved, NegativeCycle):
-        result = _contradicted(system, solved, header.unit)
+        result = _contradicted(trace, system, solved)
     else:
         result = find_lease_overlap(trace, system, solved, locks) or Exclusion(
             TraceOutcome.ACCEPTED,
@@ -115,6 +114,8 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
             f"{counted(sections, 'section')} of {counted(len(locks), 'lock')}: no two nodes can have overlapped, "
             f"because a lease expires after {lease} {header.unit}",
         )
+    if result.outcome is not TraceOutcome.REJECTED and (repeated := _repeated_release(trace)) is not None:
+        result, agree = repeated, ""
     reason = result.reason
     if agree and result.kind == "contradiction" and result.outcome is TraceOutcome.UNKNOWN:
         reason += f", {agree}. {DECLARE_SKEW}"
@@ -133,12 +134,18 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     )
 
 
-def _contradicted(system: TimeSystem, cycle: NegativeCycle, unit: str) -> Exclusion:
+def _repeated_release(trace: Trace) -> Exclusion | None:
+    """Find a release of a lease that its node has released before. A second acquire is only a renewal."""
+    for name, use in lock_uses(trace, columns_of(trace)).items():
+        if (misuse := _misuse(trace, replace(use, again=[]))) is not None:
+            return replace(misuse, reason=f"lock {name}: {misuse.reason}")
+    return None
+
+
+def _contradicted(trace: Trace, system: TimeSystem, cycle: NegativeCycle) -> Exclusion:
     """Reject a section that outlasts its lease. Other contradictions are for the clock-bounds check to report."""
-    steps = steps_of(system, cycle.bounds, cycle=True)
-    if any(step.why is BoundKind.LEASE for step in steps):
-        fault = contradiction(system, steps, unit)
-        return Exclusion(TraceOutcome.REJECTED, OUTLASTS_LEASE, fault.reason, fault.core)
+    if (late := late_release(trace, system, steps_of(system, cycle.bounds, cycle=True))) is not None:
+        return late
     reason = "the leases cannot be checked, because the timestamps contradict the bounds on clocks and messages"
     return Exclusion(TraceOutcome.UNKNOWN, "contradiction", reason)
 

@@ -195,12 +195,12 @@ class _Checker:
         for first, second in pairwise(sorted(periods, key=itemgetter(0, 1))):
             pair = first.section, second.section
             touch = first.ends == second.begins and pair[0].node != pair[1].node
-            if touch and (first.begins == second.ends or _lines_overlap(trace, *pair)):
+            if touch and (first.begins == second.ends or lines_overlap(trace, *pair)):
                 return pair
         return None
 
 
-def _lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
+def lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
     """Whether one file has the start of the second section between the two ends of the first."""
     if first.start is None or first.end is None or second.start is None:
         return False

@@ -152,7 +152,8 @@ def leases_by_lock(trace: Trace) -> dict[str, tuple[Section, ...]]:
     """Return the sections of each lock, for locks that expire.
 
     A section ends with the node's next release, or with its next acquire, which renews the lease. If there is
-    neither, its end is None and only expiry ends it.
+    neither, its end is None and only expiry ends it. In a trace with gaps, an unmatched release only shows that the
+    lock was held at that event.
     """
     taken = marks_of(trace.events, "lock") & marks_of(trace.events, "holds")
     by_lock: dict[str, list[Section]] = {}
@@ -164,6 +165,8 @@ def leases_by_lock(trace: Trace) -> dict[str, tuple[Section, ...]]:
         name = event.lock or ""
         holder = (name, event.node)
         start = since.pop(holder, None)
+        if start is None and not event.holds and trace.header.gaps:
+            start = index
         if start is not None or (holder not in used and not event.holds):
             by_lock.setdefault(name, []).append(Section(event.node, start, index))
         if event.holds:

@@ -4,7 +4,7 @@ K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 A. Duda, G. Harrus, Y. Haddad, G. Bernard: Estimating global time in distributed systems. ICDCS 1987.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
 from fractions import Fraction
@@ -32,6 +32,7 @@ class BoundKind(Enum):
     NOT_EARLIER = "clock skew, lower bound"
     CLOCK_SLOW = "clock drift, maximum elapsed time"
     CLOCK_FAST = "clock drift, minimum elapsed time"
+    TRUNCATION = "the period that a truncated timestamp stands for"
     NODE_ORDER = "program order"
     SIMULTANEOUS = "simultaneous deliveries"
     FILE_ORDER = "events happen in the order of the file"
@@ -69,7 +70,10 @@ def clock_model(trace: Trace) -> ClockModel:
 
 @record
 class TimeSystem:
-    """The constraints of a trace, with one variable per event and a last one for the time origin.
+    """The constraints of a trace, with one variable per event and then one for the time origin.
+
+    If a drift bound applies to truncated timestamps, another variable per event follows: the time at which its clock
+    began to show its timestamp. The drift bounds relate these ticks, so that truncation errors do not add up.
 
     Attributes:
         bounds: the constraints, in units of 1/`scale`.
@@ -98,7 +102,12 @@ class TimeSystem:
 
 
 def time_system(
-    trace: Trace, model: ClockModel, sections: Sequence[Section] = (), *, exact: bool = False
+    trace: Trace,
+    model: ClockModel,
+    sections: Sequence[Section] = (),
+    *,
+    exact: bool = False,
+    copies: Mapping[int, int] | None = None,
 ) -> TimeSystem:
     """Build the constraints on the real times of a trace's events.
 
@@ -107,6 +116,7 @@ def time_system(
         model: the assumptions about clocks and messages.
         sections: the critical sections whose length the lease bounds.
         exact: take truncated timestamps as exact.
+        copies: the send to assume for deliveries that have several. The others get the bounds that hold for any.
 
     Raises:
         ValueError: the drift is out of range.
@@ -126,7 +136,7 @@ def time_system(
     parts = (
         _skew(clocks, scale),
         _nodes(columns, clocks, model, int(faster * scale), int(slower * scale)),
-        _messages(trace, model, scale),
+        _messages(trace, model, scale, copies or {}),
         *([_causes(order, matching_of(trace).edges())] if isinstance(order, HappensBefore) else []),
         _simultaneous(trace),
         _file_order(trace),
@@ -134,13 +144,14 @@ def time_system(
     )
     source, target, most = ([value for part in parts for value in part[at].tolist()] for at in range(3))
     why = tuple([_BOUND_KINDS[number] for part in parts for number in part[3].tolist()])
-    bounds = Bounds(len(trace.events) + 1, source, target, most)
+    start = _start(columns, clocks, scale, with_ticks=model.drift_ppm is not None and bool(truncated.any()))
+    bounds = Bounds(len(start), source, target, most)
     omissions: tuple[Omission, ...] = ()
     if isinstance(order, NoOrder):
         reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
         omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them."),)
     strict = tuple((2 * np.flatnonzero(truncated[clocks.bounded])).tolist())  # `_skew` comes first, in pairs
-    return TimeSystem(columns, bounds, why, scale, clocks.origin, _start(columns, clocks, scale), omissions, strict)
+    return TimeSystem(columns, bounds, why, scale, clocks.origin, start, omissions, strict)
 
 
 @record
@@ -216,26 +227,34 @@ def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, sl
     shown = clocks.shown[two] - clocks.shown[one]
     least = np.minimum(shown * faster, shown * slower)
     most = np.maximum(shown * faster, shown * slower)
+    tick = np.arange(len(index)) + np.where(clocks.truncated > 0, len(index) + 1, 0)
+    coarse = timed[clocks.truncated[index[timed]] > 0]
+    at = index[coarse]
     return _part(
-        np.concatenate([rows * 3, later * 3 + 1, later * 3 + 2]),
+        np.concatenate([rows * 3, later * 3 + 1, later * 3 + 2, coarse * 3, coarse * 3]),
         follows,
-        (one, two, most, BoundKind.CLOCK_SLOW),
-        (two, one, -least, BoundKind.CLOCK_FAST),
+        (tick[one], tick[two], most, BoundKind.CLOCK_SLOW),
+        (tick[two], tick[one], -least, BoundKind.CLOCK_FAST),
+        (at, tick[at], np.zeros(len(at), np.int64), BoundKind.TRUNCATION),
+        (tick[at], at, clocks.truncated[at] * slower, BoundKind.TRUNCATION),
     )
 
 
-def _messages(trace: Trace, model: ClockModel, scale: int) -> _Part:
+def _messages(trace: Trace, model: ClockModel, scale: int, copies: Mapping[int, int]) -> _Part:
+    """Bound the delays. A retransmitted message arrives after its first copy, and soon enough after its last."""
     matching = matching_of(trace)
-    edges = np.array(list(matching.edges().items()), np.int64).reshape(-1, 2)
+    first = {**matching.edges(), **copies}
+    edges = np.array(list(first.items()), np.int64).reshape(-1, 2)
     receipts = edges[:, 0]
     sends = edges[:, 1]
     least = (receipts, sends, _constant(-model.delay_min * scale, len(edges)), BoundKind.DELAY_MIN)
     number = np.arange(len(edges)) * 2
     if model.delay_max is None:
         return _part(number, least)
-    sure = np.array([receipt in matching.send_of for receipt in receipts.tolist()], bool)
-    most = (sends[sure], receipts[sure], _constant(model.delay_max * scale, int(sure.sum())), BoundKind.DELAY_MAX)
-    return _part(np.concatenate([number, number[sure] + 1]), least, most)
+    last = {got: candidates[-1] for got, candidates in matching.candidates.items() if got not in copies}
+    last_sends = np.array([last.get(got, sent) for got, sent in first.items()], np.int64)
+    most = (last_sends, receipts, _constant(model.delay_max * scale, len(edges)), BoundKind.DELAY_MAX)
+    return _part(np.concatenate([number, number + 1]), least, most)
 
 
 def _causes(order: HappensBefore, edges: SendOf) -> _Part:
@@ -277,7 +296,7 @@ def _leases(sections: Sequence[Section], model: ClockModel, scale: int) -> _Part
     return _part(np.arange(len(pairs)), (pairs[:, 0], pairs[:, 1], lasts, BoundKind.LEASE))
 
 
-def _start(columns: Columns, clocks: _Clocks, scale: int) -> tuple[int, ...]:
+def _start(columns: Columns, clocks: _Clocks, scale: int, *, with_ticks: bool) -> tuple[int, ...]:
     """Return the solver's initial values, from the latest timestamp of each event's node."""
     index = columns.index
     rows = np.arange(len(columns.index))
@@ -285,7 +304,8 @@ def _start(columns: Columns, clocks: _Clocks, scale: int) -> tuple[int, ...]:
     shown = np.where(last >= columns.starts[columns.node], clocks.shown[index[last]], 0)
     values = np.zeros(len(rows) + 1, clocks.shown.dtype)
     values[index] = (shown + clocks.off[index] + clocks.truncated[index]) * scale + clocks.bounded[index]
-    return tuple(values.tolist())
+    ticks = (values[:-1] - clocks.truncated * scale).tolist() if with_ticks else []
+    return (*values.tolist(), *ticks)
 
 
 class RealTime:

@@ -4,6 +4,7 @@ Sections that cannot overlap are totally ordered, so each is inserted into a cha
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from fractions import Fraction
 from functools import cached_property
 from math import inf
@@ -12,19 +13,39 @@ from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
 from dscheck.traces.event import Trace
-from dscheck.traces.exclusion.checker import NOT_ORDERED, RECORD_CAUSES, TOO_CLOSE, UNFINISHED, Exclusion
+from dscheck.traces.exclusion.checker import NOT_ORDERED, RECORD_CAUSES, TOO_CLOSE, UNFINISHED, Exclusion, lines_overlap
 from dscheck.traces.exclusion.sections import Section, describe_acquisition
 from dscheck.traces.finding import TraceOutcome, Witness
-from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, TimeSystem, clock_model, time_system
+from dscheck.traces.real_time.bounds_on_time import (
+    BoundKind,
+    ClockModel,
+    RealTime,
+    TimeSystem,
+    clock_model,
+    time_system,
+)
 from dscheck.traces.real_time.difference_constraints import Times
-from dscheck.traces.real_time.proofs import clock_witness, describe_steps, steps_of
+from dscheck.traces.real_time.proofs import Step, clock_witness, contradiction, describe_steps, steps_of
 from dscheck.traces.time_formatting import format_duration, format_timeline
+
+OUTLASTS_LEASE = "held beyond its lease"
 
 
 def released_sections(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> list[Section]:
     """Return the sections that end with a release, which must come within the lease. A renewal may come later."""
     sections = (section for of_lock in locks.values() for section in of_lock)
     return [section for section in sections if section.end is not None and not trace.events[section.end].holds]
+
+
+def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[Step]) -> Exclusion | None:
+    """Return the result for a contradictory cycle of bounds, if one of them is the duration of a lease."""
+    if not any(step.why is BoundKind.LEASE for step in cycle):
+        return None
+    fault = contradiction(system, cycle, trace.header.unit)
+    if trace.header.gaps:
+        reason = f"{fault.reason}\nHowever, the trace has gaps, so a renewal may be missing."
+        return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, fault.core)
+    return Exclusion(TraceOutcome.REJECTED, OUTLASTS_LEASE, fault.reason, fault.core)
 
 
 def find_lease_overlap(
@@ -103,17 +124,35 @@ class _Leases:
     def _is_over_before(self, first: Section, second: Section) -> bool:
         if second.start is None:
             return False
-        order = self._order
         row = self._system.columns.row
         if first.node == second.node:
             return first.start is None or bool(row[first.start] < row[second.start])
-        if isinstance(order, KnownOrder) and first.end is not None and order.before(first.end, second.start):
+        if self._precedes(first.end, second.start):
             return True
         if self._are_one_instant(first, second):
             return False
+        first = replace(first, end=None) if self._touch_unclearly(first, second) else self._seen_from(second, first)
         if self._ends_by_timestamps(first, second.start):
             return True
         return not self.real.could_begin_within(second, first, self.model.lease)
+
+    def _precedes(self, first: int | None, second: int | None) -> bool:
+        order = self._order
+        return (
+            isinstance(order, KnownOrder) and first is not None and second is not None and order.before(first, second)
+        )
+
+    def _seen_from(self, later: Section, section: Section) -> Section:
+        """Drop the end of a section if `later` is known to begin before it, even at the same time. Expiry remains."""
+        return replace(section, end=None) if self._precedes(later.start, section.end) else section
+
+    def _touch_unclearly(self, first: Section, second: Section) -> bool:
+        """Whether `second` begins with the timestamp at which `first` ends, but on an earlier line."""
+        if first.end is None or second.start is None or self.model.skew is None:
+            return False
+        events = self._trace.events
+        time = events[first.end].time
+        return time is not None and time == events[second.start].time and lines_overlap(self._trace, first, second)
 
     def _ends_by_timestamps(self, section: Section, event: int) -> bool:
         """Whether the timestamps alone show that a section ends or expires no later than an event."""
@@ -157,7 +196,8 @@ class _Leases:
         ):
             return "overlap possible", f"Some causes of the acquires are unknown. {RECORD_CAUSES}."
         real = self._real_if_exact
-        if real is None or not real.could_both_hold(first, second, model.lease):
+        pair = self._seen_from(second, first), self._seen_from(first, second)
+        if real is None or not real.could_both_hold(*pair, model.lease):
             return "overlap possible", f"{TOO_CLOSE}."
         return "", ""
 
@@ -199,6 +239,8 @@ def _describe_overlap(trace: Trace, model: ClockModel, real: RealTime, first: Se
     most = real.most_between(second.start, end)
     if most is None:
         return f"{held}; nothing bounds how early {other}: both could hold it simultaneously"
+    if most == 0 and not timed_out:
+        return f"{held}; {other} at the same time, but before that release: both held it simultaneously"
     ahead = (
         f"up to {format_duration(most, unit)} before"
         if most > 0

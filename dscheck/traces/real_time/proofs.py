@@ -34,7 +34,8 @@ def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) 
     """
 
     def joins(at: int, other: int) -> bool:
-        return system.why[at] is system.why[other] and system.why[at] in _MERGEABLE
+        meet_at_tick = system.bounds.target[at] > len(system.columns.index)
+        return meet_at_tick or (system.why[at] is system.why[other] and system.why[at] in _MERGEABLE)
 
     turns = range(1, len(chosen)) if cycle else ()
     start = next((turn for turn in turns if not joins(chosen[turn - 1], chosen[turn])), 0)  # a boundary between steps
@@ -45,11 +46,13 @@ def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) 
         source = bounds.source[at]
         target = bounds.target[at]
         most = Fraction(int(bounds.most[at]), system.scale)
+        why = system.why[at]
         if before >= 0 and joins(before, at):
             last = steps.pop()
             source = last.source
             most = last.most + most
-        steps.append(Step(system.why[at], source, target, most))
+            why = last.why if why is BoundKind.TRUNCATION else why
+        steps.append(Step(why, source, target, most))
         before = at
     return steps
 
