@@ -125,6 +125,40 @@ def _lines_contradict_causes(trace: Trace) -> bool:
     return bool((order.greatest_in_past(position) > position)[of_history].any())
 
 
+def why_order_is_refuted(trace: Trace) -> str:
+    """Return why a history is not in an order that the known order allows, or an empty string.
+
+    Sorting cannot repair a declared total order, or one that only the timestamps of other events refute.
+    """
+    if trace.header.order == "total":
+        if not _lines_contradict_causes(trace):
+            return ""
+        return "Sequence numbers, messages or vector clocks contradict the declared total order. Do not declare it."
+    if not marks_of(trace.events, "time").any() or (_is_timed(trace) and not _has_causes(trace)):
+        return ""
+    order = known_order(trace)
+    if isinstance(order, NoOrder) or order.times is None:
+        return ""
+    earliest, latest = (times[order.columns.row] for times in (order.times.earliest, order.times.latest))
+    invoked = np.maximum.accumulate(np.where(kinds_of(trace.events, ("invoke",)), earliest, -FOREVER))
+    if not (latest < invoked)[kinds_of(trace.events, ("ok",))].any():
+        return ""
+    return (
+        "The timestamps of other events contradict the order of the operations. Record `ts` for all, and pass --skew "
+        "with the largest error of a clock."
+    )
+
+
+def in_program_order(trace: Trace) -> Trace:
+    """Give the events of each node the order of their sequence numbers, in the positions that they have."""
+    if packed(trace.events).are_numbered_consecutively():
+        return trace
+    columns = columns_of(trace)
+    order = np.empty_like(columns.index)
+    order[columns.index[np.lexsort((columns.index, columns.node))]] = columns.index
+    return replace(trace, events=columns.events.reordered(order))
+
+
 def _rests_on_lines(trace: Trace) -> bool:
     """Whether only the order of the lines relates the operations of different processes."""
     if trace.files or trace.header.order != "per-node" or _is_timed(trace):

@@ -54,7 +54,9 @@ class KnownOrder:
 
     def before(self, first: int, second: int) -> bool:
         """Return whether `first` is known to precede `second`."""
-        return bool(self.before_all(np.array([first]), np.array([second]))[0])
+        row = self.columns.row
+        by_time = self.times is not None and bool(self.times.latest[row[first]] < self.times.earliest[row[second]])
+        return by_time or self.causal.before(first, second)
 
     def before_all(self, first: Numbers, second: Numbers) -> Marks:
         """Apply `before` elementwise."""

@@ -150,6 +150,18 @@ def matched_messages(events: Sequence[Event]) -> Matching:
     )
 
 
+def incomplete_broadcasts(events: PackedEvents) -> Numbers:
+    """Return the sends to `*` or a synonym whose id some other node with events never receives."""
+    msg, peers, peer = events.messages()
+    to_all = np.array([bool(name) and name in _BROADCAST for name in peers], bool)[peer]
+    sends = np.flatnonzero(kinds_of(events, ("send",)) & to_all & (msg >= 0))
+    names, node = events.nodes()
+    has_it = kinds_of(events, ("send", "recv")) & np.isin(msg, msg[sends])
+    ids = np.unique(msg[has_it].astype(np.int64) * len(names) + node[has_it]) // len(names)
+    incomplete: Numbers = sends[np.bincount(ids)[msg[sends]] < len(names)]
+    return incomplete
+
+
 class _End(NamedTuple):
     """A send or a delivery. `node` and `peer` are numbered as in `Ends`, and `peer_code` tells foreign peers apart."""
 

@@ -5,6 +5,7 @@ certainly knows, and its upper bound is unlimited after a delivery whose send is
 """
 
 from collections.abc import Iterator
+from functools import cached_property
 
 from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import TableTooLarge, columns_of, require_memory
@@ -176,19 +177,34 @@ class Merges:
         if (lacks := mine < least).any():
             is_sent = (least_sent == least)[own[0], lacks.argmax(axis=1)]
             yield from faults(NOT_CLOSED, lacks, least, np.where(is_sent, source, rows - 1))
-        if self._gaps:
-            return
         exceeds = mine > most
         exceeds[own] = False
         exceeds[source == _UNKNOWN_SOURCE] = False
+        if self._gaps:
+            follows = (least_before[own] == most_before[own]) & (mine[own] == least_before[own] + 1)
+            exceeds[~(follows & (source >= 0) & self._stamped[source])] = False
+            # A missing send with the same id may have brought the surplus, if that includes a missing event.
+            at_row, column = np.nonzero(exceeds)
+            exceeds[at_row[~self._are_recorded(column, mine[at_row, column])]] = False
         yield from faults(TOO_MUCH, exceeds, most, source)
-        if not self._is_whole:
+        if not self._is_whole and not self._gaps:
             skips = np.zeros(mine.shape, bool)
             skips[own] = mine[own] > most_before[own] + 1
             yield from faults(GAP, skips, most_before + 1, np.where(most_before[own] > 0, rows - 1, -1))
             sizes = np.broadcast_to(np.diff(self._columns.starts), mine.shape)
             yield from faults(DANGLING, mine > sizes, sizes, np.full(len(rows), -1))
             yield from self._unclosed_references(rows, (mine > least_before) & (mine <= sizes))
+
+    def _are_recorded(self, nodes: Numbers, entries: Numbers) -> Marks:
+        """Return, elementwise, whether a node has a clock with that entry of its own."""
+        events = zip(nodes.tolist(), entries.tolist(), strict=True)
+        return np.array([event in self._own_entries for event in events], bool)
+
+    @cached_property
+    def _own_entries(self) -> set[tuple[int, int]]:
+        rows = np.flatnonzero(self._stamped)
+        nodes = self._columns.node[rows]
+        return set(zip(nodes.tolist(), self._lower[rows, nodes].tolist(), strict=True))
 
     def _unclosed_references(self, rows: Numbers, grew: Marks) -> Iterator[VectorFault]:
         """Find a clock that counts an event without a clock, but lacks a part of that event's past."""

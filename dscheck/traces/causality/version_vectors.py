@@ -47,7 +47,7 @@ def version_fault(
 
     Args:
         send_of: maps the index of a delivery to that of an earlier send.
-        before: happens-before on event indices.
+        before: whether an event precedes a write, by their indices.
         gaps: writes and merges may be missing, so a version may include an unrecorded write.
     """
     marks = [marks_of(columns.events, field) for field in ("version", "dot", "context", "siblings")]

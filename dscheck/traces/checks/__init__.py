@@ -7,7 +7,13 @@ from types import ModuleType
 from dscheck.diagnostics import Complaint
 from dscheck.record import record
 from dscheck.spelling import hint
-from dscheck.traces.causality.history_order import in_known_order, order_is_uncertain, why_unordered
+from dscheck.traces.causality.history_order import (
+    in_known_order,
+    in_program_order,
+    order_is_uncertain,
+    why_order_is_refuted,
+    why_unordered,
+)
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks import (
     causality,
@@ -137,6 +143,9 @@ def _in_real_time(
 
     def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
         finding = decide(trace, options)
+        rests_on_order = finding.outcome is TraceOutcome.ACCEPTED and finding.data.get("level", STRICT) == STRICT
+        if rests_on_order and (reason := why_order_is_refuted(trace)):
+            finding = TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts)
         if finding.outcome is TraceOutcome.ACCEPTED:
             for strict in strictest_orders(trace):
                 repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
@@ -243,12 +252,16 @@ def _search_linearization(trace: Trace, options: VerifyOptions) -> TraceFinding:
 def _sequential(trace: Trace, options: VerifyOptions) -> TraceFinding:
     seconds = options.timeout if options.timeout is not None else _DEFAULT_SEARCH_SECONDS
     return sequential.check(
-        trace,
+        in_program_order(trace),
         object_name=_model(trace, options),
         initial=options.initial,
         conventions=_conventions(trace, options),
         seconds=seconds,
     )
+
+
+def _sessions(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    return sessions.check(in_program_order(trace), initial=options.initial, conventions=_conventions(trace, options))
 
 
 def _could_precede(trace: Trace, options: VerifyOptions) -> TraceFinding:
@@ -305,7 +318,7 @@ CHECKS: tuple[TraceCheck, ...] = (
         sessions.CHECK,
         "Each process sees its own writes, and never an older value than before.",
         ("initial",),
-        lambda trace, options: sessions.check(trace, initial=options.initial, conventions=_conventions(trace, options)),
+        _sessions,
         by_name=True,
     ),
     TraceCheck(

@@ -15,7 +15,14 @@ from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, message_cycle
-from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.known_order import (
+    DECLARE_SKEW,
+    IF_CLOCKS_AGREE,
+    KnownOrder,
+    certain_order,
+    is_declared_total,
+    known_order,
+)
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
@@ -29,6 +36,8 @@ from dscheck.traces.packed_events import PackedEvents, kinds_of, marks_of, nodes
 CHECK = "causality"
 EFFECT_FIRST = "effect before cause"
 TOO_LARGE = "too large"
+_CLOCKS = "clocks"
+_DOUBTS = (UNRECORDED, _CLOCKS)  # the kinds of fault that make the result unknown
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", "version", "dot", "context", "siblings")
@@ -82,12 +91,12 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     data: dict[str, Any] = {}
     try:
         fault = _clock_fault(trace, columns, matching, counts, summary, data)
-        if fault is None or fault.kind == UNRECORDED:
+        if fault is None or fault.kind in _DOUBTS:
             fault = _sequence_fault(trace, columns) or _order_fault(trace, columns, matching, counts, summary) or fault
     except TableTooLarge as error:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind=TOO_LARGE, counts=counts)
-    if fault is not None and fault.kind == UNRECORDED:
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, fault.reason, kind=UNRECORDED, counts=counts)
+    if fault is not None and fault.kind in _DOUBTS:
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, fault.reason, kind=fault.kind, counts=counts)
     if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
         reason = f"{fault.reason}. The trace records sends but no delivery. Record them, or pass --sends-only"
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, fault.kind, counts)
@@ -150,24 +159,23 @@ def _clock_fault(
 def _versions(trace: Trace, columns: Columns, edges: SendOf) -> tuple[Fault | None, int]:
     if not any(marks_of(trace.events, name).any() for name in ("version", "dot", "context", "siblings")):
         return None, 0
-    return version_fault(columns, edges, _before(trace, columns), gaps=trace.header.gaps)
+    certain = certain_order(trace)
+    fault, count = version_fault(columns, edges, _before(trace, certain), gaps=trace.header.gaps)
+    assumed = known_order(trace)
+    if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
+        fault, _ = version_fault(columns, edges, _before(trace, assumed), gaps=trace.header.gaps)
+        fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
+    return fault, count
 
 
-def _before(trace: Trace, columns: Columns) -> Callable[[int, int], bool]:
-    """Return a test of whether one event precedes another. The happens-before relation is computed on first use."""
-    total = is_declared_total(trace)
-    order: list[HappensBefore | NoOrder] = []
-
-    def before(first: int, second: int) -> bool:
-        if total:
-            return first < second
-        if columns.events[first].node == columns.events[second].node:
-            return bool(columns.row[first] < columns.row[second])
-        if not order:
-            order.append(happens_before(trace))
-        return isinstance(order[0], HappensBefore) and order[0].before(first, second)
-
-    return before
+def _before(trace: Trace, order: KnownOrder | NoOrder) -> Callable[[int, int], bool]:
+    """Return a test of whether an event precedes a write. The timestamp of a completion is later than its write."""
+    if is_declared_total(trace):
+        return lambda event, write: event < write
+    if isinstance(order, NoOrder):
+        order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
+    is_completion = kinds_of(trace.events, ("ok", "info"))
+    return lambda event, write: (order.causal if is_completion[write] else order).before(event, write)
 
 
 def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:

@@ -18,7 +18,7 @@ from dscheck.traces.causality.happens_before import (
     message_cycle,
     rebuilt,
 )
-from dscheck.traces.causality.messages import Ends, Matching, SendOf
+from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, counted_with, described, placed, witness
@@ -182,6 +182,9 @@ def _unmatched(
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
         yield Omission(LOST, reason, "The trace has gaps: verify a complete one.")
+    for at in incomplete_broadcasts(packed(events))[:1].tolist() if lossless else ():
+        reason = f"{placed(events[at])}, but not every other node receives it."
+        yield Omission(LOST, reason, "If it was not meant for all, record one send for each receiver.")
 
 
 def _unordered(messages: _Messages) -> Iterator[Omission]:

@@ -5,7 +5,8 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.host.terminal import shell_command
-from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
+from dscheck.traces.causality.history_order import order_is_uncertain, why_order_is_refuted, why_unordered
+from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, assumptions_of, built_in_words
 from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, listed
@@ -137,6 +138,10 @@ def _finding(trace: Trace, table: OperationTable, levels: Levels, level: Isolati
     satisfied = dict(levels.satisfied)
     is_unordered = bool(why_unordered(trace, accepted=bool(satisfied[STRICT])))
     lacks_real_time = is_unordered or (not satisfied[STRICT] and order_is_uncertain(trace))
+    if level != STRICT and satisfied[STRICT]:  # Only the requested level is confirmed in other orders.
+        lacks_real_time = (
+            is_unordered or bool(why_order_is_refuted(trace)) or any(True for _ in strictest_orders(trace))
+        )
     if lacks_real_time and satisfied["serializable"] is not False:
         satisfied[STRICT] = None
     anomaly = levels.anomaly if False in satisfied.values() else None
