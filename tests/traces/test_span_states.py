@@ -37,6 +37,7 @@ def verify(tmp_path):
 JOBS = {"lock.name": "jobs"}
 LEADER = {"role": "leader"}
 APART = [span("a", "job", 1, 2, JOBS), span("b", "job", 3, 4, JOBS)]
+INTERRUPTED = [span("a", "lead", 1, 9, LEADER), span("a", "tick", 2, 3, {"role": "follower"})]
 # Each function gives the spans of a node that holds a lock, or leads, from `t` to `t + 4`.
 STYLES = {
     "section": lambda node, t: [span(node, "process job", t, t + 4, JOBS)],
@@ -45,6 +46,12 @@ STYLES = {
         span(node, "write", t + 1, t + 2, JOBS, traceId="aa", spanId=f"{t}02", parentSpanId=f"{t}01"),
         span(node, "refresh cache", t + 2, t + 3, JOBS, traceId="aa", spanId=f"{t}03", parentSpanId=f"{t}01"),
     ],
+    "child that outlasts its parent": lambda node, t: [
+        span(node, "process job", t, t + 2, JOBS, traceId="aa", spanId=f"{t}01"),
+        span(node, "write", t + 1, t + 4, JOBS, traceId="aa", spanId=f"{t}02", parentSpanId=f"{t}01"),
+    ],
+    "key for each holder": lambda node, t: [span(node, "job", t, t + 4, JOBS | {"lock.key": f"/jobs/{node}"})],
+    "numeric flag": lambda node, t: [span(node, "tick", t, t + 4, {"is_leader": 1 if node == "a" else True})],
     "calls": lambda node, t: [
         span(node, "lock.acquire", 1, t, JOBS),
         span(node, "write", t + 1, t + 2, JOBS),
@@ -115,6 +122,9 @@ def test_a_mapping_names_the_attribute_in_files_of_one_run(verify):
     [
         ([span("a", "lock", 1, 2, JOBS), span("b", "lock", 3, 4, JOBS)], "only acquire it"),
         ([span("a", "job", 1, 5, {"lock.id": "1"}), span("b", "job", 3, 7, {"lock.id": "2"})], "an acquisition"),
+        ([*APART, span("a", "job", 5, 6, {}, droppedEventsCount=4)], "dropped events"),
+        ([*APART, span("a", "job", 3, 4, JOBS | {"db.lock": "rows"})], "several locks"),
+        ([*INTERRUPTED, span("b", "lead", 5, 7, LEADER)], "both a leader's role and another"),
         ([*APART, span("a", "refresh token", 3, 4, JOBS)], "whether it holds"),
         ([*APART, span("a", "job", 2, 5, {}, [(3, "got lock", JOBS)])], "whether it holds"),
         (
@@ -148,3 +158,24 @@ def test_jaeger_tags_give_locks_too(tmp_path):
     path = tmp_path / "jaeger.json"
     path.write_text(json.dumps({"data": [{"traceID": "a1", "spans": spans, "processes": processes}]}))
     assert "worker/0b acquires jobs" in dscheck.verify(path, checks="mutual-exclusion").traces[0].findings[0].reason
+
+
+def test_an_interrupted_leader_span_is_accepted_if_no_reading_has_two_leaders(verify):
+    assert verify([*INTERRUPTED, span("b", "lead", 10, 12, LEADER)]).ok
+    steps_down = span("a", "become follower", 3, 4, {"role": "follower"})
+    assert verify([*INTERRUPTED, steps_down, span("b", "lead", 5, 7, LEADER)]).ok
+
+
+def test_the_doubts_about_several_files_are_those_of_all_their_spans(verify):
+    assert verify(INTERRUPTED, [span("b", "lead", 5, 7, LEADER)], merge=True).outcome == "unknown"
+    files = [[span(node, "job", start, start + 1, {"lock.id": "jobs"})] for node, start in (("a", 1), ("b", 3))]
+    assert verify(*files, merge=True).ok
+
+
+def test_containers_of_one_host_are_different_nodes(verify):
+    def replica(host, container, role):
+        about = {"service.name": "worker", "host.name": host, "container.id": container}
+        return span("", "tick", 1, 2, {"role": role, "term": 2}) | {"resource": {"attributes": attributes(about)}}
+
+    spans = [replica("h1", "c1", "leader"), replica("h1", "c2", "leader"), replica("h2", "c3", "follower")]
+    assert verify(spans).outcome == "rejected"

@@ -75,6 +75,7 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
         made = trace_of_spans(spans, name, NO_OPTIONS, formats[0], chosen, unit)
         header = replace(header, nodes=made.header.nodes)
+        unread["unparsed"] = made.unparsed  # another file may settle a doubt about a span, or raise one
         return replace(
             made, header=header, notes=(why, *made.notes), files=files, spans=tuple(spans) if rotated else (), **unread
         )

@@ -8,18 +8,17 @@ interval, and its name decides which moment counts: a lock is held only after `a
 import re
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any, NamedTuple
+from math import inf
+from typing import Any, NamedTuple
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.event import GROUP_SYNONYMS, RESIGNED
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.leader_claims import leader_claim, mentions_leader
 from dscheck.traces.formats.log_fields import is_role, is_term
-
-if TYPE_CHECKING:
-    from dscheck.traces.formats.spans import Span
+from dscheck.traces.formats.span_record import Span
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 
@@ -28,7 +27,8 @@ _ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `
 # Where several attributes give one field, the first expression wins.
 _ATTRIBUTES = (
     *((field, re.compile(field)) for field in sorted(STATE_FIELDS)),
-    ("lock", re.compile(rf"{_LOCK}(?:[._](?:name|key|resource|path))?")),
+    ("lock", re.compile(rf"{_LOCK}(?:[._](?:name|resource))?")),
+    ("lock", re.compile(rf"{_LOCK}[._](?:key|path)")),  # these may differ for each holder, as in etcd and ZooKeeper
     ("lock", re.compile(rf"{_LOCK}[._]id")),
     ("hold", re.compile(rf"{_LOCK}[._](?:hold|held|acquired)")),
     ("role", re.compile(rf"{_ELECTION}role|raft[._]state|{_ELECTION}(?:is_)?leader")),
@@ -36,6 +36,7 @@ _ATTRIBUTES = (
     ("group", re.compile(rf"{_ELECTION}group")),
     *((name, re.compile(_ELECTION + name.replace("_", "[._]"))) for name in GROUP_SYNONYMS),
 )
+_LOCK_SUFFIX = re.compile(r"[._](?:name|resource|key|path|id)\Z")
 _WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 _ACQUIRES = frozenset({"acquire", "acquired", "obtain", "obtained", "trylock", "try", "locked", "granted"})
 _RELEASES = frozenset({"release", "released", "unlock", "unlocked"})
@@ -54,7 +55,7 @@ Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or 
 class _Record(NamedTuple):
     """A span or span event that mentions a lock or a role. `first` and `last` are equal for a span event."""
 
-    span: "Span"
+    span: Span
     first: Moment
     last: Moment
     words: frozenset[str]
@@ -69,7 +70,7 @@ class SpanStates:
         doubts: sentences about spans that have more than one reading.
     """
 
-    def __init__(self, spans: Sequence["Span"]) -> None:
+    def __init__(self, spans: Sequence[Span]) -> None:
         self.fields: dict[Moment, dict[str, Any]] = {}
         self.doubts: list[str] = []
         self._sources: dict[str, str] = {}
@@ -78,6 +79,8 @@ class SpanStates:
         self._read_locks([record for record in records if "lock" in record.fields], spans)
         if any("role" in record.fields for record in records):
             self._read_roles(records)
+        if self.fields and (doubt := next(filter(None, map(_unread_part, spans)), None)):
+            self.doubts.append(doubt)
 
     def notes(self) -> tuple[str, ...]:
         """Return the attributes that were read, and how."""
@@ -85,7 +88,7 @@ class SpanStates:
         read = ", ".join(f"`{key}` as `{field}`" for key, field in self._sources.items() if field in used)
         return (*([f"Read the attributes {read}."] if read else []), *self._assumptions)
 
-    def _records(self, position: int, span: "Span") -> Iterator[_Record]:
+    def _records(self, position: int, span: Span) -> Iterator[_Record]:
         own = self._fields(span.name, span.attributes)
         shared = {name: value for name, value in own.items() if name in ("lock", "group", *GROUP_SYNONYMS)}
         if own:
@@ -110,7 +113,7 @@ class SpanStates:
     def _set(self, moment: Moment, **fields: Any) -> None:
         self.fields.setdefault(moment, {}).update(fields)
 
-    def _read_locks(self, records: Sequence[_Record], spans: Sequence["Span"]) -> None:
+    def _read_locks(self, records: Sequence[_Record], spans: Sequence[Span]) -> None:
         released = {record.fields["lock"] for record in records if _releases(record)}
         # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
         spanned = {_use(record) for record in records if record.first != record.last and record.words & _HOLDS}
@@ -146,8 +149,8 @@ class SpanStates:
                 "the attribute in a mapping file: `lock = NAME`."
             )
 
-    def _read_sections(self, records: Sequence[_Record], unclear: Sequence[_Record], spans: Sequence["Span"]) -> None:
-        """Make each span a critical section, unless it is nested in another one of its node and lock.
+    def _read_sections(self, records: Sequence[_Record], unclear: Sequence[_Record], spans: Sequence[Span]) -> None:
+        """Make each span a critical section, which includes the nested spans of its node and lock.
 
         Args:
             unclear: records that may or may not hold their lock, which is harmless only within a section.
@@ -163,15 +166,13 @@ class SpanStates:
                 )
                 break
         ambiguous = None
-        for record in records:
-            lock = record.fields["lock"]
-            if any((key, record.span.node, lock) in sections for key in _ancestors(record.span.key, parents)):
-                continue
-            self._set(record.first, hold=True)
-            self._set(record.last, lock=lock, hold=False)
-            self._assumptions["A span with a lock holds it from its start to its end."] = None
-            if "lock" in record.words and record.words.isdisjoint(_HOLDS) and "hold" not in record.fields:
-                ambiguous = ambiguous or record.span
+        for family in _families(records, parents):
+            for first, last in _overlapping(family):
+                self._set(first.first, hold=True)
+                self._set(last.last, lock=last.fields["lock"], hold=False)
+                self._assumptions["A span with a lock holds it from its start to its end."] = None
+                if "lock" in first.words and first.words.isdisjoint(_HOLDS) and "hold" not in first.fields:
+                    ambiguous = ambiguous or first.span
         if ambiguous is not None:
             self.doubts.append(
                 f"The span {shortened(ambiguous.name)} ({ambiguous.place}) may hold its lock or only acquire it. "
@@ -182,19 +183,24 @@ class SpanStates:
         roles = [record.fields["role"] for record in records if "role" in record.fields]
         records_other_roles = not all(map(mentions_leader, roles))
         tenures: dict[tuple[str, str], list[_Record]] = {}
+        elections: dict[str, list[tuple[int, _Record]]] = {}  # the roles of each group, and when they are set
         for record in records:
             group = {name: value for name, value in record.fields.items() if name in ("group", *GROUP_SYNONYMS)}
             state = {name: value for name, value in record.fields.items() if name in ("role", "term")}
             is_change = "role" in state and not record.words.isdisjoint(_CHANGES_ROLE)
+            moment = record.last if is_change and record.span.end is not None else record.first
             if state:
-                self._set(record.last if is_change and record.span.end is not None else record.first, **state, **group)
+                self._set(moment, **state, **group)
+            if "role" in state:
+                elections.setdefault(str(group), []).append((_time(record.span, moment), record))
             if "role" in state and not (is_change or records_other_roles or record.first == record.last):
                 tenures.setdefault((record.span.node, str(group)), []).append(record._replace(fields=group))
         if not any("term" in record.fields for record in records):
             self._doubt_unread_term(records)
+            self.doubts += filter(None, map(_contested_leader_span, elections.values()))
         for of_node in tenures.values():
             self._assumptions["A span with a leader's role leads from its start to its end."] = None
-            for record in _last_of_overlapping(of_node):
+            for _, record in _overlapping(of_node):
                 self._set(record.last, role=RESIGNED, **record.fields)
 
     def _doubt_unread_term(self, records: Sequence[_Record]) -> None:
@@ -222,6 +228,8 @@ def _value(field: str, key: str, value: Any) -> Any:
     truth = {"true": True, "false": False}.get(str(value).lower())
     if not isinstance(value, str | int):
         return None
+    if value in (0, 1) and (field == "hold" or key.endswith("is_leader")):
+        truth = bool(value)
     if field == "hold":
         return truth
     if key.endswith("leader"):
@@ -247,7 +255,7 @@ def _use(record: _Record) -> tuple[str, str]:
     return record.span.node, record.fields["lock"]
 
 
-def _time(span: "Span", moment: Moment) -> int:
+def _time(span: Span, moment: Moment) -> int:
     """Return the time of a moment of a span, or else that of its start."""
     _, part = moment
     time = span.events[part][0] if isinstance(part, int) else span.end if part == "end" else None
@@ -290,10 +298,10 @@ def _acquires(record: _Record, *, is_released: bool) -> bool:
     return is_released and record.words.isdisjoint(_HOLDS) and ("hold" in record.fields or "lock" in record.words)
 
 
-def _failed(span: "Span") -> bool:
+def _failed(span: Span) -> bool:
     """Whether a span has the error status of OTLP, or the tag that Jaeger uses for it."""
     code = span.status.get("code") if isinstance(span.status, dict) else None
-    return code in _ERROR_CODES or span.attributes.get("error") is True
+    return code in _ERROR_CODES or span.attributes.get("error") in (True, "true")
 
 
 def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
@@ -303,14 +311,83 @@ def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
         yield key
 
 
-def _last_of_overlapping(records: Sequence[_Record]) -> Iterator[_Record]:
-    """Yield the span that ends last in each set of overlapping spans. One without an end covers all later ones."""
-    latest, *others = sorted(records, key=lambda record: record.span.start)
+def _families(records: Sequence[_Record], parents: Mapping[str, str]) -> Iterable[list[_Record]]:
+    """Group the spans by their outermost ancestor of the same node and lock, which comes first in its group."""
+    by_key = {(record.span.key, *_use(record)): record for record in records}
+    families: dict[Moment, list[_Record]] = {}
+    for record in records:
+        root = record
+        for key in _ancestors(record.span.key, parents):
+            root = by_key.get((key, *_use(record)), root)
+        family = families.setdefault(root.first, [root])
+        if root is not record:
+            family.append(record)
+    return families.values()
+
+
+def _overlapping(records: Sequence[_Record]) -> Iterator[tuple[_Record, _Record]]:
+    """Yield the spans that start and end each set of overlapping spans. One without an end covers all later ones."""
+    first, *others = sorted(records, key=lambda record: record.span.start)
+    last = first
     for record in others:
-        if latest.span.end is None:
-            return
-        if record.span.start > latest.span.end:
-            yield latest
-        if record.span.end is None or record.span.end >= latest.span.end:
-            latest = record
-    yield latest
+        if last.span.end is None:
+            break
+        if record.span.start > last.span.end:
+            yield first, last
+            first = last = record
+        elif _end(record.span) > _end(last.span) or record.span.start == last.span.end:
+            last = record
+    yield first, last
+
+
+def _contested_leader_span(roles: Sequence[tuple[int, _Record]]) -> str:
+    """Describe a leader's span that outlasts another role of its node, if a second node leads before it ends.
+
+    The span may be a request that outlived the leadership, or the leadership itself. A span event or a name such as
+    `become follower` records the change of role, and settles this.
+
+    Args:
+        roles: the records with a role in one group, and the times at which they set it.
+    """
+    longest: dict[str, Span] = {}  # the leader's span of each node that ends last
+    interrupted: dict[str, Span] = {}
+    for time, record in sorted(roles, key=lambda pair: pair[0]):
+        node = record.span.node
+        is_period = record.first != record.last and record.words.isdisjoint(_CHANGES_ROLE)
+        if mentions_leader(record.fields["role"]):
+            interrupted = {other: span for other, span in interrupted.items() if time < _end(span)}
+            if span := next((span for other, span in interrupted.items() if other != node), None):
+                return (
+                    f"{node} leads ({record.span.place}) during the span {shortened(span.name)} ({span.place}), in "
+                    f"which {span.node} has both a leader's role and another one. End that span with the leadership, "
+                    "or record the change in a span event."
+                )
+            if is_period:
+                longest[node] = max(longest.get(node, record.span), record.span, key=_end)
+        elif not is_period:
+            longest.pop(node, None)
+            interrupted.pop(node, None)
+        elif node in longest:
+            interrupted[node] = longest[node]
+    return ""
+
+
+def _end(span: Span) -> float:
+    return inf if span.end is None else span.end
+
+
+def _unread_part(span: Span) -> str:
+    """Describe a part of a span that may hold a lock or a role, but is not read."""
+    subject = f"The span {shortened(span.name)} ({span.place})"
+    if span.is_truncated:
+        return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
+    for attributes in (span.attributes, *(own for _, _, own in span.events)):
+        keys = [key for _, field, key in sorted(filter(None, map(_meaning, attributes))) if field == "lock"]
+        names = {_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}
+        locks = [name for name in names.values() if name is not None and str(name).lower() not in ("true", "false")]
+        # A plain `lock` takes precedence, since it is what a mapping file sets.
+        if not isinstance(attributes.get("lock"), str) and (
+            len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)
+        ):
+            return f"{subject} names several locks. Record one span per lock, or pass a mapping with `lock = NAME`."
+    return ""

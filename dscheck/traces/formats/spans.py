@@ -13,15 +13,15 @@ import re
 from base64 import b64decode
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import field, replace
+from dataclasses import replace
 from typing import Any, Literal
 
-from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event import EventKind, Place, Trace
 from dscheck.traces.formats.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_states import STATE_FIELDS, Moment, SpanStates
 from dscheck.traces.packed_events import EventList
 
@@ -30,36 +30,8 @@ _ID = re.compile(r"[0-9a-fA-F]+")
 _IN_BASE64 = re.compile(r"[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==")  # 8 or 16 bytes
 _SPAN_ID = re.compile(r'"(?:spanId|span_id|spanID)"\s*:')
 _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
-_HOST_ATTRIBUTES = ("k8s.pod.name", "host.name", "hostname", "process.pid")
-
-
-@record
-class Span:
-    """A span from OTLP or Jaeger.
-
-    Attributes:
-        key: an id that is unique across traces.
-        causes: the keys of its parent and its links, which may have sent it a message.
-        end: None if the span is not known to have ended.
-        events: the timestamp (if known), name and attributes of each span event.
-        host: the pod, host or process of a service without an instance id.
-    """
-
-    key: str
-    trace_id: str
-    span_id: str
-    parent: str
-    causes: tuple[str, ...]
-    name: str
-    kind: str
-    node: str
-    start: int
-    end: int | None
-    place: Place
-    attributes: Mapping[str, Any] = field(default_factory=dict)
-    status: Any = None
-    events: tuple[tuple[int | None, str, Mapping[str, Any]], ...] = ()
-    host: str = ""
+_HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname", "ip", "container.id", "process.pid")
+_DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 
 
 def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
@@ -144,6 +116,11 @@ def _span(span: Mapping[str, Any], node: str, host: str, place: Place) -> Span:
         status=span.get("status") or None,
         events=happened,
         host=host,
+        is_truncated=any(
+            part.get(name) not in (None, 0, "0")
+            for part in (span, *objects_in(span, place, "events"))
+            for name in _DROPPED
+        ),
     )
 
 

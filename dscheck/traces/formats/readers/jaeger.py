@@ -14,13 +14,15 @@ from dscheck.traces.event import Place, Trace
 from dscheck.traces.formats.json_text import JsonCursor
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.spans import Span, host_of, identifier, kind_of_span, objects_in, span_lines, trace_of_spans
+from dscheck.traces.formats.span_record import Span
+from dscheck.traces.formats.spans import host_of, identifier, kind_of_span, objects_in, span_lines, trace_of_spans
 
 NAME = "jaeger"
 _FIRST = re.compile(  # members with a number or null may precede `data`
     r'\s*\{\s*(?:"\w+"\s*:\s*\w+\s*,\s*)*"data"\s*:\s*\[\s*\{(?=(?s:.*)"(?:spans|traceID|spanID)"\s*:)'
 )
 _KIND = "span.kind"
+_DROPPED = ("otel.dropped_events_count", "otel.dropped_attributes_count")
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -89,6 +91,7 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         attributes={name: value for name, value in tags.items() if name != _KIND},
         events=tuple(_logged(entry, place) for entry in objects_in(span, place, "logs")),
         host=host_of(about),
+        is_truncated=any(tags.get(name) not in (None, 0, "0") for name in _DROPPED),
     )
 
 

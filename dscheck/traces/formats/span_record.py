@@ -1,0 +1,39 @@
+"""The form in which the readers of OTLP and Jaeger return a span."""
+
+from collections.abc import Mapping
+from dataclasses import field
+from typing import Any
+
+from dscheck.record import record
+from dscheck.traces.event import Place
+
+
+@record
+class Span:
+    """A span from OTLP or Jaeger.
+
+    Attributes:
+        key: an id that is unique across traces.
+        causes: the keys of its parent and its links, which may have sent it a message.
+        end: None if the span is not known to have ended.
+        events: the timestamp (if known), name and attributes of each span event.
+        host: the pod, host or process of a service without an instance id.
+        is_truncated: the SDK dropped some of its events or attributes at a limit.
+    """
+
+    key: str
+    trace_id: str
+    span_id: str
+    parent: str
+    causes: tuple[str, ...]
+    name: str
+    kind: str
+    node: str
+    start: int
+    end: int | None
+    place: Place
+    attributes: Mapping[str, Any] = field(default_factory=dict)
+    status: Any = None
+    events: tuple[tuple[int | None, str, Mapping[str, Any]], ...] = ()
+    host: str = ""
+    is_truncated: bool = False
