@@ -124,9 +124,16 @@ def test_custom_journal_fields_are_read():
         (lines([ENTRIES[0] | {"ROLE": ["follower", "leader"]}]), "several values of 'ROLE'"),
         (lines(ENTRIES[:1]) + '{"__CURSOR":"s\n' + lines(ENTRIES[1:]), "damaged"),
         (json.dumps({"events": EVENTS, "nextToken": "x"}), "nextToken"),
+        (lines([{"events": EVENTS[1:], "nextToken": "x"}, {"events": EVENTS[:1]}]), "nextToken"),
+        (lines([{"events": EVENTS[:1], "nextToken": "x"}, EVENTS[1]]), "nextToken"),
+        (
+            json.dumps({"events": [EVENTS[0], *[EVENTS[1] | {"message": "x" * 9999}] * 99], "nextForwardToken": "f"}),
+            "full",
+        ),
         (json.dumps({"results": RESULTS, "status": "Running"}), "Running"),
         (json.dumps({"results": RESULTS, "statistics": {"recordsMatched": 9.0}}), "only 3 of the 9"),
     ],
+    ids=lambda value: value[:24],
 )
 def test_an_incomplete_export_cannot_be_accepted(text, words):
     assert words in one(text).unparsed[0]
@@ -159,3 +166,21 @@ def test_a_malformed_export_is_an_error_with_a_line(text, words):
 def test_a_mapping_describes_the_export_if_it_uses_its_fields(text, mapping, format_name):
     trace = one(text, mapping=mapping)
     assert (trace.format, trace.events[0].node, trace.events[0].role) == (format_name, "a", "leader")
+
+
+def of_processes(*processes):
+    return lines(ENTRIES[0] | {"_PID": pid, "_SYSTEMD_INVOCATION_ID": run} for pid, run in processes)
+
+
+@pytest.mark.parametrize("processes", [[("7", "r1"), ("8", "r1")], [("7", None), ("8", None), ("7", None)]])
+def test_concurrent_processes_of_one_unit_are_not_taken_for_one_node(processes):
+    text = of_processes(*processes)
+    assert "also writes as the node a" in one(text).unparsed[0]
+    trace = one(text, mapping='node = @container + "/" + @pid')
+    assert (trace.unparsed, single_leader.check(trace).outcome) == ((), "rejected")
+
+
+def test_a_restarted_unit_is_the_same_node():
+    trace = one(of_processes(("7", "r1"), ("8", "r2"), ("7", "r3")))
+    assert (trace.header.nodes, trace.unparsed) == (("a",), ())
+    assert "@" not in " ".join(trace.notes)

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Place
-from dscheck.traces.formats.log_lines import CONTAINER, split_prefix
+from dscheck.traces.formats.log_lines import CONTAINER, PID, split_prefix
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
 
@@ -16,7 +16,7 @@ LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
-_SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[\d++\]: ")
+_SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
 _NO_MESSAGE = "(no message)"  # readers skip blank lines, but the envelope alone may be an event
 
 
@@ -31,7 +31,7 @@ def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log for a named mapping, which expects them as the server wrote them."""
     for number, prefix, text in plain_lines(source, skipped):
         if syslog := _SYSLOG_PREFIX.match(text):
-            yield number, {CONTAINER: f"{syslog[1]}/{syslog[2]}"} | prefix, text[syslog.end() :]
+            yield number, {CONTAINER: f"{syslog[1]}/{syslog[2]}", PID: syslog[3]} | prefix, text[syslog.end() :]
         else:
             yield number, prefix, text
 

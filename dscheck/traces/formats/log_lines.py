@@ -19,6 +19,8 @@ from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
 
 FILE = "@file"
 CONTAINER = "@container"
+PID = "@pid"
+INVOCATION = "@invocation"  # identifies one run of a systemd unit, from its start to its stop
 TIME = "@time"
 LOGGER = "@logger"
 TEXT = "@text"

@@ -33,6 +33,11 @@ _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"
 _SEPARATOR = re.compile(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _EVENT_LISTS = ("events", "logEvents", "results")
+# GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
+# the size, hence the margin.
+_FULL_PAGE_EVENTS = 10_000
+_FULL_PAGE_BYTES = 900_000
+_EVENT_OVERHEAD = 26  # bytes
 
 _Events = Iterator[tuple[int, dict[str, Any]]]
 
@@ -86,13 +91,13 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
 def _json_events(source: Source, skipped: SkippedLines) -> _Events:
     """Yield the events of a sequence of responses, arrays or events."""
     cursor = JsonCursor(source.text(), source.name)
-    response: dict[str, Any] = {}
+    pages = _Pages(skipped)
     while not cursor.at_end():
         line = cursor.line
         if cursor.at("["):
             yield from _listed_events(cursor)
             continue
-        response = {}
+        response: dict[str, Any] = {}
         events: list[tuple[int, dict[str, Any]]] | None = None
         for name in cursor.members():
             if name in _EVENT_LISTS and cursor.at("["):
@@ -104,8 +109,45 @@ def _json_events(source: Source, skipped: SkippedLines) -> _Events:
         elif response.get("messageType") != "CONTROL_MESSAGE":
             yield from ((at, {"logStream": response.get("logStream"), **event}) for at, event in events)
             _check_query(response, len(events), skipped)
-    if response.get("nextToken") or response.get("NextToken"):
-        skipped.doubt(0, "ends with a `nextToken`, so further events were not exported")
+            pages.add(line, response, [event for _, event in events])
+    pages.end()
+
+
+class _Pages:
+    """Finds responses whose next page is missing.
+
+    A response does not repeat the token that it was requested with. Pages advance in time, so one that goes back
+    begins another export.
+    """
+
+    def __init__(self, skipped: SkippedLines) -> None:
+        self._skipped = skipped
+        self._unfinished: tuple[int, str] | None = None  # the line of the last page, and its sign of further events
+        self._latest = 0
+        self._seen: set[str] = set()
+
+    def add(self, line: int, response: dict[str, Any], events: list[dict[str, Any]]) -> None:
+        """Take note of the next response."""
+        new = [event for event in events if str(event.get("eventId")) not in self._seen]
+        times = [time for event in new if type(time := event.get("timestamp")) is int]
+        self._seen.update(str(event["eventId"]) for event in new if "eventId" in event)
+        # GetLogEvents pages in either direction.
+        if "nextForwardToken" not in response and min(times, default=self._latest) < self._latest:
+            self.end()
+        self._latest = max(times, default=self._latest)
+        size = sum(len(str(event.get("message")).encode(errors="replace")) + _EVENT_OVERHEAD for event in events)
+        if response.get("nextToken") or response.get("NextToken"):
+            self._unfinished = line, "has a `nextToken`"
+        elif "nextForwardToken" in response and (len(events) >= _FULL_PAGE_EVENTS or size >= _FULL_PAGE_BYTES):
+            self._unfinished = line, "is a full page of get-log-events"
+        else:
+            self._unfinished = None
+
+    def end(self) -> None:
+        """Report the last response if it announces further events."""
+        if self._unfinished is not None:
+            line, sign = self._unfinished
+            self._skipped.doubt(line, f"{sign}, but the next page does not follow")
 
 
 def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -> None:

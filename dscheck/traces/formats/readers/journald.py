@@ -12,7 +12,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, object_or_none
 from dscheck.traces.formats.log_envelopes import LoggedLine, date_of_unix_time, message_lines
-from dscheck.traces.formats.log_lines import CONTAINER, TIME
+from dscheck.traces.formats.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 
@@ -64,6 +64,8 @@ def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:
     service = unit.removesuffix(".service") if unit.endswith(".service") else entry.get("SYSLOG_IDENTIFIER")
     writer = "/".join(filter(None, (entry.get("_HOSTNAME"), entry.get("CONTAINER_NAME") or service)))
     origin: dict[str, Any] = {CONTAINER: writer} if writer else {}
+    if "_PID" in entry and "CONTAINER_NAME" not in entry:  # the lines of a container come from its runtime
+        origin |= {PID: entry["_PID"], INVOCATION: entry.get("_SYSTEMD_INVOCATION_ID")}
     if time := entry.get("_SOURCE_REALTIME_TIMESTAMP") or entry.get("__REALTIME_TIMESTAMP"):
         origin[TIME] = date_of_unix_time(time, "microseconds", Place(file, line))
     return origin

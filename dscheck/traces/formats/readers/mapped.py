@@ -23,7 +23,7 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.leader_claims import LeaderClaims, leader_claim
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
 from dscheck.traces.formats.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
-from dscheck.traces.formats.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.log_lines import CONTAINER, FILE, INVOCATION, LOGGER, PID, TEXT, TextRecord
 from dscheck.traces.formats.node_detection import HOST_KEYS, node_key
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
@@ -115,6 +115,7 @@ class MappedReader:
         self._node_key = "node"
         self._claims = LeaderClaims()
         self._pending_claims: list[tuple[_Entry, str]] = []  # These wait until the key of the node is known.
+        self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
         self._message_counts: Counter[tuple[str, str]] = Counter()
 
     def trace(self, records: Records, format_name: str, why: str) -> Trace:
@@ -244,6 +245,8 @@ class MappedReader:
             self._assign_claims()
             if entry.native.get("node") is not None:
                 self._claims.add_event(entry.native)
+                if PID in entry.logged and ("role" in entry.native or "hold" in entry.native):
+                    self._check_process(entry)
                 yield entry
                 continue
             self._first_without_node = self._first_without_node or entry.place
@@ -251,6 +254,22 @@ class MappedReader:
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
+
+    def _check_process(self, entry: _Entry) -> None:
+        """Report a node whose roles or locks come from processes that may run together: it cannot conflict with itself.
+
+        Another process is a restart, unless it has appeared before or belongs to the same run of a systemd unit.
+        """
+        process = pid, invocation = entry.logged[PID], entry.logged.get(INVOCATION)
+        processes = self._processes.setdefault(str(entry.native["node"]), {process: None})
+        last_pid, last_invocation = next(reversed(processes))
+        if pid != last_pid and (process in processes or (invocation and invocation == last_invocation)):
+            problem = (
+                f"is from process {pid}, but process {last_pid} also writes as the node {entry.native['node']}; if "
+                f'they are different nodes, map `node = {CONTAINER} + "/" + {PID}`'
+            )
+            self.skipped.doubt(entry.place.line, problem)
+        processes[process] = None
 
     def _assign_claims(self) -> None:
         for (place, logged, native), words in self._pending_claims:
