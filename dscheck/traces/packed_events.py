@@ -17,7 +17,7 @@ from typing import Any, NamedTuple, overload
 
 from dscheck.record import record
 from dscheck.traces.arrays import Marks, Numbers, np
-from dscheck.traces.event import GROUP_SYNONYMS, Event, Place, draft, finished
+from dscheck.traces.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Place, draft, finished
 from dscheck.traces.recorded_values import SCALAR_TYPES, exact_number
 
 MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
@@ -29,6 +29,7 @@ CHECKED_OTHER_FIELDS = (
     *RESULT_FIELDS,
     *GROUP_SYNONYMS,
     *REVISION_FIELDS,
+    REPORTED_LEADER,
     "observes",
 )  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {"variables": tuple(CHECKED_VARIABLES), "other": CHECKED_OTHER_FIELDS}

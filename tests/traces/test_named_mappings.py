@@ -225,3 +225,24 @@ def test_a_misspelled_name_gets_a_suggestion():
 def test_the_command_line_takes_a_name_for_a_file(name, exit_code, words):
     result = CliRunner().invoke(verify_command, [str(FAILOVERS / "etcd"), "--mapping", name])
     assert (result.exit_code, words in result.output) == (exit_code, True), result.output
+
+
+@pytest.mark.parametrize("report", ["elected leader", "changed leader from abc123 to"])
+@pytest.mark.parametrize(("term", "outcome"), [(4, "rejected"), (5, "accepted")])
+def test_an_etcd_leader_that_only_a_follower_reports_is_checked(report, term, outcome, tmp_path):
+    logs = logs_in(FAILOVERS / "etcd")
+    logs["n4"] = [
+        f"raft2026/12/25 22:34:30 INFO: 1234567890abcdef became follower at term {term}",
+        f"raft2026/12/25 22:34:30 INFO: raft.node: 1234567890abcdef {report} fedcba0987654321 at term {term}",
+    ]
+    result = verify(as_files(logs), tmp_path)
+    assert result.outcome == outcome
+    assert result.ok or "fedcba0987654321 (according to 1234567890abcdef" in result.traces[0].answered[0].reason
+
+
+def test_a_patroni_leader_whose_log_is_missing_is_unknown(tmp_path):
+    logs = logs_in(FAILOVERS / "patroni")
+    del logs["n3"]
+    report = verify(as_files(logs), tmp_path)
+    assert report.outcome == "unknown"
+    assert "Include the log of n3" in " ".join(str(report).split())

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.event import GROUP_SYNONYMS, Event, Trace
+from dscheck.traces.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Trace
 from dscheck.traces.formats.field_mapping import as_text
 from dscheck.traces.packed_events import marks_of
 
@@ -17,6 +17,7 @@ class Status(NamedTuple):
     Attributes:
         at: the index of the event.
         synonym: the field that the group was taken from; empty for `group` itself.
+        reported: the node that the event names as the leader.
     """
 
     at: int
@@ -25,6 +26,7 @@ class Status(NamedTuple):
     term: int | None
     group: str | None
     synonym: str
+    reported: str | None
 
 
 @record
@@ -62,6 +64,7 @@ class Election:
 
     Attributes:
         nodes: the nodes that record a role or a term.
+        reports: the first event that names each leader of each term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
         compared_terms: the number of terms that have an earlier term of their node to be compared with.
     """
@@ -69,6 +72,7 @@ class Election:
     group: str | None
     nodes: set[str] = field(default_factory=set)
     leaderships: list[Leadership] = field(default_factory=list)
+    reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
     falls: list[tuple[Status, Status]] = field(default_factory=list)
     compared_terms: int = 0
 
@@ -80,7 +84,12 @@ def statuses_in(trace: Trace) -> list[Status]:
         return []
     order = columns_of(trace).index
     events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
-    return [Status(at, event.node, event.role, event.term, *_group_of(event)) for at, event in events]
+    return [Status(at, event.node, event.role, event.term, *_group_of(event), _reported(event)) for at, event in events]
+
+
+def _reported(event: Event) -> str | None:
+    leader = event.other.get(REPORTED_LEADER)
+    return None if leader in (None, "") else as_text(leader)
 
 
 def _group_of(event: Event) -> tuple[str | None, str]:
@@ -131,6 +140,8 @@ class _Node:
         leads = status.role in self._roles.leading
         resigns = status.role in self._roles.resigning
         election.nodes.add(self.name)
+        if status.reported is not None:
+            election.reports.setdefault((status.reported, status.term), status)
         if status.term is not None:
             self._record_term(status, status.term, election)
         # A node may keep one counter for all its groups, as Redis Sentinel does.

@@ -178,11 +178,18 @@ class _Checker:
         return Exclusion(TraceOutcome.REJECTED, TERM_FALLS, reason, core, after.at)
 
     def _two_leaders(self, election: Election) -> Exclusion | None:
+        # A node's own word is the better witness, so a report counts only for a leadership that is not recorded.
+        recorded = {(each.node, each.term) for each in election.leaderships if each.records_term}
+        leaderships = election.leaderships + [
+            Leadership(node, term, True, status.at, status.at)
+            for (node, term), status in election.reports.items()
+            if (node, term) not in recorded
+        ]
         if not self._trace.header.gaps:
-            return self._shared_term(election.leaderships)
-        if certain := self._shared_term([each for each in election.leaderships if each.records_term]):
+            return self._shared_term(leaderships)
+        if certain := self._shared_term([each for each in leaderships if each.records_term]):
             return certain
-        if possible := self._shared_term(election.leaderships):
+        if possible := self._shared_term(leaderships):
             reason = (
                 f"{possible.reason}, unless a change of term is missing: the trace has gaps. Log `term` with `role`"
             )
@@ -194,12 +201,24 @@ class _Checker:
         for second in sorted(leaderships, key=lambda leadership: leadership.start):
             first = first_of_term.setdefault(second.term, second)
             if second.term is not None and first.node != second.node:
-                one = self._trace.events[first.start]
-                two = self._trace.events[second.start]
-                reason = f"term {second.term} has two leaders: {one.node} ({one.place}) and {two.node} ({two.place})"
-                core = (witness(two, f"leads term {second.term}"), witness(one, f"leads term {second.term}"))
+                one, one_does = self._source(first)
+                two, two_does = self._source(second)
+                reason = f"term {second.term} has two leaders: {one} and {two}"
+                events = self._trace.events
+                core = (witness(events[second.start], two_does), witness(events[first.start], one_does))
                 return Exclusion(TraceOutcome.REJECTED, TWO_LEADERS, reason, core, second.start)
         return None
+
+    def _source(self, leadership: Leadership) -> tuple[str, str]:
+        """Return a leader with the location that makes it known, and a label for the event there."""
+        event = self._trace.events[leadership.start]
+        leads = f"leads term {leadership.term}"
+        if event.node == leadership.node:
+            return f"{event.node} ({event.place})", leads
+        return (
+            f"{leadership.node} (according to {event.node}, {event.place})",
+            f"reports that {leadership.node} {leads}",
+        )
 
     def _overlap(self, election: Election) -> Exclusion | None:
         """Check the leaderships without a term like the sections of a lock."""
@@ -268,7 +287,7 @@ class _Checker:
 
     def omissions(self) -> Iterator[Omission]:
         """Yield the reasons why the absence of a violation does not justify an acceptance."""
-        for find in (self._missing_term, self._unclear_term):
+        for find in (self._missing_term, self._unclear_term, self._unrecorded_leader):
             if omission := next(filter(None, map(find, self._checked)), None):
                 yield omission
         if omission := self._leadership_before_trace():
@@ -294,6 +313,16 @@ class _Checker:
             if leadership.term is None and with_term - {leadership.node}:
                 reason = f"{placed(self._trace.events[leadership.start])} without a term, but other leaders have one."
                 return Omission(_MISSING_FIELD, reason, "Record `term` for every leader, so that they can be compared.")
+        return None
+
+    def _unrecorded_leader(self, election: Election) -> Omission | None:
+        """Find a leader that is only reported, and without a term. A report may be stale, so its time says little."""
+        leaders = {leadership.node for leadership in election.leaderships}
+        for (node, term), status in election.reports.items():
+            if term is None and node not in leaders:
+                place = self._trace.events[status.at].place
+                reason = f"{status.node} follows {node} ({place}), but the trace does not show when {node} led."
+                return Omission("unknown start", reason, f"Include the log of {node}.")
         return None
 
     def _leadership_before_trace(self) -> Omission | None:

@@ -17,7 +17,7 @@ from typing import Any, Literal
 from dscheck.record import mutable, record
 from dscheck.spelling import closest, hint
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import GROUP_SYNONYMS, Place, TraceHeader
+from dscheck.traces.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, TraceHeader
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed
 from dscheck.traces.formats.header_fields import (
     HEADER_NAMES,
@@ -110,6 +110,7 @@ _SETTINGS = {
 _TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
 _TIME_FIELDS = ("ts", "call", "return")
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
+_ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
@@ -215,10 +216,10 @@ class FieldMapping:
         return self.keep is None or self.keep.value(of, "") not in (ABSENT, False, None)
 
     def knows(self, of: Mapping[str, Any]) -> bool:
-        """Return whether the mapping gives a record a role, or skips it with an explicit `false`."""
+        """Return whether the mapping gives a record a role or a reported leader, or skips it with `false`."""
         if not self.keeps(of):
             return self.keep is not None and self.keep.value(of, "") is False
-        return any(rule.name == "role" and rule.value(of, "") is not ABSENT for rule in self.rules)
+        return any(rule.name in _ELECTION_FIELDS and rule.value(of, "") is not ABSENT for rule in self.rules)
 
     def record(
         self, of: Mapping[str, Any], place: Place, *, of_texts: bool, defaults: dict[str, Any]

@@ -12,7 +12,7 @@ from typing import Any
 from dscheck.spelling import closest
 from dscheck.traces.arrays import first_occurrences
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import GROUP_SYNONYMS, NOTHING, Dot, Event, EventKind, Place, draft, finished
+from dscheck.traces.event import GROUP_SYNONYMS, NOTHING, REPORTED_LEADER, Dot, Event, EventKind, Place, draft, finished
 from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.numbering import OPERATION_KINDS, Pairing, numbered
@@ -34,6 +34,7 @@ _QUOTED_COUNT = re.compile(r"\s*\d{1,19}\s*", re.ASCII)
 _INT = {int}
 _AUXILIARY_FIELDS = frozenset(
     {"other", "step", "observes", "torn", "message", "revision", "mod_revision", "version", "token", *GROUP_SYNONYMS}
+    | {REPORTED_LEADER}
 )
 _MAX_UNREAD_FIELDS = 6
 _LIKELY_MEANT = {
