@@ -16,7 +16,7 @@ from dscheck.traces.packed_events import PackedEvents, kinds_of, packed
 
 _ANYONE = -1  # the peer of an event that records none, or that of a broadcast
 _FOREIGN = -2  # a peer that is no node of the trace
-_BROADCAST = frozenset({"*", "all", "broadcast", "everyone", ""})
+BROADCAST_PEERS = frozenset({"*", "all", "broadcast", "everyone", ""})
 
 
 class SendOf(Mapping[int, int]):
@@ -101,7 +101,7 @@ class Ends:
         """Number the nodes and the peers alike."""
         names, node = events.nodes()
         _, peers, peer = events.messages()
-        number = dict.fromkeys([None, *_BROADCAST], _ANYONE) | {name: at for at, name in enumerate(names)}
+        number = dict.fromkeys([None, *BROADCAST_PEERS], _ANYONE) | {name: at for at, name in enumerate(names)}
         return Ends(node, np.array([number.get(name, _FOREIGN) for name in peers], np.int64)[peer])
 
     def fit(self, sends: Numbers | int, deliveries: Numbers | int) -> Marks:
@@ -153,7 +153,7 @@ def matched_messages(events: Sequence[Event]) -> Matching:
 def incomplete_broadcasts(events: PackedEvents) -> Numbers:
     """Return the sends to `*` or a synonym whose id some other node with events never receives."""
     msg, peers, peer = events.messages()
-    to_all = np.array([bool(name) and name in _BROADCAST for name in peers], bool)[peer]
+    to_all = np.array([bool(name) and name in BROADCAST_PEERS for name in peers], bool)[peer]
     sends = np.flatnonzero(kinds_of(events, ("send",)) & to_all & (msg >= 0))
     names, node = events.nodes()
     has_it = kinds_of(events, ("send", "recv")) & np.isin(msg, msg[sends])
