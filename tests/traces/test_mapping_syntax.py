@@ -64,3 +64,12 @@ def test_times_of_a_mapping() -> None:
     error = refused('{"d": "soon", "n": "a"}', mapping="node = n\nts = date(d)")
     assert "'soon' is not a date" in error.message
     assert error.help == "mapping:2"
+
+
+@pytest.mark.parametrize(
+    ("rules", "nodes"),
+    [("keep = id", ("0", "1")), ("keep = x\nkeep = y", ("0", "1")), ("keep = id\n  * -> =", ("1",))],
+)
+def test_keep_skips_only_records_whose_last_value_is_absent_or_false(rules, nodes):
+    text = '{"id":0,"r":"leader","x":true}\n{"id":1,"r":"leader","y":true}\n{"r":"leader","x":true,"y":false}\n'
+    assert one(text, mapping=f"{rules}\nnode = id\nrole = r").header.nodes == nodes

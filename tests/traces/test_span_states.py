@@ -125,6 +125,7 @@ def test_a_mapping_names_the_attribute_in_files_of_one_run(verify):
         ([*APART, span("a", "job", 5, 6, {}, droppedEventsCount=4)], "dropped events"),
         ([*APART, span("a", "job", 3, 4, JOBS | {"db.lock": "rows"})], "several locks"),
         ([*INTERRUPTED, span("b", "lead", 5, 7, LEADER)], "both a leader's role and another"),
+        ([span("a", "publish release", 1, 5, JOBS), span("b", "job", 3, 7, JOBS)], "or release it"),
         ([*APART, span("a", "refresh token", 3, 4, JOBS)], "whether it holds"),
         ([*APART, span("a", "job", 2, 5, {}, [(3, "got lock", JOBS)])], "whether it holds"),
         (

@@ -177,7 +177,7 @@ class FieldMapping:
     """A parsed mapping file. `fields` holds the names that have a rule for all kinds of event."""
 
     rules: tuple[Rule, ...] = ()
-    keep: Rule | None = None
+    keep: tuple[Rule, ...] = ()
     header_rules: tuple[Rule, ...] = ()
     format: Literal["log", "ndjson", "text", "shiviz", "csv"] | None = None
     pattern: str | None = None
@@ -194,7 +194,7 @@ class FieldMapping:
     @property
     def source_keys(self) -> frozenset[str]:
         """The keys of a record at which the paths of the rules begin."""
-        rules = (*self.rules, *((self.keep,) if self.keep else ()))
+        rules = (*self.rules, *self.keep)
         return frozenset(rule.lines[0].path for rule in rules)
 
     def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
@@ -212,13 +212,21 @@ class FieldMapping:
         return "node" not in self.fields or self.fields <= {"node", "ts"}
 
     def keeps(self, of: Mapping[str, Any]) -> bool:
-        """Return whether the `keep` rule accepts a record."""
-        return self.keep is None or self.keep.value(of, "") not in (ABSENT, False, None)
+        """Return whether the `keep` rules accept a record."""
+        return not self.keep or self._keep_value(of) is True
+
+    def _keep_value(self, of: Mapping[str, Any]) -> bool | None:
+        """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
+        for rule in reversed(self.keep):
+            value = rule.value(of, "")
+            if value is not ABSENT and value is not None:
+                return value != 0 if rule.table else value is not False
+        return None
 
     def knows(self, of: Mapping[str, Any]) -> bool:
         """Return whether the mapping gives a record a role or a reported leader, or skips it with `false`."""
         if not self.keeps(of):
-            return self.keep is not None and self.keep.value(of, "") is False
+            return self._keep_value(of) is False
         return any(rule.name in _ELECTION_FIELDS and rule.value(of, "") is not ABSENT for rule in self.rules)
 
     def record(
@@ -269,7 +277,7 @@ class FieldMapping:
         """Return notes on unused rules and fields. `names` are the keys seen in the records."""
         if self.detect is not None:  # no log has every message of a system
             return ()
-        rules = (*self.rules, *self.header_rules, *((self.keep,) if self.keep else ()))
+        rules = (*self.rules, *self.header_rules, *self.keep)
         notes = unused_line_notes(self.file, [rule.lines for rule in rules], names)
         for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
             key = next((key for key in keys if key in names), None)
@@ -337,9 +345,7 @@ def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
     # Evaluate `node` and `kind` first, because `own(…)` and rules such as `send.peer` depend on them.
     ordered = sorted(groups[""], key=lambda rule: {"node": 0, "kind": 1}.get(rule.name, 2))
     settings["fields"] = frozenset(rule.name for rule in ordered if rule.kind is None or rule.name == "node")
-    return FieldMapping(
-        tuple(ordered), groups["keep"][-1] if groups["keep"] else None, tuple(groups["header"]), **settings
-    )
+    return FieldMapping(tuple(ordered), tuple(groups["keep"]), tuple(groups["header"]), **settings)
 
 
 def _dedented(text: str) -> list[str]:

@@ -8,7 +8,7 @@ interval, and its name decides which moment counts: a lock is held only after `a
 import re
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from math import inf
 from typing import Any, NamedTuple
@@ -137,6 +137,7 @@ class SpanStates:
                 unclear.append(record)
         for changes in explicit.values():
             changes.sort()
+        self._doubt_release(records, {use for use, changes in explicit.items() if any(hold for _, hold in changes)})
         own = [record for record in sections if _is_own_section(record, explicit.get(_use(record), ()))]
         if len(own) < len(sections):
             self._assumptions["Where a node records acquires or releases, only these say when it holds a lock."] = None
@@ -148,6 +149,20 @@ class SpanStates:
                 f"No two nodes share a value of `{key}`, so it may identify an acquisition rather than a lock. Name "
                 "the attribute in a mapping file: `lock = NAME`."
             )
+
+    def _doubt_release(self, records: Sequence[_Record], acquired: Container[tuple[str, str]]) -> None:
+        """Report a span such as `publish release`, whose name may describe the work done under the lock."""
+        for record in records:
+            rest = record.words - _RELEASES
+            is_vague = (
+                rest and rest != record.words and rest.isdisjoint(_NAMES_OF_LOCKS) and "hold" not in record.fields
+            )
+            if is_vague and record.first != record.last and _use(record) not in acquired:
+                self.doubts.append(
+                    f"The span {shortened(record.span.name)} ({record.span.place}) may hold its lock or release it. "
+                    "Record the acquires of its node, or use a name such as `hold lock` or `release lock`."
+                )
+                return
 
     def _read_sections(self, records: Sequence[_Record], unclear: Sequence[_Record], spans: Sequence[Span]) -> None:
         """Make each span a critical section, which includes the nested spans of its node and lock.

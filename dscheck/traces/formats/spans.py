@@ -235,7 +235,7 @@ def trace_of_spans(
 
 def maps_attributes(mapping: FieldMapping) -> bool:
     """Return whether a mapping only names the attributes that hold locks and roles."""
-    return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and mapping.keep is None
+    return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and not mapping.keep
 
 
 def _with_mapped_attributes(span: Span, mapping: FieldMapping) -> Span:
