@@ -130,7 +130,10 @@ class Cluster:
         """Return the current node's monotonic time."""
         self._count_clock_read()
         self.reads_global_clock |= self.current is None or self._is_in_condition
-        return self.network.now if self.current is None else self.current.loop.time()
+        if self.current is None:
+            return self.network.now
+        self.current.host.has_read_monotonic = True
+        return self.network.monotonic(self.current.host)
 
     def wall_clock(self) -> float:
         """Return the current node's time since the epoch."""

@@ -17,7 +17,7 @@ from contextlib import suppress
 from contextvars import Context
 from typing import Any
 
-from dscheck.asyncio_simulation.isolation import Escape, escape
+from dscheck.asyncio_simulation.isolation import Escape, escape, is_user_code
 from dscheck.asyncio_simulation.jobs import Jobs, is_job_thread
 from dscheck.asyncio_simulation.sockets import SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
@@ -219,7 +219,9 @@ class SteppedLoop(BaseSelectorEventLoop):
         return task
 
     def time(self) -> float:
-        return self.table.network.monotonic(self.table.host)
+        host = self.table.host
+        host.has_read_monotonic = host.has_read_monotonic or is_user_code(sys._getframe(1))
+        return self.table.network.monotonic(host)
 
     def call_later(  # type: ignore[override]
         self, delay: float, callback: Any, *args: Any, context: Context | None = None

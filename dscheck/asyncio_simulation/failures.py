@@ -23,6 +23,10 @@ _FORMAT = "dscheck-schedule/1"
 _DIRECTORY = Path(".dscheck") / "failures"
 _MAX_DRAWN_EVENTS = 30
 _MAX_LISTED_DEVIATIONS = 30
+_ORIGINS_DIFFER = (
+    "this run fails only because each host has its own origin for time.monotonic() and loop.time(); "
+    "compare the times of different nodes with time.time()"
+)
 
 
 def requested_replay() -> tuple[Schedule, str] | None:
@@ -52,6 +56,8 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     if run.error is not None and not isinstance(run.error, ConditionFailed):
         headline = f"{headline}: {run.error}".removesuffix(": ")
     parts = [f"{headline}\n{origin}", describe_schedule(run.schedule)]
+    if run.mixes_origins and runner.run_with_shared_origin(run).passed:
+        parts.append(_ORIGINS_DIFFER)
     try:
         parts += _save(runner, run)
     except OSError as error:

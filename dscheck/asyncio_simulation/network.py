@@ -24,6 +24,7 @@ class Host:
         offset: the error of its wall clock, in seconds.
         origin: its monotonic time at the start of the run.
         reached: the latest deadline that has expired. Its monotonic clock is never behind it, despite rounding.
+        has_read_monotonic: whether its code has read its monotonic clock. The event loop's own reads do not count.
         cut_until: the time at which its partition heals.
         ports: its bound sockets, by socket type and port.
     """
@@ -34,6 +35,7 @@ class Host:
     offset: float
     origin: float = 0.0
     reached: float = 0.0
+    has_read_monotonic: bool = False
     cut_until: float = 0.0
     disk: dict[Any, Any] = field(default_factory=dict)
     ports: dict[tuple[int, int], Any] = field(default_factory=dict)

@@ -56,6 +56,7 @@ class Run:
         logged: identifies the exceptions that nodes have caught and logged.
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
         servers: the nodes that were declared as servers.
+        mixes_origins: whether several hosts have read monotonic clocks that have different origins.
         interleaving: a hash of its options and choices, which does not depend on its random numbers.
         journal: its actions, for the comparison with a repetition.
         divergence: where it first differed from the run that it was compared with.
@@ -74,6 +75,7 @@ class Run:
     logged: frozenset[str]
     unfinished: dict[str, str]
     servers: frozenset[str]
+    mixes_origins: bool
     interleaving: int
     journal: list[Entry]
     divergence: str | None
@@ -136,6 +138,18 @@ class Runner:
 
         With `earlier`, the result says where it first differs from that run.
         """
+        run = self._run_once(schedule, policy, earlier)
+        if run.passed and run.mixes_origins:
+            # Distant origins also hide bugs: intervals that a test measures on two hosts can then never overlap.
+            shared = self.run_with_shared_origin(run)
+            return run if shared.passed else shared
+        return run
+
+    def run_with_shared_origin(self, run: Run) -> Run:
+        """Repeat a run with one monotonic origin for all hosts, as containers on one machine have."""
+        return self._run_once(replace(run.schedule, shared_origin=True), None, None)
+
+    def _run_once(self, schedule: Schedule, policy: Choose | None, earlier: Run | None) -> Run:
         chooser = _Chooser(schedule, policy)
         log = EventLog(Journal(None if earlier is None else earlier.journal), needs_messages=self.checks.has_spec)
         watch = AssertionWatch(self.ignored_modules)
@@ -155,7 +169,7 @@ class Runner:
             raise
         if cluster.reads_global_clock and len(cluster.running) > 1 and not schedule.shared_origin:
             # A time that no host has read is comparable with the nodes' times only if they all have one origin.
-            return self.run(replace(schedule, shared_origin=True), policy, earlier=earlier)
+            return self._run_once(replace(schedule, shared_origin=True), policy, earlier)
         if self.thread_calls and run.unknown is None:
             run = replace(run, unknown=f"another thread called into the event loop of {min(self.thread_calls)}")
         if run.unknown is not None:
@@ -176,6 +190,7 @@ class Runner:
                 error = _error_of(scheduler.run)
                 # Cleaning up is not part of the run, so everything is copied before it.
                 outcome = (chooser.history, log.records, cluster.network.now, log.payloads.digest())
+                readers = sum(host.has_read_monotonic for host in cluster.network.hosts.values())
                 return Run(
                     schedule=replace(schedule, deviations=tuple(chooser.deviations)),
                     open_points=chooser.open_points,
@@ -186,6 +201,7 @@ class Runner:
                     logged=frozenset(map(_signature, cluster.assertions.logged)),
                     unfinished=cluster.unfinished(),
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),
+                    mixes_origins=not schedule.shared_origin and readers > 1,
                     interleaving=hash((*map(tuple, chooser.history), *chooser.deviations)),
                     journal=log.journal.close(),
                     divergence=log.journal.divergence,
