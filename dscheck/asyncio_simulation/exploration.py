@@ -5,6 +5,7 @@ import gc
 import math
 import warnings
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import ExitStack
 from dataclasses import replace
 from itertools import chain
 from os import PathLike
@@ -23,6 +24,7 @@ from dscheck.asyncio_simulation.summary import SimulationResult, Summary
 from dscheck.asyncio_simulation.trace_checks import TraceChecks
 from dscheck.asyncio_simulation.watchdog import Watchdog
 from dscheck.host.failed_assertions import module_names
+from dscheck.host.patching import CannotPatch
 from dscheck.options import setting_texts
 from dscheck.report.text.status import count
 from dscheck.traces.checks import names_a_spec
@@ -151,7 +153,11 @@ def assert_explored(
         scenario, limits, TraceChecks(options), module_names(ignore_assertions_in), Watchdog(), thread_calls=set()
     )
     exploration = _Exploration(runner, timeout)
-    with runner.watchdog.watching(timeout), patched(), warnings.catch_warnings():
+    with runner.watchdog.watching(timeout), ExitStack() as undo, warnings.catch_warnings():
+        try:
+            undo.enter_context(patched())
+        except CannotPatch as error:
+            raise SimulationUnknown(f"unknown: the clocks cannot be simulated, because {error}") from None
         warnings.simplefilter("ignore", ResourceWarning)  # A run ends without closing the nodes' connections.
         try:
             exploration.replay()

@@ -47,6 +47,7 @@ def patched() -> Iterator[None]:
 
     Raises:
         RuntimeError: they are already installed.
+        CannotPatch: this interpreter does not allow it.
     """
     if not _patch_lock.acquire(blocking=False):
         raise RuntimeError("only one simulation can run in a process at a time")

@@ -11,6 +11,7 @@ import linecache
 import logging
 import sys
 import threading
+import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from dis import opname
@@ -20,23 +21,24 @@ from traceback import walk_tb
 from types import FrameType, TracebackType
 from typing import Any
 
-from dscheck.host.patching import replaced
+from dscheck.host.patching import CannotPatch, replaced
 
 _CATCH_ALL = frozenset({"Exception", "BaseException"})
+_Clause = tuple[frozenset[str], bool]  # the names in a handler, and whether it ends with a bare `raise`
 
 
 class AssertionWatch:
     """Collects failed assertions and logged exceptions while it is `active`.
 
     Attributes:
+        ignored_modules: the modules, with their submodules, whose assertions do not count.
         logged: the exceptions that were passed to a logger, whether or not it is enabled.
     """
 
     def __init__(self, ignored_modules: tuple[str, ...]) -> None:
-        """Assertions in `ignored_modules` and their submodules do not count."""
+        self.ignored_modules = ignored_modules
         self.logged: list[BaseException] = []
         self._created: list[BaseException] = []
-        self._prefixes = tuple(f"{name}." for name in ignored_modules)
 
     @contextmanager
     def active(self) -> Iterator[None]:
@@ -48,6 +50,25 @@ class AssertionWatch:
         finally:
             _thread.watch = outer
 
+    @contextmanager
+    def active_elsewhere(self) -> Iterator[None]:
+        """Watch all other threads, except those that have entered a watch themselves."""
+        _thread.bystander_depth += 1
+        _process_watches.append(self)
+        try:
+            yield
+        finally:
+            _process_watches.remove(self)
+            _thread.bystander_depth -= 1
+
+    def take(self) -> "AssertionWatch":
+        """Move what has been collected so far to a new watch. Other threads may go on adding to this one."""
+        taken = AssertionWatch(self.ignored_modules)
+        for source, target in ((self.logged, taken.logged), (self._created, taken._created)):
+            target.extend(source)
+            del source[: len(target)]
+        return taken
+
     def failure_in(self, error: BaseException | None) -> BaseException | None:
         """Return the first failed assertion that is not ignored, in an exception or a nested group."""
         if isinstance(error, BaseExceptionGroup):
@@ -55,7 +76,8 @@ class AssertionWatch:
         if error is None or not isinstance(error, _assertion_types()):
             return None
         modules = [frame.f_globals.get("__name__") for frame, _ in walk_tb(error.__traceback__)]
-        return None if modules and f"{modules[-1]}.".startswith(self._prefixes) else error
+        prefixes = tuple(f"{name}." for name in self.ignored_modules)
+        return None if modules and f"{modules[-1]}.".startswith(prefixes) else error
 
     def raise_logged(self) -> None:
         """Raise the first failed assertion that was logged."""
@@ -86,30 +108,51 @@ def module_names(names: Any) -> tuple[str, ...]:
 
 class _ThreadState(threading.local):
     watch: AssertionWatch | None = None
+    bystander_depth = 0  # how often it has entered `active_elsewhere`
 
 
 _thread = _ThreadState()
+_process_watches: list[AssertionWatch] = []
 _hooks_lock = threading.Lock()
 _hooks = ExitStack()
-_hook_users: list[None] = []
+_hook_users: set[object] = set()
 
 
 @contextmanager
 def assertion_hooks() -> Iterator[None]:
-    """Install the process-wide hooks that feed the watches. The last user to leave removes them."""
-    with _hooks_lock:
-        if not _hook_users:
-            for kind in (*_assertion_types(), BaseExceptionGroup):
-                _hooks.enter_context(replaced(kind, "__init__", _collecting(kind)))
-            _hooks.enter_context(replaced(logging.Logger, "isEnabledFor", _noting(logging.Logger.isEnabledFor)))
-        _hook_users.append(None)
+    """Install the process-wide hooks that feed the watches. The last user to leave removes them.
+
+    If the interpreter does not allow that, a warning says so, and the watches see only logged assertions.
+    """
+    user = object()
     try:
+        with _hooks_lock:
+            is_first = not _hook_users
+            _hook_users.add(user)
+            if is_first:
+                _install_hooks()
         yield
     finally:
         with _hooks_lock:
-            _hook_users.pop()
+            _hook_users.discard(user)
             if not _hook_users:
                 _hooks.close()
+
+
+def _install_hooks() -> None:
+    _hooks.enter_context(replaced(logging.Logger, "isEnabledFor", _noting(logging.Logger.isEnabledFor)))
+    try:
+        for kind in (*_assertion_types(), BaseExceptionGroup):
+            _hooks.enter_context(replaced(kind, "__init__", _collecting(kind)))
+    except CannotPatch as error:
+        warnings.warn(f"a discarded assertion is noticed only if it is logged, because {error}", stacklevel=1)
+
+
+def _watches() -> list[AssertionWatch]:
+    """Return the watches that cover the calling thread."""
+    if _thread.watch is not None:
+        return [_thread.watch]
+    return [] if _thread.bystander_depth else _process_watches.copy()
 
 
 def _assertion_types() -> tuple[type[BaseException], ...]:
@@ -122,8 +165,8 @@ def _collecting(kind: Any) -> Callable[..., None]:
 
     def method(error: BaseException, /, *args: Any, **kwargs: Any) -> None:
         initialize(error, *args, **kwargs)
-        if _thread.watch is not None:
-            _thread.watch._created.append(error)
+        for watch in _watches():
+            watch._created.append(error)
 
     return method
 
@@ -132,8 +175,9 @@ def _noting(is_enabled: Callable[[logging.Logger, int], bool]) -> Callable[[logg
     """Wrap the one method that every logging call reaches, also when logging is off."""
 
     def method(logger: logging.Logger, level: int) -> bool:
-        if _thread.watch is not None and (error := _exception_being_logged(sys._getframe(1))) is not None:
-            _thread.watch.logged.append(error)
+        if (watches := _watches()) and (error := _exception_being_logged(sys._getframe(1))) is not None:
+            for watch in watches:
+                watch.logged.append(error)
         return is_enabled(logger, level)
 
     return method
@@ -160,11 +204,13 @@ def _was_discarded(error: BaseException) -> bool:
     source = "".join(linecache.getlines(frame.f_code.co_filename, frame.f_globals))
     if not source:
         return True
-    for names in _handlers_around(source, error.__traceback__.tb_lineno):
-        if any(_denotes(name, error, frame) for name in names - _CATCH_ALL):
-            return False
-        if names & _CATCH_ALL:
-            return True
+    for clauses in _handlers_around(source, error.__traceback__.tb_lineno):
+        for names, raises_again in clauses:
+            is_named = any(_denotes(name, error, frame) for name in names - _CATCH_ALL)
+            if is_named or names & _CATCH_ALL:
+                if raises_again:
+                    break
+                return not is_named
     return not _reached_c_caller(error.__traceback__)
 
 
@@ -179,30 +225,38 @@ def _reached_c_caller(traceback: TracebackType) -> bool:
 
 def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:
     """Return whether a name in a handler stands for the exception's class, or for the assertions in its group."""
-    if name in ("AssertionError", "fail", type(error).__name__):  # `fail` as in `pytest.fail.Exception`
+    if name in ("AssertionError", type(error).__name__):
         return True
-    value = frame.f_globals.get(name)
+    if name == "fail" and not isinstance(error, AssertionError):  # as in `pytest.fail.Exception`
+        return True
+    value = frame.f_locals.get(name, frame.f_globals.get(name))
     kinds = value if isinstance(value, tuple) else (value,)
-    classes = {kind for kind in kinds if isinstance(kind, type)} - {Exception, BaseException}
-    return isinstance(error, tuple(classes))
+    classes = set(type(error).__mro__) - {Exception, BaseException, object}
+    return any(isinstance(kind, type) and kind in classes for kind in kinds)
 
 
 @lru_cache(maxsize=256)
-def _handlers_around(source: str, line: int) -> list[frozenset[str]]:
-    """Return the names in each `except` clause and `with` item that covers a line, in the order in which they apply."""
+def _handlers_around(source: str, line: int) -> list[list[_Clause]]:
+    """Return the clauses of each `try` statement and `with` item that covers a line, innermost first."""
     try:
         tree = ast.parse(source)
     except SyntaxError:  # The file has changed since it was imported.
-        return [_CATCH_ALL]
-    handlers: list[frozenset[str]] = []
+        return [[(_CATCH_ALL, False)]]
+    handlers: list[list[_Clause]] = []
     for node in ast.walk(tree):  # Outer statements come first.
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and _covers(node.body, line):
             handlers = []
         elif isinstance(node, ast.Try | ast.TryStar) and _covers(node.body, line):
-            handlers[:0] = [_CATCH_ALL if clause.type is None else _names(clause.type) for clause in node.handlers]
+            handlers.insert(0, [_clause(handler) for handler in node.handlers])
         elif isinstance(node, ast.With | ast.AsyncWith) and _covers([node], line):
-            handlers[:0] = [_names(item.context_expr) for item in reversed(node.items)]
+            handlers[:0] = [[(_names(item.context_expr), False)] for item in reversed(node.items)]
     return handlers
+
+
+def _clause(handler: ast.ExceptHandler) -> _Clause:
+    last = handler.body[-1]
+    names = _CATCH_ALL if handler.type is None else _names(handler.type)
+    return names, isinstance(last, ast.Raise) and last.exc is None
 
 
 def _covers(statements: list[ast.stmt], line: int) -> bool:

@@ -7,6 +7,7 @@ object. Its layout is verified first.
 
 import ctypes
 import gc
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, nullcontext
 from functools import partial
@@ -17,6 +18,11 @@ _IMMUTABLE_TYPE = 1 << 8  # Py_TPFLAGS_IMMUTABLETYPE
 # Fields of PyTypeObject, in words after the object header.
 _FLAGS_INDEX, _DICT_INDEX, _MRO_INDEX, _VECTORCALL_INDEX = 19, 31, 41, 48
 _VARARGS_AND_KEYWORDS = 0x3  # METH_VARARGS | METH_KEYWORDS
+_ABSENT = object()
+
+
+class CannotPatch(RuntimeError):
+    """The objects of this interpreter cannot be changed safely. The message is a clause that gives the reason."""
 
 
 class _MethodDefinition(ctypes.Structure):
@@ -32,30 +38,45 @@ class _MethodDefinition(ctypes.Structure):
 
 @contextmanager
 def replaced(owner: Any, name: str, replacement: object) -> Iterator[None]:
-    """Set an attribute of a module or class, even of a built-in class, and restore it afterwards."""
-    saved = dict(vars(owner))
+    """Set an attribute of a module or class, even of a built-in class, and restore it afterwards.
+
+    Raises:
+        CannotPatch: the class is built in, and its layout is unknown.
+    """
+    saved = vars(owner).get(name, _ABSENT)
     is_built_in = isinstance(owner, type) and bool(owner.__flags__ & _IMMUTABLE_TYPE)
     writable = partial(_writable, owner) if is_built_in else nullcontext
+
+    def restore() -> None:
+        if vars(owner).get(name, _ABSENT) is saved:
+            return
+        with writable():
+            if saved is _ABSENT:
+                delattr(owner, name)
+            else:
+                setattr(owner, name, saved)
+
     with ExitStack() as undo:
         if is_built_in and name == "__init__":  # Calling the class through this shortcut would skip `__init__`.
             words = _words_of(owner)
             undo.callback(words.__setitem__, _VECTORCALL_INDEX, words[_VECTORCALL_INDEX])
             words[_VECTORCALL_INDEX] = 0
+        undo.callback(restore)
+        undo.callback(restore)  # Ctrl-C can interrupt one of the two.
         with writable():
             setattr(owner, name, replacement)
-        try:
-            _require_layout(not is_built_in or vars(owner).get(name) is replacement)
-            yield
-        finally:
-            with writable():
-                if name in saved:
-                    setattr(owner, name, saved[name])
-                else:
-                    delattr(owner, name)
+        _require_layout(not is_built_in or vars(owner).get(name) is replacement)
+        yield
+
+
+def _words_after_header(value: object, count: int) -> "ctypes.Array[ctypes.c_size_t]":
+    _require_layout(sys.implementation.name == "cpython")  # Elsewhere `id` is not an address.
+    _require_layout(object.__basicsize__ + count * ctypes.sizeof(ctypes.c_size_t) <= type(value).__basicsize__)
+    return (ctypes.c_size_t * count).from_address(id(value) + object.__basicsize__)
 
 
 def _words_of(kind: type) -> "ctypes.Array[ctypes.c_size_t]":
-    words = (ctypes.c_size_t * (_VECTORCALL_INDEX + 1)).from_address(id(kind) + object.__basicsize__)
+    words = _words_after_header(kind, _VECTORCALL_INDEX + 1)
     _require_layout(words[_MRO_INDEX] == id(kind.__mro__))
     return words
 
@@ -64,12 +85,13 @@ def _words_of(kind: type) -> "ctypes.Array[ctypes.c_size_t]":
 def _writable(kind: type) -> Iterator[None]:
     words = _words_of(kind)
     flags = ctypes.c_ulong.from_buffer(words, _FLAGS_INDEX * ctypes.sizeof(ctypes.c_size_t))
-    _require_layout(flags.value == kind.__flags__)
     own_dict = words[_DICT_INDEX]
     # Since Python 3.12 the interpreter keeps the dict of some types elsewhere, where `setattr` does not look.
-    words[_DICT_INDEX] = id(gc.get_referents(vars(kind))[0])
-    flags.value &= ~_IMMUTABLE_TYPE
+    actual_dict = id(gc.get_referents(vars(kind))[0])
+    _require_layout(flags.value == kind.__flags__ and own_dict in (0, actual_dict))
     try:
+        words[_DICT_INDEX] = actual_dict
+        flags.value &= ~_IMMUTABLE_TYPE
         yield
     finally:
         flags.value |= _IMMUTABLE_TYPE
@@ -81,10 +103,12 @@ def diverted(function: Any, wrap: Callable[[Callable[..., Any]], Callable[..., A
     """Make a built-in function call `wrap(original)`, through every reference to it.
 
     Raises:
-        RuntimeError: this interpreter has an unknown object layout.
+        CannotPatch: the layout of functions is unknown, or another thread could call one that is half changed.
     """
+    if not getattr(sys, "_is_gil_enabled", lambda: True)():
+        raise CannotPatch("Python runs without the GIL; set PYTHON_GIL=1")
     # PyCFunctionObject holds: definition, self, module, weak references, vectorcall.
-    words = (ctypes.c_size_t * 5).from_address(id(function) + object.__basicsize__)
+    words = _words_after_header(function, 5)
     _require_layout(type(function) is BuiltinFunctionType and words[1] == id(function.__self__))
     definition, bound, module, _, vectorcall = words
     create = ctypes.PYFUNCTYPE(ctypes.py_object, *[ctypes.c_void_p] * 3)(("PyCFunction_NewEx", ctypes.pythonapi))
@@ -104,4 +128,4 @@ def diverted(function: Any, wrap: Callable[[Callable[..., Any]], Callable[..., A
 
 def _require_layout(is_expected: bool) -> None:
     if not is_expected:
-        raise RuntimeError("this needs CPython: the interpreter's objects have an unknown layout")
+        raise CannotPatch("the objects of this interpreter have an unknown layout; use CPython 3.11 to 3.14")

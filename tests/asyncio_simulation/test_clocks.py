@@ -12,7 +12,7 @@ from functools import partial
 
 import pytest
 
-from dscheck import SimulationFailure, assert_explored
+from dscheck import SimulationFailure, SimulationUnknown, assert_explored
 from tests.support.asyncio_systems import explore_node
 
 DAY = 86_400
@@ -91,8 +91,42 @@ def test_monotonic_times_of_two_hosts_are_not_comparable(clock, sign):
         world.node("b", main)
         world.at_end(lambda: sign * (times["a"] - times["b"]) < 60)
 
-    with pytest.raises(SimulationFailure) if clock is time.monotonic else nullcontext():
+    with pytest.raises(SimulationFailure, match="own origin") if clock is time.monotonic else nullcontext():
         assert_explored(scenario, samples=10)
+
+
+@pytest.mark.parametrize("clock", [time.monotonic, lambda: asyncio.get_running_loop().time()])
+def test_separate_origins_do_not_hide_that_intervals_overlap(clock):
+    def scenario(world):
+        spans = []
+
+        async def main(node):
+            start = clock()
+            await asyncio.sleep(1)
+            spans.append((start, clock()))
+
+        world.node("a", main)
+        world.node("b", main)
+        world.at_end(lambda: min(spans)[1] <= max(spans)[0])
+
+    with pytest.raises(SimulationFailure, match="final condition") as failure:
+        assert_explored(scenario, bound=0, samples=0)
+    assert "own origin" not in str(failure.value)
+
+
+@pytest.mark.filterwarnings("ignore:a discarded assertion")
+@pytest.mark.parametrize(
+    ("target", "value", "reason"),
+    [("dscheck.host.patching._MRO_INDEX", 0, "unknown layout"), ("sys._is_gil_enabled", lambda: False, "PYTHON_GIL=1")],
+)
+def test_an_interpreter_that_cannot_be_patched_gives_unknown(monkeypatch, target, value, reason):
+    originals = (vars(datetime)["now"], AssertionError.__init__, time.time.__self__)
+    with monkeypatch.context() as patch:
+        patch.setattr(target, value, raising=False)
+        with pytest.raises(SimulationUnknown, match=reason):
+            explore_node(lambda node: asyncio.sleep(1))
+    assert (vars(datetime)["now"], AssertionError.__init__, time.time.__self__) == originals
+    explore_node(lambda node: asyncio.sleep(1))
 
 
 @pytest.mark.parametrize("reader", ["scenario", "condition"])

@@ -1,6 +1,7 @@
 """Driving an asynchronous adapter by labels, by a counterexample and by generated cases."""
 
 import asyncio
+import threading
 from contextlib import nullcontext
 
 import pytest
@@ -122,6 +123,36 @@ def test_expected_and_ignored_assertions_pass(spec, program, ignored):
     assert AssertionError.__init__ is initialize
 
 
+def run_in_thread(program):
+    thread = threading.Thread(target=asyncio.run, args=(program(),))
+    thread.start()
+    thread.join()
+
+
+@pytest.mark.parametrize("program", [discarded_assertions.in_task, *discarded_assertions.EXPECTING])
+def test_assertions_in_the_threads_of_an_adapter_follow_the_same_rules(spec, program):
+    counter = Counter()
+    counter.stop = lambda: run_in_thread(program)
+    with nullcontext() if program in discarded_assertions.EXPECTING else pytest.raises(AssertionError, match=r"^wrong"):
+        dscheck.drive(counter, spec, ["Counter add"])
+
+
+def test_an_assertion_that_is_discarded_while_the_adapter_starts_fails_the_test(spec):
+    class Starting(Counter):
+        def __init__(self):
+            super().__init__()
+            run_in_thread(discarded_assertions.in_task)
+
+    with pytest.raises(AssertionError, match=r"^wrong"):
+        dscheck.machine_for(spec, Starting, save_to=spec.with_name("run.jsonl"))()
+
+
+def test_an_unknown_interpreter_is_driven_with_a_warning(spec, monkeypatch):
+    monkeypatch.setattr("dscheck.host.patching._MRO_INDEX", 0)
+    with pytest.warns(UserWarning, match="noticed only if it is logged"):
+        dscheck.drive(Counter(), spec, ["Counter add"])
+
+
 @pytest.mark.parametrize("observation", [{}, {"Counter": {}}, None])
 @pytest.mark.parametrize("steps", [1, 3])
 def test_driving_without_an_observed_value_is_an_error(spec, observation, steps):
@@ -146,4 +177,4 @@ def test_a_machine_must_observe_a_value_in_some_example(spec, is_blind, runner):
         if runner == "TestCase":
             machine.TestCase().runTest()
         else:
-            run_state_machine_as_test(machine, settings=settings(options, max_examples=20))
+            run_state_machine_as_test(machine, settings=settings(options, max_examples=2))

@@ -4,7 +4,8 @@ import asyncio
 import logging
 import sqlite3
 import threading
-from contextlib import closing, suppress
+from contextlib import closing, nullcontext, suppress
+from typing import Any
 
 import pytest
 
@@ -85,6 +86,42 @@ async def logged_while_logging_is_off():
         logging.LoggerAdapter(SILENT).exception("a handler failed")
 
 
+async def raised_again_into_a_catch_all():
+    with suppress(Exception):
+        try:
+            fail()
+        except AssertionError:
+            await asyncio.sleep(0)
+            raise
+
+
+async def raised_again_from_a_task():
+    async def work():
+        try:
+            fail()
+        except AssertionError:
+            raise
+        except Exception:  # noqa: BLE001
+            return
+
+    await asyncio.gather(work(), return_exceptions=True)
+
+
+async def beside_misleading_names():
+    with suppress(Exception), nullcontext(fail), nullcontext(Any):
+        fail()
+
+
+async def in_an_executor_job():
+    await asyncio.gather(asyncio.to_thread(fail), return_exceptions=True)
+
+
+async def expected_through_a_local_variable(errors=(KeyError, AssertionError)):
+    with suppress(errors):
+        fail()
+    pytest.raises(AssertionError, fail)  # noqa: RUF061 - pytest holds the class in a local variable
+
+
 async def expected_by_name():
     try:
         with suppress(AssertionError):
@@ -128,5 +165,9 @@ DISCARDING = [
     by_context_manager,
     through_pytest_fail,
     logged_while_logging_is_off,
+    raised_again_into_a_catch_all,
+    raised_again_from_a_task,
+    beside_misleading_names,
+    in_an_executor_job,
 ]
-EXPECTING = [expected_by_name, expected_by_pytest, consumed_by_c_code]
+EXPECTING = [expected_through_a_local_variable, expected_by_name, expected_by_pytest, consumed_by_c_code]

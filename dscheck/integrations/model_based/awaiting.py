@@ -13,25 +13,36 @@ from dscheck.integrations.model_based.roles import WrongAdapter
 class AdapterLoop:
     """The event loop of one adapter. It is created on first use, and keeps tasks and connections between steps."""
 
-    def __init__(self, adapter: Any = None) -> None:
-        """Prepare to call the methods of an adapter. `stop` must follow."""
-        self._ignored = module_names(getattr_static(adapter, "ignore_assertions_in", ()))
+    def __init__(self, create: Callable[[], Any]) -> None:
+        """Obtain an adapter from `create`, and prepare to call its methods. `stop` must follow."""
         self._runner = asyncio.Runner(loop_factory=asyncio.new_event_loop)
-        self._hooks = ExitStack()
-        self._hooks.enter_context(assertion_hooks())
+        self._threads = AssertionWatch(())
+        self._examined: list[AssertionWatch] = []
+        with ExitStack() as hooks:
+            hooks.enter_context(assertion_hooks())
+            hooks.enter_context(self._threads.active_elsewhere())
+            with self._threads.active():
+                self.adapter = create()
+            self._threads.ignored_modules = module_names(getattr_static(self.adapter, "ignore_assertions_in", ()))
+            self._hooks = hooks.pop_all()
 
     def call(self, method: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
         """Call a method and await its result if necessary. A task or future is already scheduled, and is left alone.
 
         Raises:
             WrongAdapter: the result must be awaited, but this thread is already running an event loop.
-            AssertionError: an assertion failed meanwhile, even if a task, a callback or a handler discarded it.
+            AssertionError: an assertion failed meanwhile, even if a task, a thread or a handler discarded it.
         """
         __tracebackhide__ = True
-        watch = AssertionWatch(self._ignored)
-        with watch.active():
-            result = self._await_call(method, args, kwargs)
+        watch = AssertionWatch(self._threads.ignored_modules)
+        try:
+            with watch.active():
+                result = self._await_call(method, args, kwargs)
+        finally:
+            elsewhere = self._threads.take()  # If the call raises, `stop` must not report the same failure again.
         watch.raise_discarded()
+        elsewhere.raise_discarded()
+        self._examined.append(elsewhere)
         return result
 
     def _await_call(self, method: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
@@ -51,11 +62,13 @@ class AdapterLoop:
 
         return self._runner.run(wait())
 
-    def stop(self, adapter: Any) -> None:
+    def stop(self) -> None:
         """Call the adapter's `stop` method, if it has one. Then cancel the remaining tasks and close the loop."""
         with self._hooks:
             try:
-                if callable(getattr(adapter, "stop", None)):
-                    self.call(adapter.stop)
+                if callable(getattr(self.adapter, "stop", None)):
+                    self.call(self.adapter.stop)
             finally:
                 self.call(self._runner.close)
+        for watch in self._examined:  # An exception of another thread may still have been on its way to a handler.
+            watch.raise_discarded()

@@ -359,7 +359,7 @@ def drive(
     roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
     labels = runs.labels_of(steps) if isinstance(steps, Counterexample) else steps
     ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
-    loop = AdapterLoop(adapter)
+    loop = AdapterLoop(lambda: adapter)
     try:
         driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to)
         for name in runs.properties:
@@ -387,7 +387,7 @@ def drive(
             )
         return driver.trace
     finally:
-        loop.stop(adapter)
+        loop.stop()
 
 
 @lru_cache(maxsize=8)

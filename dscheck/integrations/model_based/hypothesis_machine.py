@@ -1,8 +1,9 @@
 """Hypothesis state machines built from a spec: one rule per driven step, with guards as preconditions."""
 
+import sys
 from collections.abc import Iterable, Mapping, Sequence
-from functools import wraps
 from pathlib import Path
+from random import Random
 from typing import Any, ClassVar, cast
 
 from dscheck.integrations.model_based.awaiting import AdapterLoop
@@ -18,7 +19,7 @@ except ModuleNotFoundError:
     raise ImportError("this needs Hypothesis: pip install 'dscheck[hypothesis]'") from None
 
 FAILURES = Path(".dscheck") / "failures"
-MAX_EMPTY_OBSERVATIONS = 50
+_PROBES, _PROBE_STEPS = 10, 50
 
 
 def machine_for(
@@ -76,10 +77,10 @@ class _Machine(RuleBasedStateMachine):
     """The base class of generated machines, which override `begin`.
 
     Attributes:
-        empty_observations: how many observations all examples have made, until one has a value; then None.
+        observes: whether the adapter is known to report a value in some state; None until that is decided.
     """
 
-    empty_observations: ClassVar[int | None] = 0
+    observes: ClassVar[bool | None] = None
 
     def __init__(self) -> None:
         super().__init__()
@@ -94,26 +95,40 @@ class _Machine(RuleBasedStateMachine):
         driver = self.under_way
         if driver is None:
             return
-        driver.loop.stop(driver.adapter)
-        # One short example may have nothing to report. Only `TestCase` knows when the last example has ended.
-        total = type(self).empty_observations
-        type(self).empty_observations = total = (
-            None if total is None or driver.has_compared else total + driver.observations
-        )
-        if total is not None and total >= MAX_EMPTY_OBSERVATIONS:
-            raise nothing_observed(driver.runs)
+        driver.loop.stop()
+        machine = type(self)
+        if driver.has_compared:
+            machine.observes = True
+        elif sys.exception() is None:  # Otherwise the example has failed or was abandoned.
+            # One example may have nothing to report, and Hypothesis does not say which example is the last.
+            if machine.observes is None:
+                machine.observes = any(self._probe(seed) for seed in range(_PROBES))
+            if not machine.observes:
+                raise nothing_observed(driver.runs)
+
+    def _probe(self, seed: int) -> bool:
+        """Return whether a fresh implementation reports a value during a random walk."""
+        random = Random(seed)  # noqa: S311 - it only chooses steps
+        driver = self.begin()
+        try:
+            for _ in range(_PROBE_STEPS):
+                if driver.has_compared or not (labels := driver.enabled()):
+                    break
+                driver.do(random.choice(labels))
+        finally:
+            driver.loop.stop()
+        return driver.has_compared
 
 
 def _machine(
     runs: SpecRuns, adapter: Any, roles: Roles, *, settled: bool, save_to: Path, name: str
 ) -> type[RuleBasedStateMachine]:
     def begin(_: _Machine) -> Driver:
-        instance = adapter()
-        loop = AdapterLoop(instance)
+        loop = AdapterLoop(adapter)
         try:
-            return Driver(runs, instance, roles, loop, settled=settled, save_to=save_to)
+            return Driver(runs, loop.adapter, roles, loop, settled=settled, save_to=save_to)
         except BaseException:  # Includes Ctrl-C, so that no server outlives the tests.
-            loop.stop(instance)
+            loop.stop()
             raise
 
     members: dict[str, Any] = {"begin": begin, "__doc__": f"Drives {class_of(adapter).__name__} from {runs.path}."}
@@ -122,17 +137,7 @@ def _machine(
     members["look_once_more"] = _fallback_rule()
     if runs.properties:
         members["keeps_its_properties"] = _invariant(runs.properties)
-    machine: Any = type(name, (_Machine,), members)
-    run_examples = machine.TestCase.runTest
-
-    @wraps(run_examples)
-    def run_test(case: Any) -> None:
-        run_examples(case)
-        if machine.empty_observations:
-            raise nothing_observed(runs)
-
-    machine.TestCase.runTest = run_test
-    return cast("type[RuleBasedStateMachine]", machine)
+    return cast("type[RuleBasedStateMachine]", type(name, (_Machine,), members))
 
 
 def _possible(machine: Any, name: str | None = None) -> list[Label]:
