@@ -254,7 +254,9 @@ def prepare(checked: CheckedSpec, plan: Plan, system: System) -> System:
         for line in plan.scenario.lines:
             if isinstance(line, syntax.ScenarioRefused):
                 try:
-                    _require_link(checked, matcher.parse(line.text))
+                    pattern = matcher.parse(line.text)
+                    _require_link(checked, pattern)
+                    matcher.require_handler(pattern)
                 except Unreadable as problem:
                     raise error(line.span, str(problem), problem.remedy) from None
         return system

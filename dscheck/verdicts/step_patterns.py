@@ -108,6 +108,19 @@ class StepMatcher:
         """
         return _Parser(self, tokens_of(text)).parse()
 
+    def require_handler(self, pattern: StepPattern) -> None:
+        """Raise `Unreadable` if the pattern needs a kind of handler that the step does not have."""
+        if _AGAIN in pattern.variants and pattern.kinds.isdisjoint({"arrival", "quorum"}):
+            raise Unreadable("only a handler can run `again`", "remove `, again`")
+        named = {sender for message in pattern.messages for sender, _ in message.senders if sender[1] is not None}
+        fields = {field for message in pattern.messages for field in message.fields}
+        is_quorum = any(
+            (rule.kind, rule.subject) == ("quorum", pattern.subject) and rule.process in dict(pattern.processes)
+            for rule in self.system.rules
+        )
+        if not is_quorum and (len(named) > 1 or len(dict(fields)) < len(fields)):
+            raise Unreadable("only a quorum handler takes several messages", "write one `refused` line for each")
+
     def fit(self, pattern: StepPattern, rule: Rule, step: Step) -> Fit:
         """Compare a pattern with a described transition of `rule`."""
         variants = {words for words, has in ((_AGAIN, rule.fault_variant == "repeat"), (_TORN, rule.torn)) if has}

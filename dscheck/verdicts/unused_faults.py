@@ -8,7 +8,10 @@ from typing import NamedTuple
 
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model.effects import Choose
+from dscheck.model.lowering.faults import TORN_START
 from dscheck.model.plans import Plan
+from dscheck.model.rewriting import effects_in
 from dscheck.model.system import Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.search.exploration import Exploration, SearchEnd
@@ -61,6 +64,7 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
     # Dead-message elimination removes messages before a fault can hit them, but it still counts their deliveries.
     has_traffic = not kinds.isdisjoint({"arrival", "quorum", "discard"})
     crashes = "crash" in kinds
+    crashing = {rule.process for rule in fired if rule.kind == "crash"}
     overridden = {override.key[1] for override in plan.overrides if len(override.key) > 1}
     no_crash = f"{process} has no crash budget"
     match name:
@@ -91,8 +95,18 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
             return _Use(crashes, no_crash, "down" not in overridden and ("crash" in overridden or not is_fixed))
         case "recover":
             return _Use("recover" in kinds, no_crash, process in settings.crash and not crashes)
-        case "torn" | "reset":
-            return _Use(crashes, "no process has a crash budget", bool(settings.crash))
+        case "torn" | "reset" if not crashes:
+            return _Use(False, "no process has a crash budget", bool(settings.crash))
+        case "torn":
+            # Dead-message elimination counts only the plain variant of a delivery.
+            steps = (rule for rule in fired if rule.torn or rule.kind in {"action", "timeout", "arrival", "quorum"})
+            in_start = any(isinstance(one, Choose) and one.name == TORN_START for one in effects_in(system.initial))
+            return _Use(
+                in_start or any(rule.process in crashing for rule in steps), "no process that crashes takes a step"
+            )
+        case "reset":
+            ends = {end for traffic in checked.senders.values() for pair in traffic for end in pair}
+            return _Use(not crashing.isdisjoint(ends), "no process that crashes sends or receives messages")
         case "byzantine":  # Staying silent is a fault too, so choosing the process is enough.
             return _Use(system.processes[process] > 0, f"there is no {process}")
         case _:

@@ -21,6 +21,7 @@ process Server:
 final: true
 {faults}
 """
+IDLE = "process Idle:\n    var idle: bool = true\n"
 
 
 def warnings(guard="pass", faults=""):
@@ -50,6 +51,10 @@ def test_a_deferring_branch_is_covered_if_it_is_taken(guard, count):
         ("network:\n    duplicate up to 1\n    capacity 1 drop", ["network.duplicate"]),
         ("faults:\n    crash up to 1 of Client\n    recover up to 1 of Server", ["faults.recover.Server"]),
         ("faults:\n    torn", ["faults.torn"]),
+        (f"{IDLE}faults:\n    torn\n    crash up to 1 of Idle", ["faults.torn"]),
+        (f"{IDLE}network:\n    reset\nfaults:\n    crash up to 1 of Idle", ["network.reset"]),
+        ("faults:\n    torn\n    crash up to 1 of Client", []),
+        ("network:\n    reset\nfaults:\n    crash up to 1 of Client", []),
         ("network:\n    cut up to 1\n    heal\n    loss up to 1\n    duplicate up to 1", []),
         ("faults:\n    down up to 1 of Server\ncheck reliable: faults.crash = 0 expect holds", []),
     ],

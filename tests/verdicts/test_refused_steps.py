@@ -119,6 +119,10 @@ def test_values_are_compared_as_values(step, is_enabled):
         ("P[1] go (k = 1, k = 2)", "is given two values"),
         ("N from P[0] to Q", "a delivery begins with its receiver"),
         ("cut link P[0]-R", "there is no link"),
+        ("Q on N from P[0], P[1]", "only a quorum handler"),
+        ("N from P[0], P[1] is lost", "only a quorum handler"),
+        ("P[1] on M(last = 1) and M(last = 2)", "only a quorum handler"),
+        ("P[1] go, again", "only a handler"),
     ],
 )
 def test_a_step_that_cannot_exist_is_an_error(step, error):

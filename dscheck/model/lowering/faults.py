@@ -46,6 +46,7 @@ from dscheck.model.range_checks import fit
 from dscheck.model.rewriting import writes_in
 from dscheck.model.system import Parameter, Rule, Variable
 
+TORN_START = "crashes in start!"  # The choice of whether a process crashes inside `on start`.
 _NO_CHOICE = Failure("choice", "nothing to choose from")
 
 
@@ -227,7 +228,7 @@ def start_effects(lowering: Lowering, info: ProcessInfo) -> Effects:
     own = Bound("self", lowering.id_domain(info.name))
     effects, torn = _hook_bodies(lowering, info, "start")
     if torn:
-        crashes = Bound("crashes in start!", BOOL)
+        crashes = Bound(TORN_START, BOOL)
         never = Literal(frozenset({False}), BOTH.domain)
         outcomes = Conditional(crash_is_possible(lowering, info.name, own), BOTH, never, BOTH.domain)
         effects = (Choose(crashes.name, outcomes, (If(crashes, torn, effects),), _NO_CHOICE),)
