@@ -177,6 +177,8 @@ class _Replay:
 
     def _refuse(self, line: syntax.ScenarioRefused) -> None:
         pattern = self._matcher.parse(line.text)  # `prepare` has reported any error.
+        if all(candidate.state is None for candidate in self.candidates):
+            raise _Unmet(line.span, f"`{line.text}` cannot be tried after a failure", self.candidates[0].run)
         for candidate, transition, step in self._enabled():
             if self._fit(pattern, transition, step):
                 raise _Unmet(line.span, f"`{step.full_label}` is enabled, not refused", candidate.run)

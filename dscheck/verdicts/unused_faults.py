@@ -17,6 +17,7 @@ from dscheck.results.verdict import Caution
 from dscheck.search.exploration import Exploration, SearchEnd
 
 _NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "faults.total"})
+_NEEDS = {"recover": "crash", "torn": "crash", "reset": "crash", "down": "crash", "crash": "down", "heal": "cut"}
 
 
 class _Use(NamedTuple):
@@ -35,10 +36,11 @@ class _Use(NamedTuple):
 def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration: Exploration) -> Iterator[Caution]:
     """Warn about each fault that a complete search never took, if the check expects everything to hold.
 
-    A budget that the check disables on purpose, as `faults.crash = 0` disables recovery, gets no warning.
+    A budget that the check disables on purpose, as `faults.crash = 0` disables recovery, gets no warning. One that
+    the check asks for does, if a declared budget of 0 blocks it.
     """
     is_complete = exploration.end is SearchEnd.EXHAUSTED
-    if not is_complete or not isinstance(plan.expectation, syntax.ExpectHolds) or plan.configuration.total == 0:
+    if not is_complete or not isinstance(plan.expectation, syntax.ExpectHolds):
         return
     fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
     for key in plan.configuration.shown() | ({"network.heal": ""} if plan.configuration.heal != 0 else {}):
@@ -46,7 +48,10 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
         if group not in {"network", "faults"} or not fault or key in _NOT_FAULTS:
             continue
         use = _use_of(fault, checked, plan, system, fired)
-        if use.occurs or use.is_excused:
+        blocker = _NEEDS.get(fault.partition(".")[0], "")
+        if plan.configuration.total == 0 and (fault, plan.configuration.duplicate) != ("duplicate", None):
+            use, blocker = _Use(False, "faults.total is 0", is_excused=True), "total"
+        if use.occurs or (use.is_excused and not _is_requested(fault, blocker, plan)):
             continue
         block = checked.network if group == "network" else checked.faults
         line = plan.line if block is None else system.source.line_of(block.span)
@@ -54,6 +59,14 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
             yield Caution("remark", f"after the scenario, {key} is never used", line)
         else:
             yield Caution("vacuity", f"{key} is never used: {use.reason}", line)
+
+
+def _is_requested(fault: str, blocker: str, plan: Plan) -> bool:
+    """Return whether the check asks for a fault, without also setting the budget that blocks it."""
+    name, _, process = fault.partition(".")
+    keys = (override.key[1:] for override in plan.overrides)
+    named = {key[0] for key in keys if key and (not process or key[1:] in {(), (process,)})}
+    return name in named and blocker not in named
 
 
 def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired: list[Rule]) -> _Use:
@@ -86,7 +99,10 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
             declared = {option.name.name for option in checked.network.options} if checked.network else set()
             return _Use("heal" in kinds, "no link can be cut", "cut" in declared | overridden and "cut" not in kinds)
         case "crash":
-            return _Use(crashes, f"no {process} can ever crash", process in settings.down)
+            reason = (
+                f"faults.down.{process} is 0" if settings.down.get(process) == 0 else f"no {process} can ever crash"
+            )
+            return _Use(crashes, reason, process in settings.down)
         case "down":
             if settings.crash[process] != 0:
                 return _Use(crashes, f"no {process} can ever crash")

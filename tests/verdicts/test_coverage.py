@@ -21,6 +21,9 @@ process Server:
 final: true
 {faults}
 """
+NO_CRASHES = "faults:\n" + "".join(
+    f"    {fault} up to 0 of {process}\n" for fault in ("crash", "recover") for process in ("Client", "Server")
+)
 IDLE = "process Idle:\n    var idle: bool = true\n"
 
 
@@ -51,6 +54,15 @@ def test_a_deferring_branch_is_covered_if_it_is_taken(guard, count):
         ("network:\n    duplicate up to 1\n    capacity 1 drop", ["network.duplicate"]),
         ("faults:\n    crash up to 1 of Client\n    recover up to 1 of Server", ["faults.recover.Server"]),
         ("faults:\n    torn", ["faults.torn"]),
+        (
+            f"{NO_CRASHES}check c: faults.crash.Client = 1, faults.recover.Server = 1 expect holds",
+            ["faults.recover.Server"],
+        ),
+        (f"{NO_CRASHES}check c: faults.crash.Client = 1, faults.recover.Client = 1 expect holds", []),
+        ("faults:\n    down up to 0 of Server\ncheck c: faults.crash.Server = 1 expect holds", ["faults.crash.Server"]),
+        ("faults:\n    total up to 0\ncheck c: network.loss = 1 expect holds", ["network.loss"]),
+        ("faults:\n    crash up to 0 of Server\ncheck c: faults.torn = true expect holds", ["faults.torn"]),
+        ("faults:\n    crash up to 1 of Server\ncheck c: faults.total = 0 expect holds", []),
         (f"{IDLE}faults:\n    torn\n    crash up to 1 of Idle", ["faults.torn"]),
         (f"{IDLE}network:\n    reset\nfaults:\n    crash up to 1 of Idle", ["network.reset"]),
         ("faults:\n    torn\n    crash up to 1 of Client", []),

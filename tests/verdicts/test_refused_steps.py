@@ -168,3 +168,10 @@ def assert_labels_denote_their_steps(system, seed):
             for label in (step.label, step.full_label):
                 assert matcher.fit(matcher.parse(label), system.rules[transition.rule], step) is Fit.WHOLE, label
         states = [transition.successor for transition in enabled if transition.successor is not None]
+
+
+def test_no_step_counts_as_refused_after_a_failure():
+    spec = "protocol P\nprocess A:\n    var x: 0..1 = 1\n    action go:\n        x += 1\n"
+    lines = "scenario s:\n    A go\n    expect violates range\n    refused A go\n"
+    (result,) = dscheck.check_text(spec + lines, checks="s").checks
+    assert result.reason.endswith("`A go` cannot be tried after a failure")
