@@ -96,7 +96,7 @@ def generate(
         text = tests_as_text(
             coverage.cases,
             spec=path_relative_to(Path(output).parent if output is not None else Path(), file),
-            command=_command(file, cover, check, constants, left_out, output, settled=settled),
+            command=_command(file, cover, check, constants, left_out, output, settled=settled, max_states=max_states),
             options=_options(check, constants, spontaneous, [*left_out, *torn], settled=settled),
         )
         write_output(text, target)
@@ -150,6 +150,7 @@ def _command(
     output: str | None,
     *,
     settled: bool,
+    max_states: int,
 ) -> str:
     words = [] if cover == "actions" else ["--cover", cover]
     words += [] if check is None else ["--check", check]
@@ -158,4 +159,5 @@ def _command(
     words += ["--settled"] if settled else []
     for name in left_out:
         words += ["--left-out", name]
+    words += [] if max_states == MAX_STATES else ["--max-states", str(max_states)]
     return dscheck_command("generate", [file], *words, *([] if output is None else ["-o", output]))

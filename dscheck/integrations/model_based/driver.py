@@ -372,8 +372,7 @@ def drive(
                 if is_spontaneous(runs, roles, text):
                     continue
                 texts = [upgrade_label(step) for step in labels[: len(labels) - ends_in_failure]]
-                # Only with explicit spontaneous steps is a run known to be meant for a quiescent implementation.
-                require_run_of_spec(runs, roles, texts, settled=settled and spontaneous is not None)
+                require_run_of_spec(runs, roles, texts, settled=settled)
                 raise AnotherWay(f"`{text}` is not enabled; the enabled steps are {driver.enabled()}")
             driver.do(label)
             for name in runs.properties:

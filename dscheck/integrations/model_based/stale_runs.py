@@ -1,6 +1,6 @@
 """Tells a run that the spec no longer has from one that the implementation left by a path that the spec allows."""
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 from dscheck.integrations.model_based.roles import Roles
 from dscheck.model.layout import State
@@ -28,7 +28,7 @@ def is_spontaneous(runs: SpecRuns, roles: Roles, text: str) -> bool:
     )
 
 
-def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Iterable[str], *, settled: bool) -> None:
+def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Sequence[str], *, settled: bool) -> None:
     """Require that some initial state and some choice of spontaneous steps let the spec take the driven steps.
 
     If the spontaneous steps reach too many states to decide that, the steps are given the benefit of the doubt.
@@ -58,6 +58,13 @@ def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Iterable[str], *, s
         ]
         states = {label.successor for label in enabled if label.text == text and label.successor is not None}
         if not states:
+            if settled:
+                require_run_of_spec(runs, roles, steps[:number], settled=False)
+                raise StaleRun(
+                    f"`{text}` (step {number}) is possible only while a spontaneous step is pending, so no "
+                    "implementation that is observed when quiescent can take it\n"
+                    "Generate the tests with --settled, or give the adapter methods for deliveries and timeouts."
+                )
             others = ", ".join(sorted({label.text for label in enabled})) or "none"
             raise StaleRun(
                 f"no run of {runs.system.protocol} takes `{text}` as step {number}; the possible steps are: {others}\n"
