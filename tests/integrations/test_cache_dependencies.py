@@ -4,6 +4,8 @@ import shutil
 
 import pytest
 
+from dscheck.integrations.pytest_support import file_dependencies
+
 MODEL = """protocol Cell
 process Box:
     var held: 0..3 = 0
@@ -95,3 +97,20 @@ def test_a_copy_of_a_project_does_not_inherit_the_result_for_another_python_mode
     copy = shutil.copytree(original, pytester.path / "copy")
     (copy / "cell.py").write_text(PYTHON_MODEL.replace("+ 0", "+ 1"))
     run(copy).assert_outcomes(failed=1)
+
+
+def test_a_file_that_a_shared_module_reads_on_import_invalidates_every_result(pytester, monkeypatch):
+    monkeypatch.setattr(file_dependencies, "_read_on_import", {})
+
+    def run():
+        return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")
+
+    for name in "ab":
+        (pytester.path / f"{name}.trace.jsonl").write_text(TRACE.replace(',"model":"cell.dsc"', ""))
+        (pytester.path / f"{name}.trace.toml").write_text('model = "cell.py:Cell"')
+    (pytester.path / "cell.py").write_text(PYTHON_MODEL)
+    (pytester.path / "cell_offset.py").write_text("import pathlib\nOFFSET = int(pathlib.Path('offset').read_text())")
+    (pytester.path / "offset").write_text("0")
+    run().assert_outcomes(passed=2)
+    (pytester.path / "offset").write_text("100")
+    run().assert_outcomes(failed=2)

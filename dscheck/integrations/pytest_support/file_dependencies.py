@@ -12,11 +12,13 @@ from functools import cache
 from hashlib import file_digest
 from importlib.machinery import all_suffixes
 from pathlib import Path
+from traceback import walk_stack
 from typing import Any
 
 Digests = dict[str, str | None]  # By path, as it was opened. None means that there is no readable file.
 
 _recording: ContextVar[Digests | None] = ContextVar("recording", default=None)
+_read_on_import: Digests = {}  # A module reads these once, but they affect every later check that uses it.
 
 
 @contextmanager
@@ -38,11 +40,13 @@ def record_reads(folder: Path) -> Iterator[Digests]:
 def record_loaded_modules() -> None:
     """Add the files of all loaded modules to the current recording, except the standard library and dscheck itself.
 
-    A Python model may use any module, and one that was imported earlier is not opened again.
+    A Python model may use any module, and one that was imported earlier is not opened again. Neither are the
+    files that it read while an earlier check imported it.
     """
     digests = _recording.get()
     if digests is None:
         return
+    digests.update(_read_on_import)
     with _recording_into(None):
         for name, module in list(sys.modules.items()):
             file = getattr(module, "__dict__", {}).get("__file__")  # `getattr` would load a lazy module.
@@ -80,6 +84,12 @@ def _on_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
     if path not in digests and _is_input(path):
         with _recording_into(None):
             digests[path] = _digest(path)
+            if _is_importing():
+                _read_on_import[path] = digests[path]
+
+
+def _is_importing() -> bool:
+    return any(frame.f_code.co_filename == "<frozen importlib._bootstrap>" for frame, _ in walk_stack(None))
 
 
 def _is_input(path: str) -> bool:
