@@ -1,6 +1,9 @@
 """The pytest plugin's settings and result cache."""
 
 import pytest
+from click.testing import CliRunner
+
+from dscheck.cli.generate import generate
 
 PLUGIN = "dscheck.integrations.pytest_plugin"
 
@@ -269,3 +272,59 @@ def test_a_test_that_skips_a_run_which_the_spec_does_not_have_fails(spec, run, p
     result = run(test)
     result.assert_outcomes(failed=1, skipped=1)
     result.stdout.fnmatch_lines(["*no run of Steps takes `P climb`*"])
+
+
+@pytest.mark.parametrize("arguments", [(), ("models",)])
+def test_the_summary_counts_specs_that_pytest_passes_over(run, pytester, arguments):
+    for folder in ("models", "models/build", "models/.old", "models/environment"):
+        (pytester.mkdir(folder) / "steps.dsc").write_text(SPEC.format(bound=4))
+    (pytester.path / "models/environment/pyvenv.cfg").touch()
+    result = run("--collect-only", *arguments)
+    result.stdout.fnmatch_lines(["dscheck: 2 files were not searched by pytest: models/.old/*, models/build/steps.dsc"])
+
+
+@pytest.mark.parametrize("name", ["gone.dsc", "gone.trace.jsonl"])
+def test_a_broken_link_is_an_error_unless_it_is_ignored(spec, run, pytester, name):
+    (pytester.mkdir("models") / name).symlink_to("nowhere")
+    result = run("--collect-only")
+    assert result.ret == pytest.ExitCode.INTERRUPTED
+    result.stdout.fnmatch_lines([f"*models?{name} is a broken link*"])
+    assert run("--collect-only", "--ignore", "models").ret == pytest.ExitCode.OK
+
+
+RACE = """protocol Race
+message Ping
+shared var sent: bool = false
+process A:
+    action ping when not sent:
+        sent = true
+        send Ping to B
+process B:
+    var got: bool = false
+    var early: bool = false
+    action hurry when sent and not got:
+        early = true
+    on Ping:
+        got = true
+"""
+
+
+def test_a_generated_case_that_no_quiescent_implementation_can_take_fails(run, pytester):
+    (pytester.path / "race.dsc").write_text(RACE)
+    CliRunner().invoke(generate, ["race.dsc", "--max-states", "77", "-o", "test_race.py"], catch_exceptions=False)
+    assert "--max-states 77" in (pytester.path / "test_race.py").read_text()
+    pytester.makeconftest("""
+        import pytest
+
+        class Adapter:
+            sent = False
+            def ping(self, process): self.sent = True
+            def hurry(self, process): raise NotImplementedError
+            def observe(self): return {"B.got": self.sent}
+
+        @pytest.fixture
+        def dscheck_adapter(): return Adapter()
+    """)
+    result = run("test_race.py")
+    result.assert_outcomes(passed=1, failed=1)
+    result.stdout.fnmatch_lines(["*`B hurry` (step 2) is possible only while a spontaneous step is pending*"])

@@ -4,8 +4,12 @@ import gzip
 import json
 import shutil
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
+
+import dscheck
+from dscheck.report.exports.junit import report_as_junit
 
 PLUGIN = "dscheck.integrations.pytest_plugin"
 ROOT = Path(__file__).resolve().parents[2]
@@ -299,3 +303,22 @@ def test_the_header_of_one_execution_does_not_excuse_another(run, pytester, sett
     assert run("door.trace.jsonl").ret == pytest.ExitCode.OK
     (pytester.path / "door.trace.jsonl").write_text(execution(**setting) + execution())
     assert run("door.trace.jsonl").ret != pytest.ExitCode.OK
+
+
+UNTIMED_HISTORY = """{"node":"a","kind":"invoke","f":"write","value":1}
+{"node":"a","kind":"ok","f":"write","value":1}
+{"node":"b","kind":"invoke","f":"read"}
+{"node":"b","kind":"ok","f":"read","value":1}
+"""
+
+
+def test_a_passing_trace_shows_its_assumptions_in_the_summary_and_in_junit(pytester):
+    path = pytester.path / "untimed.trace.jsonl"
+    path.write_text(UNTIMED_HISTORY)
+    report = dscheck.verify(path)
+    assumption = report.traces[0].assumptions[0]
+    assert assumption in ElementTree.fromstring(report_as_junit(report)).findtext(".//system-out", "")
+    for _ in ("checked", "cached"):
+        result = pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")
+        result.assert_outcomes(passed=1)
+        assert f"dscheck: untimed.trace.jsonl::accepted: {assumption}" in result.outlines

@@ -5,18 +5,26 @@ Every pytest run in an environment that has dscheck loads this module, so the ch
 
 from __future__ import annotations
 
+import os
 import sys
 import warnings
+from itertools import takewhile
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from dscheck.integrations.pytest_support.selection import SELECTION, SPEC_SUFFIX, SUFFIXES, Selection
-from dscheck.integrations.pytest_support.settings import RESULT_CACHE, add_settings, marks_in, validate_settings
+from dscheck.integrations.pytest_support.settings import (
+    ASSUMPTION,
+    RESULT_CACHE,
+    add_settings,
+    marks_in,
+    validate_settings,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from pathlib import Path
 
     from dscheck.results.verdict import Report
     from dscheck.traces.recorder import TraceRecorder
@@ -75,17 +83,37 @@ def _is_whole_project(config: pytest.Config) -> bool:
     return any((here / path).resolve() == config.rootpath.resolve() for path in config.option.file_or_dir or ["."])
 
 
-def pytest_collection_modifyitems(config: pytest.Config) -> None:
-    """Report a collection error for an entry of `dscheck_paths` that pytest passes over without being told to."""
-    is_narrowed = any(config.getoption(name, default=None) for name in ("ignore", "ignore_glob", "lf"))
-    if is_narrowed or not _is_whole_project(config):
+def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config) -> None:
+    """Report collection errors for what pytest passes over without being told to."""
+    if config.getoption("lf", default=False):
         return
-    for entry in config.stash[SELECTION].unsearched_entries():
+    selection = config.stash[SELECTION]
+    paths = (Path(os.path.normpath(config.invocation_params.dir / argument)) for argument in config.args)
+    directories = [path for path in paths if os.path.isdir(path)]  # noqa: PTH112 - Path.is_dir raises for long IDs
+    for file in selection.find_unvisited(directories):
+        if not _is_ignored(session, file, directories) and file.is_symlink() and not file.exists():
+            name = os.path.relpath(file, config.invocation_params.dir)
+            _fail_collection(config, name, f"error: {name} is a broken link; correct or remove it")
+    if config.getoption("ignore") or config.getoption("ignore_glob") or not _is_whole_project(config):
+        return
+    for entry in selection.unsearched_entries():
         message = (
             f"dscheck_paths: pytest does not search `{entry}`, so nothing in it was checked; "
             "add it to testpaths, take it out of norecursedirs, or remove the entry"
         )
-        config.hook.pytest_collectreport(report=pytest.CollectReport(entry, "failed", message, []))
+        _fail_collection(config, entry, message)
+
+
+def _is_ignored(session: pytest.Session, file: Path, directories: list[Path]) -> bool:
+    """Whether pytest's settings exclude a file, or a directory between it and the searched ones."""
+    return any(
+        session.gethookproxy(path.parent).pytest_ignore_collect(collection_path=path, config=session.config)
+        for path in takewhile(lambda path: path not in directories, (file, *file.parents))
+    )
+
+
+def _fail_collection(config: pytest.Config, name: str, message: str) -> None:
+    config.hook.pytest_collectreport(report=pytest.CollectReport(name, "failed", message, []))
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
@@ -112,9 +140,16 @@ def pytest_report_teststatus(report: pytest.TestReport | pytest.CollectReport) -
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Print what was not collected, and how many results came from the cache."""
+    """Print what was not collected, what accepted traces rest on, and how many results came from the cache."""
     for notice in terminalreporter.config.stash.get(_NOTICES, []):
         terminalreporter.write_line(f"dscheck: {notice}")
+    items_by_assumption: dict[str, list[str]] = {}
+    for report in terminalreporter.getreports("passed"):
+        for name, value in getattr(report, "user_properties", ()):
+            if name == ASSUMPTION:
+                items_by_assumption.setdefault(value, []).append(report.nodeid)
+    for text, (first, *others) in items_by_assumption.items():
+        terminalreporter.write_line(f"dscheck: {first}{f' and {len(others):,} more' if others else ''}: {text}")
     cached = sum(_cached_at(report) is not None for report in terminalreporter.getreports("passed"))
     if cached:
         verdicts = "1 passing result was" if cached == 1 else f"{cached:,} passing results were"

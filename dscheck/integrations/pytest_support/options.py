@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
     from pathlib import Path
 
-from dscheck.integrations.pytest_support.settings import RESULT_CACHE
+from dscheck.integrations.pytest_support.settings import ASSUMPTION, RESULT_CACHE
 
 
 class NotMet(Exception):
@@ -126,9 +126,11 @@ class CheckItem(pytest.Item):
             if cached is None or not are_unchanged(cached.get("files", {})):
                 with record_reads(self.path.parent) as files:
                     statistics = check()
-                cache.store(key, {**statistics, "files": files})
+                assumptions = [text for name, text in self.user_properties if name == ASSUMPTION]
+                cache.store(key, {**statistics, "files": files, "assumptions": assumptions})
                 return
         self.user_properties += [(name, cached[name]) for name in ("states", "transitions", "depth") if name in cached]
+        self.user_properties += [(ASSUMPTION, text) for text in cached.get("assumptions", ())]
         self.user_properties.append(("dscheck_known_since", cached["when"]))
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:

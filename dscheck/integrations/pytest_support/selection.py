@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Iterable
 from fnmatch import fnmatch
 from pathlib import Path
 
@@ -35,6 +36,7 @@ class Selection:
         self._patterns = {entry: self._relative(root / entry) for entry in entries}
         self._matched: dict[str, set[str]] = {}  # The files of each entry, whether or not pytest comes across them.
         self._visited: set[str] = set()
+        self._found: set[str] = set()  # The files that the command line would find in pytest's directories.
         self.skipped: list[str] = []
 
     def _relative(self, path: Path) -> str:
@@ -81,12 +83,31 @@ class Selection:
     def includes(self, path: Path) -> bool:
         """Return whether a file that pytest has come across is to be checked. A sidecar stands for its trace."""
         self._visited.add(self._relative(path))
+        return self._is_wanted(path)
+
+    def _is_wanted(self, path: Path) -> bool:
         files = [path]
         if path.name.endswith(RECORDED) and sidecar_of(path).is_file():
             files.append(sidecar_of(path))
         return not self._patterns or any(
             self._matches(file, pattern) for file in files for pattern in self._patterns.values()
         )
+
+    def find_unvisited(self, directories: Iterable[Path]) -> list[Path]:
+        """Search directories as the command line does, and return the specs and traces that pytest passed over.
+
+        Virtual environments are left out, because dscheck's own examples are installed there.
+        """
+        from dscheck.host.files import files_below
+
+        files = [
+            file
+            for directory in directories
+            for file in files_below(directory, suffixes=SUFFIXES, is_excluded=_is_environment)[0]
+            if self._relative(file) not in self._visited and self._is_wanted(file)
+        ]
+        self._found.update(map(self._relative, files))
+        return list(dict.fromkeys(files))
 
     def skip(self, path: Path) -> None:
         """Record that a file belongs to another tool."""
@@ -97,15 +118,20 @@ class Selection:
         return [entry for entry, names in self._matched.items() if names.isdisjoint(self._visited)]
 
     def notices(self, *, is_whole_project: bool) -> list[str]:
-        """Describe what was not collected. Files that pytest never reached matter only in a whole project."""
+        """Describe what was not collected. Outside its directories, files matter only in a whole project."""
         notices = []
         if names := set(self.skipped):
             files = "1 file of another tool was" if len(names) == 1 else f"{len(names):,} files of other tools were"
             notices.append(f"{files} skipped: {_listed(names)}")
-        if is_whole_project and (names := set[str]().union(*self._matched.values()) - self._visited):
-            files = "1 file of dscheck_paths was" if len(names) == 1 else f"{len(names):,} files of dscheck_paths were"
+        if names := self._found.union(*(self._matched.values() if is_whole_project else ())) - self._visited:
+            source = " of dscheck_paths" if self._patterns else ""
+            files = f"1 file{source} was" if len(names) == 1 else f"{len(names):,} files{source} were"
             notices.append(f"{files} not searched by pytest: {_listed(names)}")
         return notices
+
+
+def _is_environment(directory: Path) -> bool:
+    return any(os.path.lexists(directory / name) for name in ("pyvenv.cfg", "conda-meta"))
 
 
 def _listed(names: set[str]) -> str:

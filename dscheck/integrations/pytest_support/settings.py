@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from dscheck.integrations.pytest_support.result_cache import ResultCache
 
 RESULT_CACHE: "pytest.StashKey[ResultCache | None]" = pytest.StashKey()
+ASSUMPTION = "dscheck_assumption"  # The name of an item's property, which appears once per assumption.
 
 
 def add_settings(parser: pytest.Parser) -> None:

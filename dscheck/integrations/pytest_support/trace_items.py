@@ -15,7 +15,9 @@ from dscheck.integrations.pytest_support.expected_trace import (
 )
 from dscheck.integrations.pytest_support.file_dependencies import record_loaded_modules
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
+from dscheck.integrations.pytest_support.settings import ASSUMPTION
 from dscheck.integrations.pytest_support.trace_detection import is_plain_telemetry
+from dscheck.report.text.columns import printable
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.source import contents_with_references
 from dscheck.traces.checks import WrongQuestion
@@ -79,6 +81,8 @@ class TraceItem(CheckItem):
             raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {self.expected.command}")
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
+        assumptions = dict.fromkeys(text for trace in report.traces for text in trace.assumptions)
+        self.user_properties += [(ASSUMPTION, printable(" ".join(text.split()))) for text in assumptions]
         return {"events": events}
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

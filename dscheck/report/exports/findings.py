@@ -33,6 +33,7 @@ class Finding:
         seconds: the duration of the check.
         run: the counterexample, if any.
         help: the suggested remedy.
+        assumptions: what the result for a trace rests on.
     """
 
     file: str
@@ -46,6 +47,7 @@ class Finding:
     seconds: float = 0.0
     run: Counterexample | None = None
     help: str = ""
+    assumptions: tuple[str, ...] = ()
 
 
 def findings_of(report: Report | TraceReport) -> tuple[Finding, ...]:
@@ -104,6 +106,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
             yield Finding(
                 file, finding.check, kinds[finding.outcome], finding.check, finding.reason.split("\n")[0],
                 0 if first is None else first.place.line, details=finding.reason, seconds=finding.seconds,
+                assumptions=trace.assumptions,
             )  # fmt: skip
         if not trace.answered:
             reasons = "".join(f"\n{finding.check}: {finding.reason}" for finding in trace.findings)

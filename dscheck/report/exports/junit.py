@@ -49,10 +49,11 @@ def _name(finding: Finding) -> str:
 
 def _case(finding: Finding, name: str) -> str:
     attributes = {"classname": finding.file or "dscheck", "name": name, "time": f"{finding.seconds:.3f}"}
+    output = element("system-out", {}, escaped("\n".join(finding.assumptions))) if finding.assumptions else ""
     if finding.kind == "met":
-        return element("testcase", attributes) + "\n"
+        return (element("testcase", attributes, output) if output else element("testcase", attributes)) + "\n"
     tag = "failure" if finding.kind == "not met" else "error"
     place = f"{finding.file}:{finding.line}" if finding.line else finding.file
     details = finding.details if place in finding.details else f"{place}: {finding.details}"
     child = element(tag, {"message": finding.message, "type": finding.kind}, escaped(details))
-    return element("testcase", attributes, child) + "\n"
+    return element("testcase", attributes, child + output) + "\n"
