@@ -191,10 +191,30 @@ def test_a_lossless_broadcast_must_reach_every_other_node(verify, last, outcome)
 
 
 def test_a_weaker_level_does_not_claim_strictness_from_coarse_timestamps(verify):
-    def transaction(node, step, start, end):
+    def timed(node, step, start, end):
         invocation = event(node, f"2024-03-05 10:00:0{start}Z", kind="invoke", f="txn", value=[step])
         return [invocation, invocation | {"kind": "ok", "ts": f"2024-03-05 10:00:0{end}Z"}]
 
-    events = [*transaction("b", ["r", "x", None], 2, 3), *transaction("a", ["w", "x", 1], 1, 2)]
+    events = [*timed("b", ["r", "x", None], 2, 3), *timed("a", ["w", "x", 1], 1, 2)]
     finding = verify("isolation", {}, events, isolation="serializable")
     assert (finding.outcome.value, finding.data["levels"]["strict-serializable"]) == ("accepted", None)
+
+
+def transaction(node, *steps):
+    return [event(node, kind=kind, f="txn", value=list(steps)) for kind in ("invoke", "ok")]
+
+
+@pytest.mark.parametrize("long_from", [0, 5000])
+@pytest.mark.parametrize(
+    ("events", "outcome"),
+    [
+        (transaction("b", ["r", 1, None]), "rejected"),
+        (transaction("b", ["r", 1, "old"]), "accepted"),
+        ([*transaction("b", ["r", 1, "old"]), event("c", kind="invoke", f="txn")], "accepted"),
+    ],
+    ids=["lost initial value of an integer key", "initial value of an integer key", "open transaction without steps"],
+)
+def test_both_algorithms_for_transactions_agree(verify, monkeypatch, long_from, events, outcome):
+    monkeypatch.setattr("dscheck.traces.checks._LONG_HISTORY", long_from)
+    history = [*transaction("a", ["w", 2, 7]), *events]
+    assert verify("linearizability", {}, history, initial={"1": "old"}).outcome.value == outcome

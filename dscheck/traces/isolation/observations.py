@@ -15,6 +15,7 @@ from dscheck.traces.linearizability.objects.registers import EMPTY
 from dscheck.traces.linearizability.objects.transactions import (
     MULTI_REGISTER,
     MicroOperation,
+    initial_value_of,
     micro_operations,
     plain_micro_operations,
 )
@@ -92,10 +93,6 @@ class Observations:
             steps = plain_micro_operations(argument, result if outcome == OK else argument)
             self._add(number, outcome, steps or self._validated_steps(table[number]))
 
-    def _initial_value(self, key: Hashable) -> Any:
-        # The keys of a JSON object are strings, so that is the only way to give the value of a numbered key.
-        return self._initial.get(str(key) if key.__class__ is int and key not in self._initial else key)
-
     def _validated_steps(self, operation: Operation) -> list[MicroOperation]:
         """Parse a transaction of any shape, under the rules of the multi-register model."""
         if operation.outcome != "ok" and operation.argument in (None, ()):
@@ -118,7 +115,7 @@ class Observations:
         for step, (function, key, value) in enumerate(steps):
             observed = self.keys.get(key)
             if observed is None:
-                observed = self.keys[key] = KeyObservations(key, self._initial_value(key))
+                observed = self.keys[key] = KeyObservations(key, initial_value_of(key, self._initial))
             if function != "read":
                 if observed.function not in (function, None):
                     raise Untraceable(f"The {key_label(key)} is both written and appended to. Use separate keys.")

@@ -162,14 +162,22 @@ def _without_read_values(steps: Sequence[MicroOperation]) -> list[MicroOperation
     return [(function, key, None if function == "read" else value) for function, key, value in steps]
 
 
-def _infer_lists(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
-    keys = {
-        key
-        for operation in operations
-        for function, key, value in micro_operations(operation)
-        if function == "read" and value and isinstance(value, tuple)
-    }
-    return replace(assumed, list_keys=frozenset(keys))
+def initial_value_of(key: Hashable, initial: Mapping[Hashable, Any]) -> Any:
+    """Look a key up among the initial values. An integer key may be given as a string, as JSON objects require."""
+    return initial.get(str(key) if key.__class__ is int and key not in initial else key)
+
+
+def _infer(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+    """Find the keys that are read as lists, and the integer keys whose initial values are given by strings."""
+    steps = [step for operation in operations for step in micro_operations(operation)]
+    lists = frozenset(
+        key for function, key, value in steps if function == "read" and value and isinstance(value, tuple)
+    )
+    initial = assumed.value
+    if isinstance(initial, Mapping):
+        numbered = {key: initial_value_of(key, initial) for _, key, _ in steps if key.__class__ is int}
+        initial = {**initial, **{key: value for key, value in numbered.items() if value is not None}}
+    return replace(assumed, value=initial, list_keys=lists)
 
 
 def _accesses(call: Call) -> Iterator[Access]:
@@ -211,7 +219,7 @@ MULTI_REGISTER = ObjectType(
     call=_call,
     checks_result=_checks_result,
     part=lambda _: None,
-    infer=_infer_lists,
+    infer=_infer,
     wildcards=lambda operation, assumed: sum(_is_wildcard(step, assumed) for step in micro_operations(operation)),
     accesses=_accesses,
     contents=lambda state, key: dict(state).get(key),
