@@ -109,7 +109,7 @@ def call(kind, function, value=None, **fields):
 CLOCKED = [call("invoke", "melt", vc={"a": 1}), call("ok", "melt", vc={"a": 2})]
 PIPELINED = [call("invoke", "write", 1, op=1), call("invoke", "read", op=2), call("ok", "read", op=2)]
 PIPELINED.append(call("ok", "write", op=1))
-IN_SECONDS = [{"format": "dscheck-trace/1", "clock": {"unit": "s"}}, *holds("a", 1, 5), *holds("b", 6, 9)]
+IN_SECONDS = [{"format": "dscheck-trace/1", "clock": {"unit": "s"}}, *holds("a", 1, 5), *holds("b", 7, 9)]
 
 
 @pytest.mark.parametrize(
