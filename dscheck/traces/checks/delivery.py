@@ -53,7 +53,7 @@ class _Messages:
 
     @property
     def anonymous(self) -> Numbers:
-        return np.union1d(self.anonymous_sends, self.anonymous_deliveries)
+        return np.sort(np.concatenate([self.anonymous_sends, self.anonymous_deliveries]))
 
     @property
     def without_sender(self) -> list[int]:

@@ -69,7 +69,8 @@ def object_or_none(text: str) -> dict[str, Any] | None:
 
 def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any]]:
     """Return two of the values of each key that a JSON object gives several. `parsed` is the object."""
-    if text.count('":') + text.count('" :') <= len(parsed):
+    surplus = text.count('":') + text.count('" :') - len(parsed)
+    if surplus <= 0 or surplus <= sum([len(value) for value in parsed.values() if value.__class__ is dict]):
         return {}
     first: dict[str, Any] = {}
     try:
