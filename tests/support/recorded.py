@@ -2,6 +2,7 @@
 
 import json
 import os
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -64,3 +65,15 @@ def ewd998_trace(*, deactivations: bool = True) -> Trace:
     nodes = tuple(map(str, range(5)))
     header = TraceHeader("per-node", nodes, gaps=False)
     return Trace(path.name, "ndjson", "for a test", header, tuple(events))
+
+
+def ordered_by_lines(trace: Trace) -> Trace:
+    """The trace without the sequence numbers and vector clocks that moving its lines has outdated."""
+    events = (replace(event, seq=line, vector=None) for line, event in enumerate(trace.events, start=1))
+    return replace(trace, events=tuple(events))
+
+
+def delivers_before_sending(trace: Trace) -> bool:
+    """Whether the line of some delivery comes before that of the first send with its id."""
+    first = {event.msg: event.kind for event in reversed(trace.events) if event.kind in ("send", "recv")}
+    return any(first[event.msg] == "recv" for event in trace.events if event.kind == "send" and event.msg is not None)

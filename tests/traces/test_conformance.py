@@ -18,7 +18,7 @@ from dscheck.traces.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation import simulate
 from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import SPECS, system_of, systems_of
+from tests.support.recorded import SPECS, delivers_before_sending, ordered_by_lines, system_of, systems_of
 from tests.support.sweeps import one_in
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
@@ -150,11 +150,11 @@ def test_mutations_are_rejected_whenever_no_behaviour_records_them(spec: str, ch
         for name, mutated in mutations(trace, Random(seed)):
             if not mutated.events:
                 continue
-            found = judged(mutated, of)
-            expected = is_behaviour(mutated, of)
+            found = judged(ordered_by_lines(mutated), of)
+            expected = is_behaviour(mutated, of) and not delivers_before_sending(mutated)
             assert found.outcome is (ACCEPTED if expected else REJECTED), (seed, name, found.reason)
             outcomes.add((name, expected))
-            if not expected:
+            if not expected and found.kind != "no order":
                 assert_told(found)
     assert {wrong for _, wrong in outcomes} == {True, False}, "both answers come up"
 

@@ -112,6 +112,10 @@ SPECS = {
     "bag": PIPE.replace("order fifo", "order unordered"),
     "relay": RELAY,
     "poll": POLL,
+    "noisy poll": POLL.replace("message Open", "message Open, Ping")
+    .replace("    on 2 Vote", "    on Ping:\n        pass\n\n    on 2 Vote")
+    .replace("    action vote", "    action ping:\n        send Ping to Chair\n\n    action vote"),
+    "loud pipe": PIPE.replace("send Stop to Reader", "send Stop to Reader\n        send Put(2) to Reader"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -152,6 +156,9 @@ TWICE = [act("twice", step=1), send("m1", step=1), send("m2", step=1)]
 LONE_TWICE = [act("twice"), send("m1"), send("m2")]
 VOTES = [send(f"v{voter}{number}", f"Voter[{voter}]", action="vote") for voter in (0, 1) for number in (1, 2)]
 OPEN = send("o", "Chair", action="open")
+UNSENT_VOTES = [act("vote", f"Voter[{voter}]") for voter in (0, 1)]
+WON = act("Vote", "Chair", vars={"won": 1})
+STOP = send(None, action="stop", args={"code": 1}, step=1)
 OVERLAP = [(0, "enter", 1000), (1, "enter", 2000), (1, "leave", 3000), (0, "leave", 4000)]
 
 
@@ -190,7 +197,29 @@ CASES = {
         "accepted",
         "",
     ),
+    "one unsent id for two messages": ("bag", [act("put"), act("put"), recv("x"), recv("x")], "rejected", ""),
+    "one unsent id for equal messages": ("bag", [act("twice"), recv("x"), recv("x")], "accepted", ""),
+    "two unsent ids": ("bag", [act("put"), act("put"), recv("x"), recv("y")], "accepted", ""),
+    "one unsent vote counted twice": ("poll", [*UNSENT_VOTES, *[recv("x", "Chair")] * 2, WON], "rejected", ""),
+    "one unsent id for each voter": (
+        "poll",
+        [*UNSENT_VOTES, *(recv("x", "Chair", peer=f"Voter[{voter}]") for voter in (0, 1)), WON],
+        "accepted",
+        "",
+    ),
+    "choice and a message that is not sent": ("pipe", [act("twice"), STOP, send(None, step=1)], "rejected", ""),
+    "choice and a wrong payload": (
+        "loud pipe",
+        [act("twice"), STOP, send(None, step=1, args={"v": 1})],
+        "rejected",
+        "what is sent",
+    ),
+    "choice on every send": ("loud pipe", [act("twice"), STOP, STOP], "accepted", ""),
+    "two choices in a step": ("loud pipe", [act("twice"), STOP, {**STOP, "args": {"code": 0}}], "rejected", ""),
+    "choice on a later send": ("pipe", [act("twice"), act("stop", step=1), STOP], "accepted", ""),
     "multicast": ("poll", [OPEN, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted", ""),
+    "broadcast": ("poll", [{**OPEN, "peer": "*"}, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted", ""),
+    "broadcast that one node receives": ("poll", [{**OPEN, "peer": "all"}, recv("o", "Voter[0]")], "accepted", ""),
     "wrong recipient": (
         "poll",
         [{**OPEN, "peer": "Voter[0]"}, recv("o", "Voter[1]")],
@@ -199,6 +228,21 @@ CASES = {
     ),
     "quorum of delivered votes": ("poll", counted("v02", "v12", won=2), "accepted", ""),
     "quorum of other votes": ("poll", counted("v01", "v12", won=2), "rejected", ""),
+    "too few votes known by id alone": ("noisy poll", [*VOTES, recv("v01", "Chair"), WON], "rejected", "quorum"),
+    "votes known by id alone": (
+        "noisy poll",
+        [*VOTES, recv("v01", "Chair"), recv("v11", "Chair"), WON],
+        "accepted",
+        "",
+    ),
+    "quorum without ids": ("poll", counted(None, None, won=1), "accepted", "any message that matches its fields"),
+    "quorum without deliveries": ("poll", [*VOTES, WON], "accepted", "may be unrecorded: deliveries of Vote"),
+    "quorum beside another delivery": (
+        "noisy poll",
+        [*VOTES, send("p", "Voter[0]", action="ping"), recv("p", "Chair"), WON],
+        "accepted",
+        "may be unrecorded: deliveries of Vote",
+    ),
     "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
     # Names and values
     "unknown message": ("pipe", [send("m1", message="Delete")], "unknown", "no message called `Delete`"),
@@ -239,7 +283,25 @@ CASES = {
         "unknown",
         "`step_of`",
     ),
+    "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted", "`step_of`"),
     # Order
+    "sequence numbers against a total order": (
+        "free",
+        [TOTAL, *(act(action, "Node[0]", seq=seq) for action, seq in (("enter", 2), ("leave", 1)))],
+        "rejected",
+        "no order",
+    ),
+    "vector clocks against a total order": (
+        "free",
+        [
+            TOTAL,
+            act("enter", "Node[0]", vc={"Node[0]": 1, "Node[1]": 1}),
+            act("leave", "Node[0]", vc={"Node[0]": 2, "Node[1]": 1}),
+            act("enter", "Node[1]", vc={"Node[1]": 1}),
+        ],
+        "rejected",
+        "no order",
+    ),
     "observation of other nodes": (
         "pipe",
         [PUTS[0], recv("m1"), {"node": "network", "observes": True, "vars": {"Reader.last": 1, "Writer.n": 1}}],

@@ -16,7 +16,7 @@ from dscheck.traces.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation import simulate
 from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import systems_of
+from tests.support.recorded import delivers_before_sending, ordered_by_lines, systems_of
 from tests.traces.test_conformance import mutations
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
@@ -128,8 +128,8 @@ def test_a_trace_that_says_less_is_judged_as_an_explicit_search_does(order: str,
     steps = steps_of(order, faults)
     outcomes = set()
     for name, trace in traces(steps, 3):
-        expected = is_behaviour(trace, steps.system)
-        found = judged(trace, steps)
+        expected = is_behaviour(trace, steps.system) and not delivers_before_sending(trace)
+        found = judged(ordered_by_lines(trace), steps)
         assert found.outcome is (ACCEPTED if expected else REJECTED), (name, found.reason)
         outcomes.add(expected)
     assert outcomes == {True, False}

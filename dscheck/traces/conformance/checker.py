@@ -14,7 +14,9 @@ from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import initial_states
 from dscheck.traces.arrays import np
+from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.coverage import coverage_of, unread_in_operations
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
@@ -59,6 +61,7 @@ class _Problem:
     distinct: list[Event]
 
 
+@collector_paused()
 def conforms(
     trace: Trace,
     system: System,
@@ -88,8 +91,7 @@ def conforms(
         invariants: also check the invariants and step properties along the execution.
         effort: the number of search states per 1,000 recorded steps after which the result is unknown.
     """
-    with collector_paused():
-        classes = EventClasses(trace.events, _names_of_values(system))
+    classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
         event_class: event
         for event_class, event in classes.representatives.items()
@@ -108,8 +110,7 @@ def conforms(
     skipped = (event for event in classes.representatives.values() if event.action not in ignored)
     unread = list(unread_in_operations(skipped))
     try:
-        with collector_paused():
-            return _with_flat_fields(problem, unread)
+        return _with_flat_fields(problem, unread)
     except UnknownName as unknown:
         return TraceFinding(NAME, TraceOutcome.UNKNOWN, str(unknown), kind="unknown node")
 
@@ -144,7 +145,8 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     """Search for a matching execution, and say what was and was not compared."""
     trace = problem.trace
     system = matcher.system
-    grouped = group_steps(problem.classes, matcher, problem.chosen, ungrouped=problem.sends_only)
+    send_of = matching_of(trace).send_of
+    grouped = group_steps(problem.classes, matcher, problem.chosen, send_of, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
@@ -156,6 +158,10 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
     finding = _with_coverage(finding, grouped, moves, properties)
     notes = list(validation.notes)
+    if finding.outcome is TraceOutcome.ACCEPTED and moves.counts_by_fields:
+        notes.append("a quorum counts a delivery without a recorded send as any message that matches its fields")
+    if grouped.detached:
+        unread = [*unread, "`step_of` where it names no earlier delivery"]
     if not_compared := list(dict.fromkeys((*matcher.ignored, *unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         notes.append(f"not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}")
@@ -181,7 +187,13 @@ def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, p
         )
         return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="nothing checked")
     skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
-    compared = coverage.describe(moves.steps.system, moves.hidden, properties=properties.count, skipped=skipped)
+    compared = coverage.describe(
+        moves.steps.system,
+        moves.hidden,
+        properties=properties.count,
+        skipped=skipped,
+        assumed=moves.assumed_deliveries(),
+    )
     return replace(finding, reason=f"{finding.reason}\n{compared}")
 
 
@@ -206,6 +218,7 @@ def _is_validated(event: Event, ignored: Collection[str], *, sends_only: bool) -
 def _nodes(trace: Trace, events: Sequence[Event]) -> list[str]:
     """Return the nodes of the header, followed by those that only appear in events or as peers."""
     peers = [event.peer for event in events if event.kind in ("send", "recv") and event.peer is not None]
+    peers = [peer for peer in peers if peer not in BROADCAST_PEERS]
     if NETWORK in peers:
         raise UnknownName(f"`{NETWORK}` is not a process, so it cannot send or receive a message")
     nodes = list(dict.fromkeys((*trace.header.nodes, *(event.node for event in events))))

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 from dscheck.model.domains import Domain, Value
 from dscheck.model.layout import State
 from dscheck.record import mutable, record
+from dscheck.semantics.step import Binding
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.event import EVERYWHERE, Event
 
@@ -20,10 +21,12 @@ class Link(NamedTuple):
     Attributes:
         tickets: the ticket for each receiver of the message. Empty if its other end is not recorded.
         is_last: no later delivery at this node has the id.
+        repeats: is the same for all deliveries of one message whose send is not recorded; empty if there is only one.
     """
 
     tickets: tuple[tuple[Actor, Ticket], ...]
     is_last: bool = False
+    repeats: str = ""
 
 
 @record
@@ -33,6 +36,7 @@ class SentMessage:
     Attributes:
         number: its position among the messages of the transition.
         origin: the state before the transition, if a send event may record it.
+        choices: the parameters and choices of the transition that a send event may record.
     """
 
     rule: int
@@ -40,6 +44,7 @@ class SentMessage:
     receiver: tuple[str, int]
     number: int = 0
     origin: State | None = None
+    choices: tuple[Binding, ...] = ()
 
 
 @record

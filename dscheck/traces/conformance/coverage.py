@@ -1,7 +1,7 @@
 """What the conformance check compared, and what a trace records beyond that."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from dscheck.model.system import System
 from dscheck.record import record
@@ -34,8 +34,15 @@ class Coverage:
         """Whether the events say nothing about the steps that they stand for."""
         return not (self.actions or self.messages or self.arguments or self.variables or self.quiet)
 
-    def describe(self, system: System, hidden: frozenset[int], *, properties: int, skipped: int) -> str:
-        """Say what an acceptance rests on. `skipped` counts the events that the options exclude."""
+    def describe(
+        self, system: System, hidden: frozenset[int], *, properties: int, skipped: int, assumed: Sequence[str]
+    ) -> str:
+        """Say what an acceptance rests on.
+
+        Args:
+            skipped: the number of events that the options exclude.
+            assumed: the message kinds that quorums counted without recorded deliveries.
+        """
         by_id = f" ({counted(self.linked, 'delivery', 'deliveries')} linked by id)" if self.linked else ""
         parts = [
             (self.actions, "action", ""),
@@ -50,8 +57,9 @@ class Coverage:
             clauses.append(f"skipped {counted(skipped, 'event')}")
         if len(hidden) == len(system.rules):
             clauses.append("any step may be unrecorded")
-        elif hidden:
-            names = list(dict.fromkeys(system.rules[at].name for at in sorted(hidden)))
+        elif hidden or assumed:
+            names = [f"deliveries of {kind}" for kind in assumed]
+            names += dict.fromkeys(system.rules[at].name for at in sorted(hidden))
             clauses.append(f"may be unrecorded: {listed(names, 6)}")
         return "; ".join(clauses)
 

@@ -4,7 +4,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.record import record
-from dscheck.traces.causality.messages import matched_messages
+from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.conformance.candidates import CandidateRules
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
@@ -33,7 +33,9 @@ class GroupedSteps:
     detached: Sequence[int]
 
 
-def group_steps(classes: EventClasses, matcher: StepMatcher, chosen: Sequence[int], *, ungrouped: bool) -> GroupedSteps:
+def group_steps(
+    classes: EventClasses, matcher: StepMatcher, chosen: Sequence[int], send_of: SendOf, *, ungrouped: bool
+) -> GroupedSteps:
     """Group events into steps, which keep the order of their first events.
 
     Args:
@@ -41,7 +43,6 @@ def group_steps(classes: EventClasses, matcher: StepMatcher, chosen: Sequence[in
         ungrouped: ignore the fields that tie an event to a step, so that each event is a step.
     """
     class_of = classes.class_of
-    send_of = matched_messages(classes.events).send_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
     groups, detached = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
     keys: list[_EventKey] = [(event_class, None) for event_class in class_of]

@@ -5,7 +5,7 @@ ticket is reused after its last use, so that the steps of a long trace still rep
 """
 
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from heapq import heappop, heappush
 from itertools import count
 from typing import NamedTuple
@@ -28,6 +28,7 @@ class MessageLinks:
     Attributes:
         linked: the deliveries whose id a validated send has.
         has_unsent: some delivery has an id that no validated send has.
+        redelivered: those of them that repeat an earlier delivery.
     """
 
     def __init__(
@@ -45,7 +46,11 @@ class MessageLinks:
             for at in deliveries
             if ids[at] in sent_ids
         }
-        self._unsent = {at for at in deliveries if at not in self._keys}
+        self._unsent = {at: _WITHOUT_TICKETS for at in deliveries if at not in self._keys}
+        self.redelivered: set[int] = set()
+        for copies in _copies(events, self._unsent):
+            self._unsent.update({at: Link((), at == copies[-1], str(copies[0])) for at in copies})
+            self.redelivered.update(copies[1:])
         last = dict(zip(self._keys.values(), self._keys, strict=True))
         self._last_deliveries = set(last.values())
         self._receivers: dict[int | str, tuple[_Key, ...]] = {}
@@ -61,7 +66,7 @@ class MessageLinks:
     @property
     def constrain(self) -> bool:
         """Whether the ids restrict which message some delivery may consume."""
-        return bool(self._keys or (self._unsent and self._sends))
+        return bool(self._keys or self.redelivered or (self._unsent and self._sends))
 
     def of_steps(
         self, steps: Iterable[int], groups: Mapping[int, Sequence[int]], precedes: Precedes
@@ -86,7 +91,7 @@ class MessageLinks:
                 elif index in keys:
                     own += (tickets.of_delivery(keys[index], step, is_last=index in self._last_deliveries),)
                 else:
-                    own += (_WITHOUT_TICKETS if index in self._unsent else None,)
+                    own += (self._unsent.get(index),)
             if any(own):
                 links[step] = own
         return links
@@ -100,6 +105,23 @@ class MessageLinks:
         if keys:
             return Link(tuple([tickets.of_send(key, self._nodes[index], step).tickets[0] for key in keys]))
         return _WITHOUT_TICKETS if self.has_unsent else None
+
+
+def _copies(events: Sequence[Event], deliveries: Collection[int]) -> Iterator[list[int]]:
+    """Yield the groups of several deliveries of one id at one node. Different senders may use the same id."""
+    if len(deliveries) < 2:
+        return
+    ids, nodes, peers = (column_of(events, name) for name in ("msg", "node", "peer"))
+    senders: dict[tuple[str, str], set[str]] = {}
+    for at in deliveries:
+        if peers[at] is not None:
+            senders.setdefault((ids[at], nodes[at]), set()).add(peers[at])
+    groups: dict[tuple[str, str, str | None], list[int]] = {}
+    for at in deliveries:
+        is_shared = len(senders.get((ids[at], nodes[at]), ())) > 1
+        if peers[at] is not None or not is_shared:
+            groups.setdefault((ids[at], nodes[at], peers[at] if is_shared else None), []).append(at)
+    yield from (group for group in groups.values() if len(group) > 1)
 
 
 class _Numbered(NamedTuple):

@@ -28,6 +28,7 @@ Tags = tuple[tuple[_Route, tuple[_Entry, ...]], ...]  # sorted, and without rout
 
 _PERSISTENT = -1
 _TAKEN = -2  # in place of a slot: marked messages that were delivered under an id that no send has
+_REPEATED = -3  # in place of a slot: delivered messages whose id no send has, and a later delivery has again
 _HAS_ID = -1  # a flag: the send has an id, so a delivery with another id cannot consume the message
 _DELIVERED = -2  # a flag: a delivery of this persistent message is recorded, so a quorum may count it
 _UNTAGGED: frozenset[_Tag] = frozenset()
@@ -157,6 +158,10 @@ class MessageTags:
             yield from [way] if delivery is None else self._read(way, note, delivery)
             return
         route, content = self._route_of(note)
+        if delivery is not None and delivery.link.repeats:
+            if (repeated := _repeating(way, route, content, delivery.link)) is None:
+                return
+            way = repeated
         entries = self._entries(way, route, before)
         if route[2] in self._queues:
             positions = [0 if is_delivery else next(entry.value for entry in step.bindings if entry.name == "place")]
@@ -178,7 +183,8 @@ class MessageTags:
         """Match a delivery with a persistent or Byzantine message, which stays where it is."""
         route, content = self._route_of(note)
         if not delivery.link.tickets:
-            return [way]
+            repeated = _repeating(way, route, content, delivery.link) if delivery.link.repeats else way
+            return [] if repeated is None else [repeated]
         entries = way.get(route, ()) if route[2] == _PERSISTENT and delivery.sender in (None, route[0]) else ()
         at = _position(entries, content)
         if at is None or not self._admits(delivery, content, entries[at][1]):
@@ -192,12 +198,13 @@ class MessageTags:
 
     def _finished(self, way: _Routes, successor: State, delivery: Delivery | None) -> Tags:
         """Release the ticket of a last delivery, and drop the messages that a crash or a link failure removed."""
-        receiver, ticket = delivery.link.tickets[0] if delivery is not None and delivery.link.is_last else (None, -1)
+        released = delivery.link.tickets if delivery is not None and delivery.link.is_last else ()
+        receiver, ticket = released[0] if released else (None, -1)
         for route, entries in way.items():
             # A reset empties a channel, so whatever is in it was sent later in the same step.
-            if route[2] not in (_PERSISTENT, _TAKEN) and (excess := len(entries) - len(successor[route[2]])) > 0:
+            if route[2] >= 0 and (excess := len(entries) - len(successor[route[2]])) > 0:
                 way[route] = entries[excess:]
-            if route[1] == receiver and entries and any(ticket in tags for _, tags in entries):
+            if route[1] == receiver and route[2] != _REPEATED and any(ticket in tags for _, tags in entries):
                 way[route] = tuple([(content, tags - {ticket}) for content, tags in way[route]])
         return self._frozen(way)
 
@@ -264,7 +271,7 @@ class MessageTags:
         """Return the sender and content of a delivery's message, and how many are ahead of it; None if it is gone."""
         for receiver, ticket in link.tickets:
             for route, entries in tags:
-                for at, (content, own) in enumerate(entries if route[1] == receiver else ()):
+                for at, (content, own) in enumerate(entries if route[1] == receiver and route[2] != _REPEATED else ()):
                     if ticket in own:
                         return route[0], content, at if route[2] in self._queues else 0
         return None
@@ -276,6 +283,18 @@ def _reads_channel(rule: Rule) -> bool:
         return False
     over = rule.parameters[2].over
     return isinstance(over, Read) or (isinstance(over, Apply) and over.operator == "front")
+
+
+def _repeating(way: _Routes, route: _Route, content: Value, link: Link) -> _Routes | None:
+    """Record a delivery of an id that no send has. Return None if an earlier one consumed a different message."""
+    own = (route[0], route[1], _REPEATED)
+    entry = (content, frozenset[_Tag]((link.repeats,)))
+    entries = way.get(own, ())
+    if entry in entries:
+        return {**way, own: tuple(other for other in entries if other != entry)} if link.is_last else way
+    if any(other[2] == _REPEATED and entry[1] in map(_tags_of, way[other]) for other in way):
+        return None
+    return {**way, own: (*entries, entry)}
 
 
 def _is_ticket(tag: _Tag) -> bool:

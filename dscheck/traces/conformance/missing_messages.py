@@ -78,6 +78,8 @@ def explain_other_message(
     """Explain that the message with a delivery's id is not the one that would match the rest of the event."""
     assert item.actor is not None
     name = shortened(item.first.event.msg)
+    if delivery.link.repeats:
+        return f"no send has the id {name}, and no one message without another id matches all its deliveries"
     if not delivery.link.tickets:
         return f"no send has the id {name}, and the messages that match were sent with other ids"
     found = tags.locate(state, delivery.link)

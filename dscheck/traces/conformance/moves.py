@@ -59,7 +59,8 @@ class Moves:
         self._follows_ids = grouped.links.constrain
         self._keeps_origins = any(step.is_lone_send and step.first.before for step in grouped.steps.values())
         self._receipts = RecordedDeliveries(steps.system, matcher.is_receipt)
-        self._receipts.read(grouped.steps.items(), hidden, () if steps.queued_quorums else grouped.links.linked)
+        linked = () if steps.queued_quorums else grouped.links.linked
+        self._receipts.read(grouped.steps.items(), hidden, linked, grouped.links.redelivered)
         self._counted_rules = self._receipts.counted_rules()
         self._configurations: dict[Hashable, Configuration] = {}
         self._matches: dict[Hashable, tuple[Move, ...]] = {}
@@ -178,9 +179,18 @@ class Moves:
 
     def missing_quorum(self, item: RecordedStep, state: State, step: Transition, tags: Tags) -> Mismatch | None:
         """Return the mismatch if a step counts messages that were not delivered. `tags` are those after the step."""
-        if step.rule not in self._counted_rules:
+        if self.steps.system.rules[step.rule].kind != "quorum":
             return None
         return self._receipts.mismatch(item, state, step, self.tags.delivered(tags, item.actor))
+
+    @property
+    def counts_by_fields(self) -> bool:
+        """Whether a quorum may have counted a message that was sent only after the delivery that stands for it."""
+        return self._receipts.counts_by_fields and not self.steps.queued_quorums
+
+    def assumed_deliveries(self) -> list[str]:
+        """Return the message kinds that a quorum handler may have counted without any recorded delivery."""
+        return [] if self.steps.queued_quorums else sorted(self._receipts.assumed)
 
     def _matching_deferred(self, item: RecordedStep, state: State, ledger: SendLedger) -> Iterator[Move]:
         """Yield the moves that match an action or a send, which may belong to any earlier step of its process."""
@@ -238,25 +248,16 @@ class Moves:
         for at, event in enumerate((item.first, *item.sends)):
             if event.event.kind == "send":
                 link = item.links[at] if item.links else None
-                ways = dict.fromkeys(
-                    after for way in ways for after in self._after_send(item, event, link, *way, begins_step=at == 0)
-                )
+                ways = dict.fromkeys(after for way in ways for after in self._after_send(item, event, link, *way))
         return ways
 
     def _after_send(
-        self,
-        item: RecordedStep,
-        event: EventConstraint,
-        link: Link | None,
-        sent: _Sent,
-        tags: Tags,
-        *,
-        begins_step: bool = False,
+        self, item: RecordedStep, event: EventConstraint, link: Link | None, sent: _Sent, tags: Tags
     ) -> Iterator[tuple[_Sent, Tags]]:
         """Yield the unmatched messages and the tags, once for each choice of what a send event records."""
         assert item.actor is not None
         assert event.message is not None
-        matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one, ignores_choices=begins_step)]
+        matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one)]
         receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
         matching = [one for one in matching if one.receiver in receivers] or matching
         for at, one in enumerate(matching):

@@ -18,7 +18,12 @@ from dscheck.traces.typed_values import first_unpaired
 
 
 class RecordedDeliveries:
-    """The recorded deliveries of each node, for the message kinds that quorum handlers count."""
+    """The recorded deliveries of each node, for the message kinds that quorum handlers count.
+
+    Attributes:
+        assumed: the kinds for which `mismatch` let a handler fire because none of their deliveries is recorded.
+        counts_by_fields: it let one fire on deliveries that are not linked to their messages.
+    """
 
     def __init__(self, system: System, is_message: Callable[[MessagePattern, Value, Process, Process], bool]) -> None:
         """`is_message(pattern, message, sender, receiver)` matches a recorded delivery with a message."""
@@ -28,14 +33,26 @@ class RecordedDeliveries:
         self._counted: set[tuple[str | None, str]] = set()
         self._receipts: dict[Actor, list[tuple[int, MessagePattern]]] = {}
         self._places: dict[int, int] = {}
+        self._perhaps_counted: set[tuple[str | None, str]] = set()  # if a delivery without a name is of this kind
+        self._hidden: frozenset[int] = frozenset()
+        self.assumed: set[str] = set()
+        self.counts_by_fields = False
 
-    def read(self, items: Iterable[tuple[int, RecordedStep]], hidden: frozenset[int], linked: Collection[int]) -> None:
+    def read(
+        self,
+        items: Iterable[tuple[int, RecordedStep]],
+        hidden: frozenset[int],
+        linked: Collection[int],
+        redelivered: Collection[int],
+    ) -> None:
         """Collect the deliveries among the steps. Hidden rules are exempt.
 
         Args:
             items: the steps in program order, each with its position in the trace.
             linked: the deliveries that `message_tags` keeps track of, because their id says which message they are.
+            redelivered: the other deliveries that repeat an earlier one.
         """
+        self._hidden = hidden
         rules = self._system.rules
         quorums = {at for at, rule in enumerate(rules) if rule.kind == "quorum"} - hidden
         copies: Counter[str] = Counter()
@@ -47,11 +64,12 @@ class RecordedDeliveries:
             arrivals = (rules[at] for at in item.rules if rules[at].kind != "discard")
             kinds = pattern.kinds or frozenset(rule.about for rule in arrivals)
             pattern = MessagePattern(kinds, pattern.fields, pattern.peer)
+            handlers = {(rules[at].process, rules[at].about) for at in quorums & item.rules if rules[at].about in kinds}
             if len(kinds) == 1:
-                self._counted |= {
-                    (rules[at].process, rules[at].about) for at in quorums & item.rules if rules[at].about in kinds
-                }
-            if index in linked:
+                self._counted |= handlers
+            elif index in linked:
+                self._perhaps_counted |= handlers
+            if index in linked or index in redelivered:
                 continue
             copies[key := repr((item.actor, pattern))] += 1
             # further copies add no sender
@@ -63,7 +81,7 @@ class RecordedDeliveries:
         return frozenset(
             index
             for index, rule in enumerate(self._system.rules)
-            if rule.kind == "quorum" and (rule.process, rule.about) in self._counted
+            if rule.kind == "quorum" and (rule.process, rule.about) in self._counted | self._perhaps_counted
         )
 
     def mismatch(
@@ -76,7 +94,13 @@ class RecordedDeliveries:
         """
         rule = self._system.rules[step.rule]
         actor = item.actor
-        if rule.kind != "quorum" or actor is None or (rule.process, rule.about) not in self._counted:
+        if rule.kind != "quorum" or actor is None:
+            return None
+        handler = (rule.process, rule.about)
+        is_delivered = handler in self._perhaps_counted and any(message[0] == rule.about for _, message in delivered)
+        if handler not in self._counted and not is_delivered:
+            if step.rule not in self._hidden:
+                self.assumed.add(rule.about)
             return None
         receipts = [entry for place, entry in self._receipts.get(actor, ()) if place <= self._places[item.index]]
         notes = (note for note in step.notes if note.note.kind == "heard")
@@ -93,6 +117,7 @@ class RecordedDeliveries:
         scope = scope_of(self._system, before, layout=self._layout).bind("self", actor[1])
         needed = len(heard) if rule.threshold is None else evaluate(rule.threshold, scope)
         if len(senders) >= needed:
+            self.counts_by_fields |= len(certain) < needed
             return None
         names = ", ".join(self._system.process_name(*entry) for entry in sorted(senders))
         recorded = f"a delivery from {names} alone" if senders else f"no delivery of such a {rule.about}"

@@ -68,6 +68,7 @@ class StepMatcher:
         self._rules_named = cache(partial(rules_named, system))
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
+        self._choices_of_sends: set[str] = set()  # the arguments of sends that may be choices of their steps
         self.ignored: dict[str, None] = {}
 
     # Constraints of events
@@ -180,7 +181,9 @@ class StepMatcher:
             if not field.isdecimal() and field not in self._fields and not self._is_binding(field):
                 self._ignore(f"`{field}`, which is not a message field of the spec")
                 del fields[field]
-        peer = event.peer if event.peer is not None else (known.node if known else None)
+            elif event.kind == "send" and field not in declared:
+                self._choices_of_sends.add(field)
+        peer = known.node if known and event.peer not in self.names.actors else event.peer
         return MessagePattern(kinds, fields, self.names.actors.get(peer) if peer is not None else None)
 
     def _is_binding(self, name: str) -> bool:
@@ -262,9 +265,11 @@ class StepMatcher:
             return
         yield from self.values(item.first.before, before)
         constraint = item.first
+        differences: list[Mismatch] = []
         if constraint.message is not None:
             kinds = RECEIVED_KINDS if constraint.event.kind == "recv" else SENT_KINDS
-            yield from self._message_mismatches(constraint, step, kinds)
+            differences += self._message_mismatches(constraint, step, kinds)
+            yield from differences
         yield from self._argument_mismatches(constraint, step)
         yield from self.values(constraint.after, step.successor)
         for send in item.sends:
@@ -277,8 +282,7 @@ class StepMatcher:
             sent = self.sent(step)
             recorded = [send for send in (constraint, *item.sends) if send.event.kind == "send"]
             left = first_unpaired(recorded, sent, lambda send, one: self.is_sent(send, item.actor, one))
-            # If the first event is a send that matches nothing, that has been reported above.
-            if left is not None and (left > 0 or constraint.event.kind != "send"):
+            if left is not None and not (differences and recorded[left] is constraint):
                 text = ", ".join(self.message_text(item.actor, one) for one in sent) or "nothing"
                 yield Mismatch("what is sent", self.pattern_text(recorded[left]), text)
 
@@ -289,10 +293,13 @@ class StepMatcher:
     def sent(self, step: Transition, origin: State | None = None) -> tuple[SentMessage, ...]:
         """Return the messages that a transition from the state `origin` sent, with their receivers."""
         transfers = [transfer for transfer in step.notes if transfer.note.kind in SENT_KINDS]
-        return tuple(
-            SentMessage(step.rule, one.message, (process_set(one.note.receiver.domain), one.receiver), number, origin)
-            for number, one in enumerate(transfers)
-        )
+        names = self._choices_of_sends
+        choices = tuple([one for one in step.bindings if one.shown and one.name in names]) if names else ()
+        sent = []
+        for number, one in enumerate(transfers):
+            receiver = (process_set(one.note.receiver.domain), one.receiver)
+            sent.append(SentMessage(step.rule, one.message, receiver, number, origin, choices))
+        return tuple(sent)
 
     def earlier_values(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
@@ -303,19 +310,20 @@ class StepMatcher:
             return []
         return list(self.values(send.before, state if origin is None else origin))
 
-    def is_sent(
-        self, constraint: EventConstraint, sender: Actor, sent: SentMessage, *, ignores_choices: bool = False
-    ) -> bool:
-        """Return whether a send event matches a sent message.
-
-        Args:
-            ignores_choices: skip the recorded parameters of the step, which `mismatches` compares for a first event.
-        """
-        if constraint.message is None or sender is None:
+    def is_sent(self, constraint: EventConstraint, sender: Actor, sent: SentMessage) -> bool:
+        """Return whether a send event matches a sent message, and the choices of the step that sent it."""
+        pattern = constraint.message
+        if pattern is None or sender is None:
             return False
         if constraint.rules is not None and sent.rule not in constraint.rules:
             return False
-        pattern = self._fields_only(constraint.message, sent.message) if ignores_choices else constraint.message
+        if sent.choices:
+            declared = self._field_layouts[sender[0], sent.receiver[0], sent.message[0]]
+            chosen = {one.name: one for one in sent.choices if one.name in pattern.fields and one.name not in declared}
+            if not all(self.agrees(pattern.fields[name], one.value, one.domain) for name, one in chosen.items()):
+                return False
+            fields = {name: value for name, value in pattern.fields.items() if name not in chosen}
+            pattern = MessagePattern(pattern.kinds, fields, pattern.peer)
         return self.is_message(pattern, sent.message, sender, sent.receiver, sent.receiver)
 
     def values(self, recorded: Sequence[ObservedValue], state: State) -> Iterator[Mismatch]:
@@ -346,12 +354,9 @@ class StepMatcher:
 
     def is_receipt(self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process) -> bool:
         """Match a delivered message, ignoring recorded names that are choices of the handler and not fields."""
-        return self.is_message(self._fields_only(pattern, message), message, sender, receiver)
-
-    def _fields_only(self, pattern: MessagePattern, message: Value) -> MessagePattern:
         names = {name for name, _ in self.kinds[message[0]].fields}
         fields = {name: value for name, value in pattern.fields.items() if name in names or name.isdecimal()}
-        return MessagePattern(pattern.kinds, fields, pattern.peer)
+        return self.is_message(MessagePattern(pattern.kinds, fields, pattern.peer), message, sender, receiver)
 
     def receives(self, item: RecordedStep, step: Transition) -> bool:
         """Return whether a transition consumes the message of a recorded delivery."""

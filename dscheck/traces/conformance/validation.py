@@ -70,7 +70,10 @@ class Validation:
         """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
         trace = self._trace
         if is_declared_total(trace) or len({step.first.event.node for step in self._grouped.steps.values()}) == 1:
-            return _with_basis(self._search(one_interleaving(self._grouped, None)), by_timestamps=False)
+            finding = _with_basis(self._search(one_interleaving(self._grouped, None)), by_timestamps=False)
+            if finding.outcome is TraceOutcome.REJECTED or not is_declared_total(trace):
+                return finding
+            return self._contradiction(known_order(trace)) or finding
         order = known_order(trace)
         finding = self._in_order(order)
         # Without the assumption there are only more interleavings, so an acceptance stands.
@@ -84,16 +87,24 @@ class Validation:
         return undecided(finding, cause, DECLARE_SKEW, "no skew")
 
     def _in_order(self, order: KnownOrder | NoOrder) -> TraceFinding:
+        if (finding := self._contradiction(order)) is not None:
+            return finding
+        if isinstance(order, NoOrder):  # Nothing is known to be wrong with the steps.
+            reason = f"The order of the events is unknown: {order.reason}"
+            return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind="no order")
+        return _with_basis(self._in_partial_order(order), by_timestamps=order.times is not None)
+
+    def _contradiction(self, order: KnownOrder | NoOrder) -> TraceFinding | None:
+        """Return a rejection if the sources of an order contradict each other."""
         if isinstance(order, NoOrder):
+            if not order.cycle:
+                return None
             events = tuple(witness(self._trace.events[index]) for index in order.cycle)
-            if not events:  # Nothing is known to be wrong with the steps.
-                reason = f"The order of the events is unknown: {order.reason}"
-                return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind="no order")
             return _with_basis(rejected(order.reason, events, events[:4], "no order"), by_timestamps=False)
         if order.contradiction and not order.assumes_clocks_agree:
             events = tuple(witness(self._trace.events[index]) for index in reversed(order.contradiction))
             return rejected(f"the events have no order: {order.describe_contradiction()}", events, events, "no order")
-        return _with_basis(self._in_partial_order(order), by_timestamps=order.times is not None)
+        return None
 
     def _in_partial_order(self, order: KnownOrder) -> TraceFinding:
         finding = None
