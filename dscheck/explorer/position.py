@@ -9,19 +9,21 @@ from typing import NamedTuple
 from dscheck.diagnostics import Complaint
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import State
+from dscheck.model.lower import lower
 from dscheck.model.system import Monitor, Property, Refinement, System
 from dscheck.results.counterexample import Counterexample, Reason, Step
-from dscheck.results.links import MAX_STEPS, Move, RunLink, spec_checksum
+from dscheck.results.links import FORMAT_2, MAX_STEPS, Move, RunLink, spec_checksum
 from dscheck.semantics.evaluate import StepFailed, evaluate, initial_count, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 from dscheck.source import SourceFile
-from dscheck.traces.runner.specs import system_of
+from dscheck.traces.runner.specs import plan_of
 from dscheck.verdicts.counterexamples import counter_text
 from dscheck.verdicts.descriptions import describe_run, describe_step, failure_text
 from dscheck.verdicts.disabled_actions import DisabledStep, disabled_steps
 from dscheck.verdicts.histories import explain_history
+from dscheck.verdicts.link_formats import LinkFormats
 from dscheck.verdicts.refinement import explain_refinement
 
 MAX_OFFERED = 200  # Maximum number of transitions listed per rule.
@@ -48,7 +50,10 @@ class _Model:
     """The model of one check, with a transition cache, because every request replays the whole run."""
 
     def __init__(self, source: SourceFile, check: str, settings: tuple[tuple[str, str], ...]) -> None:
-        self.check, self.system = system_of(read_spec(source), check or None, dict(settings))
+        checked = read_spec(source)
+        plan = plan_of(checked, check or None, dict(settings))
+        self.check, self.system = plan.name, lower(checked, plan.configuration)
+        self.formats = LinkFormats(checked, plan.configuration, self.system)
         self.initial, failures = initial_states(self.system)
         if not self.initial:
             raise Complaint(f"there is no initial state: {', '.join(map(failure_text, failures))}")
@@ -81,7 +86,7 @@ class Position:
             SpecError: the spec, check or settings are invalid.
             Complaint: the spec does not allow this run.
         """
-        if address.steps and address.spec not in {"", spec_checksum(source)}:
+        if address.steps and address.spec.removesuffix(FORMAT_2) not in {"", spec_checksum(source)}:
             raise Complaint(
                 "this run was taken in another version of the spec", "restore that version, or start a new run"
             )
@@ -92,6 +97,8 @@ class Position:
         model = _cached_model(source, address.check, address.settings)
         if address.start >= len(model.initial):
             raise Complaint(f"there are only {len(model.initial)} initial states")
+        if address.spec == spec_checksum(source) != model.formats.checksum:
+            address = replace(address, steps=model.formats.migrated(address.start, address.steps))
         state: State | None = model.initial[address.start]
         steps = []
         for number, move in enumerate(address.steps, start=1):
@@ -102,7 +109,7 @@ class Position:
                 )
             steps.append(taken)
             state = taken.successor
-        self.address = replace(address, check=model.check, spec=spec_checksum(source))
+        self.address = replace(address, check=model.check, spec=model.formats.checksum)
         self.system: System = model.system
         self.initial = model.initial
         self.run = Run(model.initial[address.start], tuple(steps))

@@ -52,18 +52,21 @@ from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.model.system import Rule, System, Variable
 
 
-def lower(checked: CheckedSpec, configuration: Configuration, probe: int | None = None) -> System:
+def lower(
+    checked: CheckedSpec, configuration: Configuration, probe: int | None = None, *, link_format_1: bool = False
+) -> System:
     """Build the transition system of a spec under one configuration.
 
     Args:
         checked: The spec.
         configuration: The settings of one check.
         probe: A branch outcome to replace by a failing assertion, in order to test whether it is reachable.
+        link_format_1: Number the steps as format 1 of explorer links does. The result is unfit for verdicts.
 
     Raises:
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
     """
-    lowering = Lowering(checked, configuration, probe)
+    lowering = Lowering(checked, configuration, probe, link_format_1)
     traffic = [pair for pairs in checked.senders.values() for pair in pairs]
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.

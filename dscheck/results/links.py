@@ -9,6 +9,7 @@ from dscheck.record import record
 from dscheck.source import SourceFile
 
 MAX_STEPS = 2_000
+FORMAT_2 = "-2"
 _STEPS = re.compile(r"([0-9]{1,6}-[0-9]{1,9}(\.(?!$)|$))*")
 Move = tuple[int, int]  # A rule index, and the index of one of its transitions in the reference semantics.
 
@@ -22,7 +23,7 @@ class RunLink:
         settings: the `--set` overrides.
         start: the index of the initial state.
         steps: the moves taken from that state.
-        spec: the checksum of the spec in which the run was made.
+        spec: the checksum of the spec in which the run was made, followed by `FORMAT_2` if the moves have that format.
     """
 
     check: str = ""

@@ -9,9 +9,10 @@ from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.options import CheckOptions
 from dscheck.record import record
-from dscheck.results.links import MAX_STEPS, Move, RunLink, spec_checksum
+from dscheck.results.links import MAX_STEPS, Move, RunLink
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import initial_states, rule_transitions
+from dscheck.verdicts.link_formats import LinkFormats
 
 
 def moves_of(system: System, run: Run) -> tuple[Move, ...]:
@@ -57,6 +58,6 @@ class Opener:
             settings=tuple(self.options.constants.items()),
             start=initial_states(system)[0].index(run.states[0]),
             steps=moves_of(system, run),
-            spec=spec_checksum(source),
+            spec=LinkFormats(self.checked, self.plan.configuration, system).checksum,
         )
         return dscheck_command("explore", [source.path], "--run", str(link))

@@ -28,7 +28,16 @@ from dscheck.model.lowering.paths import always_runs, avoiding, substituted
 from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.sending import channel_name, queued_by
-from dscheck.model.rewriting import children_of, has_requirement, parts_of, reads_in, rewritten, rewritten_in, writes_in
+from dscheck.model.rewriting import (
+    children_of,
+    effects_in,
+    has_requirement,
+    parts_of,
+    reads_in,
+    rewritten,
+    rewritten_in,
+    writes_in,
+)
 from dscheck.model.system import Rule
 
 _MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
@@ -94,7 +103,7 @@ def with_retries(lowering: Lowering, rules: Sequence[Rule]) -> Iterator[Rule]:
     for rule in rules:
         is_action = rule.kind == "action" and not rule.torn
         action = lowering.checked.processes[rule.process].actions[rule.name] if is_action and rule.process else None
-        if analysis and action and may_retransmit(lowering, action):
+        if analysis and action and analysis.may_be_futile(action, rule):
             useful = true_or_failing(analysis.is_useful(rule), lowering.unordered)
             yield replace(rule, guard=conjunction(rule.guard, useful))
             yield replace(rule, guard=conjunction(rule.guard, negation(useful)), fault_variant="retry")
@@ -115,11 +124,17 @@ class _EffectAnalysis:
         self._ghosts = {name for name, variable in lowering.variables.items() if variable.ghost}
         self._unread = self._ghosts | ghost_signatures(lowering)
 
+    def may_be_futile(self, action: syntax.Action, rule: Rule) -> bool:
+        """Return whether the rule of an action gets a `retry` variant."""
+        if self._lowering.link_format_1:
+            return any(map(self._is_persistent_send, effects_in(rule.body)))
+        return may_retransmit(self._lowering, action)
+
     def is_useful(self, action: Rule) -> Expression:
         """Return the formula that some path of an action has an effect, or sends no persistent message."""
         body = self._without_ghosts(action.body)
         sends_nothing: Expression = FALSE
-        if not always_runs(body, self._is_persistent_send):
+        if not always_runs(body, self._is_persistent_send) and not self._lowering.link_format_1:
             try:
                 sends_nothing = precondition(self._lowering, avoiding(body, self._is_persistent_send))
             except GuardTooLarge:
@@ -154,6 +169,8 @@ class _EffectAnalysis:
     def _has_effect(self, rule: Rule, chain: tuple[str, ...]) -> Expression:
         """Return the formula that some path of a rule has an effect. `chain` has the messages that led to it."""
         lowering = self._lowering
+        if lowering.link_format_1:
+            return changes(lowering, rule.body, lambda write: self._matters(write, chain))
         body = self._without_ghosts(rule.body)
         assignable = {name for name, variable in lowering.variables.items() if variable.role in _ASSIGNABLE}
         if _written_twice(body) & assignable:
@@ -178,7 +195,7 @@ class _EffectAnalysis:
         if sent is None:
             return FALSE if write.variable in self._marks | self._due else is_new
         key, message = sent
-        if len(chain) >= _MAX_RELAYS and key in chain:
+        if len(chain) >= _MAX_RELAYS and (key in chain or self._lowering.link_format_1):
             self._list(f"a retransmission that causes a chain of {_MAX_RELAYS} or more replies has an effect")
             return is_new
         given = {"self": write.indices[1], "sender": write.indices[0], "message": message}

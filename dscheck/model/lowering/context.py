@@ -40,6 +40,8 @@ class Lowering:
         message_domains: A cache of the message domain for each pair of process sets.
         settled: The conditions that are constant in some call. Their branches are not reported as dead.
         listeners: For each variable of pending messages, the handlers that could receive them.
+        link_format_1: Whether to divide the steps into rules as format 1 of explorer links does. Such a system has
+            the same steps, but is unfit for verdicts; see `verdicts.link_formats`.
         broadcasting_hooks: The process sets whose `on start` or `on recover` can send several messages.
         asymmetric: The first construct that breaks the symmetry of each process set.
         referenced: The systems of the specs that the selected properties name, by property.
@@ -50,6 +52,7 @@ class Lowering:
     checked: CheckedSpec
     configuration: Configuration
     probe: int | None = None
+    link_format_1: bool = False
     branches: list[tuple[Span, Span | None]] = field(default_factory=list)
     branch_numbers: dict[int, int] = field(default_factory=dict)
     counters: frozenset[str] = frozenset()
@@ -209,6 +212,8 @@ class Lowering:
     @cached_property
     def linked_sets(self) -> set[tuple[str, str]]:
         """See `CheckedSpec.linked_sets`."""
+        if self.link_format_1:
+            return {pair for traffic in self.checked.senders.values() for pair in traffic}
         return self.checked.linked_sets()
 
     # Clocks
@@ -272,7 +277,7 @@ class Lowering:
         """Whether a selected property depends on fairness."""
         return any(
             isinstance(item, syntax.Progress | syntax.Chance | syntax.Mean)
-            or (isinstance(item, syntax.Eventually) and item.form != "always reachable")
+            or (isinstance(item, syntax.Eventually) and (item.form != "always reachable" or self.link_format_1))
             for item in self.selected_properties.values()
         )
 
@@ -323,7 +328,7 @@ class Lowering:
         formulas = (*self.selected_properties.values(), *self.configuration.formulas, checked.final, checked.assumes)
         called = builtins_called(formulas, checked.tables)
         said = frozenset(builtin.message for builtin in called if builtin.name == "said")
-        return said | self.verified if self.tracks_due_messages else said
+        return said | self.verified if self.tracks_due_messages and not self.link_format_1 else said
 
     @cached_property
     def verified(self) -> frozenset[str]:

@@ -37,7 +37,7 @@ def with_obligations(lowering: Lowering, rules: Iterable[Rule]) -> list[Rule]:
     """Return the rules with their fairness obligations."""
     fifo = lowering.configuration.order == "fifo"
     result = [replace(rule, obligations=_obligations(rule, fifo=fifo)) for rule in rules]
-    return with_stops_discharging(result) if lowering.checks_liveness else result
+    return with_stops_discharging(result) if lowering.checks_liveness and not lowering.link_format_1 else result
 
 
 def _obligations(rule: Rule, *, fifo: bool) -> tuple[Obligation, ...]:

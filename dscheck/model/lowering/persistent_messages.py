@@ -129,7 +129,7 @@ def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
     kept = box("kept", stored=in_sets)
     is_counted = any(handler.threshold is not None for handler in handlers)
     may_forget = configuration.may_crash(pair[1]) and configuration.may_recover(pair[1])
-    may_miss = may_forget or cut_variable(lowering, *pair) is not None
+    may_miss = (may_forget or cut_variable(lowering, *pair) is not None) and not lowering.link_format_1
     return Mailbox(
         kind,
         pair,

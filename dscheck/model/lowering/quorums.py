@@ -230,6 +230,8 @@ class _Quorum:
 
     def _can_repeat(self) -> Expression:
         """Return the formula that honest votes form a quorum, and that the network can redeliver one of them."""
+        if self.lowering.link_format_1:
+            return self._enough(self._comes_again())
         if not self.receipts.spent.stored:
             return self._enough(self._has_sent())
         available = self._has_sent()
@@ -253,6 +255,8 @@ class _Quorum:
             yield step.varied(self._enough(self._has_sent()), hearing, "")
             return
         is_fair = conjunction(self._some(self._is_new()), self._enough(self._is_certain()))
+        if self.lowering.link_format_1:
+            is_fair = self._enough(self._is_new())
         yield step.varied(is_fair, hearing, "")
         repeated = self._for_voters(self._comes_again(), self.receipts.repeated.put(self.ends, self.said))
         mark = if_effective(self.lowering, step, repeated)
@@ -260,6 +264,10 @@ class _Quorum:
 
     def _listeners(self, rule: Rule) -> Iterator[Rule]:
         """Yield what can happen when `message` from `sender` becomes due: the handler runs, or the tally grows."""
+        if self.lowering.link_format_1:
+            guard = conjunction(self._enough(self._has_sent()), rule.guard)
+            yield replace(rule, guard=guard, body=(*self._hearing(self._has_sent()), *rule.body))
+            return
         sender, message = Bound("sender", self.voter.domain), Bound("message", self.of)
 
         def of_sender(formula: Expression) -> Expression:

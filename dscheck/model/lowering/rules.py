@@ -163,9 +163,9 @@ def handler_steps(
         sends: The number of messages that the body can send.
     """
     assert head.span is not None
-    may_forge = needs_signatures(when, body[0])
+    may_forge = needs_signatures(when, body[0]) and not lowering.link_format_1
     plain, torn = map(honest_paths, body) if may_forge else body
-    accepts = conjunction(head.guard, honestly_signed(when))
+    accepts = conjunction(head.guard, honestly_signed(when) if may_forge else when)
     derived, torn_derived = derived_guards(lowering, head.body, plain, head.span)
     rule = replace(head, guard=conjunction(accepts, derived), body=(*head.body, *without_leading_requirements(plain)))
     torn_body = (*head.body, *without_leading_requirements(torn))

@@ -16,7 +16,7 @@ from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.lower import lower
-from dscheck.model.plans import plans_of
+from dscheck.model.plans import Plan, plans_of
 from dscheck.model.system import System
 from dscheck.options import setting_text
 from dscheck.search.stepper import StepperFactory
@@ -48,6 +48,12 @@ def system_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, s
     Raises:
         SpecError: there is no such check, or a setting is invalid.
     """
+    chosen = plan_of(checked, check, constants)
+    return chosen.name, lower(checked, chosen.configuration)
+
+
+def plan_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> Plan:
+    """Return the plan of one check of a spec. The arguments and errors are those of `system_of`."""
     plans = plans_of(
         checked,
         overrides_of(constants),
@@ -59,7 +65,7 @@ def system_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, s
         names = ", ".join(plan.name for plan in plans_of(checked, {}))
         message = f"there is no check named {check}" if names else "the spec has no process"
         raise SpecError(checked.source, (Diagnostic("", message, help=f"the checks are {names}" if names else ""),))
-    return chosen.name, lower(checked, chosen.configuration)
+    return chosen
 
 
 def system_as_declared(checked: CheckedSpec, constants: Mapping[str, str]) -> System:

@@ -1,0 +1,45 @@
+"""Explorer links of format 1 into checks whose steps have other numbers in format 2."""
+
+import json
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from dscheck.diagnostics import Complaint
+from dscheck.explorer.position import Position
+from dscheck.results.links import parse_link
+from dscheck.source import SourceFile
+
+HERE = Path(__file__).parent
+SAVED = json.loads((HERE / "released" / "renumbered_links.json").read_text("utf-8"))
+
+
+def opened(saved, link):
+    return Position(SourceFile.read(HERE.parents[1] / saved["spec"]), link)
+
+
+def labels(position):
+    for step in position.run.steps:
+        rule = position.system.rules[step.rule]
+        if rule.kind != "fade":
+            yield " ".join([rule.name, *(repr(b.value) for b in step.bindings if b.shown or b.name == "self")])
+
+
+@pytest.mark.parametrize("saved", SAVED, ids=lambda saved: Path(saved["spec"]).stem)
+def test_a_link_of_format_1_shows_its_run_and_is_migrated_once(saved):
+    position = opened(saved, parse_link(saved["run"]))
+    assert list(labels(position)) == saved["steps"]
+    assert position.address.steps != parse_link(saved["run"]).steps
+    assert opened(saved, parse_link(str(position.address))).run == position.run
+
+
+@pytest.mark.parametrize("move", [(999, 0), (0, 999)])
+def test_an_impossible_move_of_format_1_is_refused(move):
+    with pytest.raises(Complaint, match="step 1 of this run cannot be taken"):
+        opened(SAVED[-1], replace(parse_link(SAVED[-1]["run"]), steps=(move,)))
+
+
+def test_a_link_is_not_marked_if_both_formats_agree():
+    link = parse_link((HERE / "released" / "run.txt").read_text("utf-8"))
+    assert Position(SourceFile.read(HERE / "released" / "centralized_lock.dsc"), link).address == link
