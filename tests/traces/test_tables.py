@@ -218,8 +218,8 @@ def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
     minute = "2024-03-05 10:00"
     rows = [("a", "write", minute, minute), ("b", "write", minute, minute), ("c", "read", minute, "2024-03-05 10:01")]
     table = written([("client", "op", "start", "end"), *rows])
-    assert one(table).notes[1].startswith("2 of 3 operations end at the time at which they begin")
-    assert one(table.replace("10:00\n", "10:02\n")).notes == (DECIDED,)
+    assert one(table).notes[2].startswith("2 of 3 operations end at the time at which they begin")
+    assert one(table.replace("10:00\n", "10:02\n")).notes[1:] == (DECIDED,)
 
 
 def test_a_process_that_does_two_things_at_once_has_threads() -> None:

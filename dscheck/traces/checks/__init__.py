@@ -48,6 +48,10 @@ _COARSE_TIMESTAMPS = (
     "The timestamps are too coarse to order the operations. Record finer ones, or pass --skew to treat close "
     "operations as concurrent. In one order that they allow:"
 )
+_TIES_ASSUMED = (
+    "Some operations are too close for their timestamps to order them. Each such pair was tried in its stricter order, "
+    "but not every combination of pairs; the others are assumed to be valid too."
+)
 _LONG_HISTORY = 5_000  # events, from which the dependency graph of transactions is tried before the search
 MODELS = tuple(entry.name for entry in OBJECTS)
 _LOCKS = (LOCK.name, OWNED_LOCK.name)
@@ -147,11 +151,16 @@ def _in_real_time(
         if rests_on_order and (reason := why_order_is_refuted(trace)):
             finding = TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts)
         if finding.outcome is TraceOutcome.ACCEPTED:
+            orders = 0
             for strict in strictest_orders(trace):
+                orders += 1
                 repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
                 if repeated.outcome is not TraceOutcome.ACCEPTED:
                     reason = f"{_COARSE_TIMESTAMPS}\n{repeated.reason}"
                     return replace(repeated, outcome=TraceOutcome.UNKNOWN, kind="coarse timestamps", reason=reason)
+            if orders:
+                data = {**finding.data, "by_tie_breaks": True}
+                finding = replace(finding, reason=f"{finding.reason}\n{_TIES_ASSUMED}", data=data)
         if finding.outcome is TraceOutcome.UNKNOWN and finding.kind == "order":
             return _violation_in_known_order(decide, trace, options) or finding
         return finding

@@ -81,7 +81,7 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
         )
     notes = (why, *dict.fromkeys(chain.from_iterable(trace.notes for trace in traces)))
     unread["time_bases"], assumed = joined_time_bases(traces)
-    notes = (*notes, *assumed)
+    notes = tuple(dict.fromkeys((*notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}

@@ -23,6 +23,7 @@ _STRUCT = re.compile(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
 _SPANS = re.compile(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
 # In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
 _PADDED_VALUE = re.compile(r"\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
+_AFTER_QUOTE = " \t,;:.)]}>"
 _MAX_BRACKETED = 2000  # characters
 _LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "True": "true", "False": "false"}
 
@@ -34,8 +35,8 @@ class DamagedLine(ValueError):
 def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
     """Yield the pairs of a text from left to right.
 
-    After the key and the value come whether the pair is in a span at the start of the text, and the words between an
-    unquoted value and the next key, which may be the rest of the value.
+    After the key and the value come whether the pair is in a span at the start of the text, and the text after the
+    value that may be the rest of it, such as the words before the next key.
 
     >>> [pair[:2] for pair in pairs_in('job{lock=a}: put value=Order(id=7, qty=1) by="b c"')]
     [('lock', 'a'), ('value', 'Order(id=7, qty=1)'), ('by', 'b c')]
@@ -48,14 +49,18 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
     spans = _SPANS.match(text) if "}:" in text else None
     spans_end = spans.end() if spans else 0
     brackets: _Brackets | None = None
-    pair = _PAIR.search(text)
+    first = pair = _PAIR.search(text)
     while pair is not None:
         key, quoted, word = pair.groups()
         start, end = pair.start(3), pair.end()
         in_span = end < spans_end
         following = ""
+        # If spaces separate the pairs of this line, a comma does not.
+        is_after_space = pair is not first and text[pair.start() - 1] == " " and text[pair.start() - 2] not in ",;"
         if quoted:
             pair = _PAIR.search(text, end)
+            if text[end : end + 1].strip(_AFTER_QUOTE):  # a quote that was not escaped: "{"id": 7}"
+                following = text[end : pair.start() if pair else None].strip()
             yield key, _unquoted(quoted), in_span, following
             continue
         if word.startswith(('"', "'")):
@@ -68,6 +73,8 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
             pair = _PAIR.search(text, end)
             if text[end : end + 1].isspace():
                 following = text[end : brackets.end_of_words(pair.start()) if pair else None].strip()
+            elif is_after_space and pair is not None and pair.start() == end + 1:
+                following = text[end : end + _MAX_BRACKETED].split(maxsplit=1)[0]  # value=cn=a,ou=b
         word = word.rstrip(",;:")
         if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
             word = word[:-1]  # the end of a sentence

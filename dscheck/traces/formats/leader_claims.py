@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from dscheck.traces.formats.log_fields import ROLE_WORDS
+from dscheck.traces.formats.log_fields import ROLE_PREFIX, ROLE_WORDS
 
 _LEADER = r"(?:leader|leading|master|primary)"
 _MENTIONS_LEADER = re.compile(_LEADER, re.IGNORECASE)
@@ -16,7 +16,7 @@ _KEYWORD = re.compile(f"{_LEADER}|won")  # a cheap filter for the expression bel
 _ASSIGNED = r"""["']?\s?[=:]\s?["']?"""
 _CLAIM = re.compile(
     rf"""(?<![\w.-])(?<!not[ ])(?:
-        (?:(?:new|next|to|raft|current)[_.]?)?(?:role|state|status|mode){_ASSIGNED}<?(?:\w+\.|state)?{_LEADER}\b
+        (?:(?:new|next|to|raft|current)[_.]?)?(?:role|state|status|mode){_ASSIGNED}(?:some\()?{ROLE_PREFIX}{_LEADER}\b
         | (?:is_?)?{_LEADER}{_ASSIGNED}true\b
         | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){_LEADER}\b
         | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{_LEADER}\b(?![ ]\w*\d|:)

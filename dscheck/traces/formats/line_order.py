@@ -14,7 +14,10 @@ from dscheck.traces.packed_events import marks_of, packed, times_of
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."
-NEWEST_FIRST = "The timestamps decrease from line to line, so the log is read in reverse."
+NEWEST_FIRST = (
+    "The timestamps never increase, so the log is read in reverse. This assumes that the newest line is first, and not "
+    "that a clock was set back."
+)
 
 
 def newest_first(events: Sequence[Event]) -> bool:

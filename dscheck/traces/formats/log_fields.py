@@ -23,9 +23,11 @@ EVENT_FIELDS = frozenset(
     | {"vc", "lc", "hlc", "vv", "dot", "vv_context", "siblings"}
 )
 ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking|replica|secondary|slave|standby|backup"
+# How enumerations are printed: <Mode.LEADER: 2>, raft::State::Leader, RAFT_STATE_LEADER
+ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"
 TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 
-_ROLE = re.compile(rf"\s*(?:<?\w+\.|state_?|role_?)?(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
+_ROLE = re.compile(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")

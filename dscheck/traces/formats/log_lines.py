@@ -143,7 +143,7 @@ def parse_line(line: str) -> LogRecord:
         if _OBJECT_START.match(line):
             raise DamagedLine
     preamble, text = _split_preamble(line)
-    start = _OBJECT_START.search(text)
+    start = _OBJECT_START.search(text) if "{" in text else None
     if start and (record := _object(text[start.start() :])) is not None:
         before = _text_record(preamble, text[: start.start()].rstrip())
         record.conflicts = {**before.conflicts, **record.conflicts}

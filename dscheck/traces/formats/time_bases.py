@@ -25,6 +25,8 @@ from dscheck.traces.time_formatting import EPOCH_SECONDS
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 MINUTE = 60 * SECOND
 
+_ONE_ZONE = "The timestamps name no time zone, so all nodes are assumed to use the same one."
+
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
 
@@ -91,6 +93,7 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
     bases = {name: _combined(name, spellings[name], size) for name in names if name in spellings}
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
+        notes = (*notes, *_zone_notes(bases))
     return Timing(events, unit, bases, notes, is_mixed=bool((sizes != sizes[0]).any()))
 
 
@@ -213,12 +216,15 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
         for node, base in time_bases_of(trace).items():
             of_node.setdefault(node, []).append(replace(base, scale=base.scale + origin))
     bases = {node: _combined(node, several) for node, several in of_node.items()}
-    scales = {base.scale for base in bases.values()}
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
-    if len(bases) > 1 and len(scales) == 1 and scales.pop().startswith(LOCAL):
-        return bases, ("The timestamps name no time zone, so all files are assumed to use the same one.",)
-    return bases, ()
+    return bases, _zone_notes(bases)
+
+
+def _zone_notes(bases: Mapping[str, TimeBase]) -> tuple[str, ...]:
+    """Return a note if the local times of several nodes will be compared."""
+    scales = {base.scale for base in bases.values()}
+    return (_ONE_ZONE,) if len(bases) > 1 and len(scales) == 1 and scales.pop().startswith(LOCAL) else ()
 
 
 def _origins(sources: Sequence[_Source]) -> list[str]:

@@ -250,6 +250,8 @@ class TimestampParser:
         self._last_dates: dict[int, int] = {}  # by period
         self._year = defaults.year
         self._day_first: bool | None = None
+        self._open_day = ""
+        self._first_unread = ""
 
     @property
     def are_whole(self) -> bool:
@@ -265,8 +267,10 @@ class TimestampParser:
         if value.__class__ is int and self._style == "integers":
             return int(value)
         parsed = self._parsed(value)
-        if isinstance(parsed, int):
-            return parsed
+        return parsed if isinstance(parsed, int) else self._counted(parsed, node)
+
+    def _counted(self, parsed: Timestamp, node: object) -> int:
+        """Add the spelling of a timestamp to those of its node, and return its time."""
         spelling = (node if node is None else str(node), parsed.scale, parsed.period)
         self.spellings[spelling] = min(parsed.resolution, self.spellings.get(spelling, parsed.resolution))
         return parsed.time
@@ -283,9 +287,31 @@ class TimestampParser:
             what, remedy = error.args
             raise TraceError(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
 
+    def optional(self, value: Any, place: Place, node: object) -> int | None:
+        """Parse a field that need not hold a timestamp. If it does not, return None, and say so in a note.
+
+        A date whose order of day and month is open can still be compared with others of the same day.
+        """
+        try:
+            return self.whole(value, node)
+        except TimestampError as error:
+            local = _LOCAL_DATE.fullmatch(str(value).strip())
+            if local is not None and (self._style is None or self._open_day):
+                self._open_day = self._open_day or local[0].removesuffix(local[5])
+                if local[0].removesuffix(local[5]) == self._open_day and (found := parse_date(local[5].lstrip(", "))):
+                    self._must_be("dates", is_unix_time=False)
+                    scale = f"{found.scale.removesuffix(NO_DATE)} on {self._open_day}"
+                    return self._counted(found._replace(scale=scale, period=0), node)
+            what, remedy = error.args
+            self._first_unread = self._first_unread or (
+                f"The time at {place} is not used, nor any like it: it is {shortened(str(value))}, {what}. To use it, "
+                f"{remedy}."
+            )
+            return None
+
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
-        notes = []
+        notes = [self._first_unread] if self._first_unread else []
         if self._style == "seconds" and self.defaults.unit is None:
             notes.append("Timestamps with a decimal point are read as seconds.")
         if self.first_wrap:

@@ -5,7 +5,6 @@ Records pass through three stages: translation to native fields, assignment of a
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import replace
 from itertools import chain, islice
 from typing import Any, NamedTuple
@@ -22,14 +21,15 @@ from dscheck.traces.formats.guessed_reading import PARTS_OF_LINE, GuessedReading
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.leader_claims import LeaderClaims, leader_claim
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
-from dscheck.traces.formats.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
-from dscheck.traces.formats.log_lines import CONTAINER, FILE, INVOCATION, LOGGER, PID, TEXT, TextRecord
-from dscheck.traces.formats.node_detection import HOST_KEYS, node_key
+from dscheck.traces.formats.log_fields import EVENT_FIELDS, message_text, normalized, uninterpreted_text
+from dscheck.traces.formats.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.node_detection import HOST_KEYS, IDENTIFYING_KEYS, node_key
+from dscheck.traces.formats.node_writers import NodeWriters
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.system_logs import LINE, is_overlooked
 from dscheck.traces.formats.time_bases import Timing, timing_of
-from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
+from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.formats.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.packed_events import EventList
 
@@ -115,7 +115,7 @@ class MappedReader:
         self._node_key = "node"
         self._claims = LeaderClaims()
         self._pending_claims: list[tuple[_Entry, str]] = []  # These wait until the key of the node is known.
-        self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
+        self._writers = NodeWriters()
         self._message_counts: Counter[tuple[str, str]] = Counter()
 
     def trace(self, records: Records, format_name: str, why: str) -> Trace:
@@ -149,6 +149,7 @@ class MappedReader:
             *builder.pairing.notes(),
             *timing.notes,
             *self._notes,
+            *self._writers.notes,
             *order_notes,
             *clock_notes,
             *self._builder.unread(),
@@ -245,8 +246,8 @@ class MappedReader:
             self._assign_claims()
             if entry.native.get("node") is not None:
                 self._claims.add_event(entry.native)
-                if PID in entry.logged and ("role" in entry.native or "hold" in entry.native):
-                    self._check_process(entry)
+                if self._has_chatter and ("role" in entry.native or "hold" in entry.native):
+                    self._check_writer(entry)
                 yield entry
                 continue
             self._first_without_node = self._first_without_node or entry.place
@@ -255,21 +256,10 @@ class MappedReader:
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
 
-    def _check_process(self, entry: _Entry) -> None:
-        """Report a node whose roles or locks come from processes that may run together: it cannot conflict with itself.
-
-        Another process is a restart, unless it has appeared before or belongs to the same run of a systemd unit.
-        """
-        process = pid, invocation = entry.logged[PID], entry.logged.get(INVOCATION)
-        processes = self._processes.setdefault(str(entry.native["node"]), {process: None})
-        last_pid, last_invocation = next(reversed(processes))
-        if pid != last_pid and (process in processes or (invocation and invocation == last_invocation)):
-            problem = (
-                f"is from process {pid}, but process {last_pid} also writes as the node {entry.native['node']}; if "
-                f'they are different nodes, map `node = {CONTAINER} + "/" + {PID}`'
-            )
+    def _check_writer(self, entry: _Entry) -> None:
+        is_named = normalized(self._node_key) in IDENTIFYING_KEYS
+        if problem := self._writers.problem(entry.logged, entry.native, is_named=is_named):
             self.skipped.doubt(entry.place.line, problem)
-        processes[process] = None
 
     def _assign_claims(self) -> None:
         for (place, logged, native), words in self._pending_claims:
@@ -338,8 +328,8 @@ class MappedReader:
     def _parse_times(self, native: dict[str, Any], place: Place) -> None:
         whole_operation = is_operation(native)
         if "timestamp" in native and "ts" not in native and not whole_operation:
-            with suppress(TimestampError):  # unlike `ts`, this key is not required to hold a time
-                native["ts"] = self._times.whole(native["timestamp"], native["node"])
+            if (time := self._times.optional(native["timestamp"], place, native["node"])) is not None:
+                native["ts"] = time
                 del native["timestamp"]
             return
         for name in ("call", "return") if whole_operation else ("ts",):
