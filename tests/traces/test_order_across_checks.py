@@ -218,3 +218,9 @@ def test_both_algorithms_for_transactions_agree(verify, monkeypatch, long_from, 
     monkeypatch.setattr("dscheck.traces.checks._LONG_HISTORY", long_from)
     history = [*transaction("a", ["w", 2, 7]), *events]
     assert verify("linearizability", {}, history, initial={"1": "old"}).outcome.value == outcome
+
+
+def test_a_short_history_may_record_its_transactions_only_at_their_ends(verify):
+    events = [*transaction("a", ["w", "x", 7]), *transaction("b", ["r", "y", None])]
+    events = [line | {"value": None} if line["kind"] == "invoke" else line for line in events]
+    assert verify("linearizability", {}, events).outcome.value == "accepted"

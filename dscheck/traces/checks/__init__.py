@@ -211,7 +211,8 @@ def _linearizability(trace: Trace, options: VerifyOptions) -> TraceFinding:
     """Search, or use the dependency graph of transactions. The length decides only which is tried first."""
     is_long = len(trace.events) >= _LONG_HISTORY
     finding = (_by_dependency_graph(trace, options) if is_long else None) or _search_linearization(trace, options)
-    if not is_long and finding.outcome is TraceOutcome.UNKNOWN:
+    lacks_evidence = finding.outcome is TraceOutcome.ACCEPTED and finding.evidence and finding.evidence.omissions
+    if not is_long and (finding.outcome is TraceOutcome.UNKNOWN or lacks_evidence):
         return _by_dependency_graph(trace, options) or finding
     return finding
 
