@@ -76,7 +76,8 @@ def _define_progress(context: Context, catalogue: Catalogue) -> None:
     """Define `Progresses`: the step does more than send persistent messages again whose delivery changes nothing."""
     define = context.document.define
     features = context.features
-    ignored = {"pendingMsgs", "pendingVotes", "countedMsgs", "losses", "signatures", *["network"] * features.is_fifo}
+    ignored = {"pendingMsgs", "pendingVotes", "countedMsgs", "losses", "signatures"}
+    ignored |= {"network", "freshMsgs"} if features.is_fifo else set()
     ignored |= {variable.name for variable in (*_ghosts(context), *context.epochs.values())}
     lasting = context.tuple_without(ignored)
     changes = [f"{lasting}' # {lasting}"]
@@ -158,10 +159,9 @@ def _define_repeat_limit(context: Context, catalogue: Catalogue, first_time: str
     define("Settle", r"repeats = None /\ repeats' = {} /\ UNCHANGED vars")
     define("Track(pool)", r"repeats' = IF repeats = None THEN None ELSE (repeats \cup pool) \ Obligations'")
     define("Repeated(pool)", r"vars' # vars /\ Track(pool)")
-    define("Obligations", tla.union(name for name in ("pendingMsgs", "pendingVotes") if context.has(name)))
+    messages = [name for name in ("pendingMsgs", "freshMsgs") if context.has(name)]
+    define("Obligations", tla.union([*messages, *["pendingVotes"] * context.has("pendingVotes")]))
     repeated = [repetition.tracked for repetition in catalogue.repeats]
     define("TrackedStep", tla.bullets(tla.OR, [tla.conjunction(first_time, "Track({})"), *repeated, "Settle"]))
-    items = tla.union(
-        ["Messages"] * context.has("pendingMsgs") + ["PerHandler(Messages)"] * context.has("pendingVotes")
-    )
+    items = tla.union(["Messages"] * bool(messages) + ["PerHandler(Messages)"] * context.has("pendingVotes"))
     return [tla.forall("again", items, r"[]<>(repeats # None /\ again \notin repeats)")]

@@ -171,9 +171,12 @@ def _transmit(scope: Scope, outbox: str, kinds: set[str]) -> Scope:
             scope = scope.write("network", f"FoldLeft(Enqueue, {scope.read('network')}, {deliverable(scope)})")
         else:
             scope = scope.write("network", f"Send({scope.read('network')}, {outbox})")
+    sends_kept = any(route.kind in kinds and route.kind in features.kept for route in features.handled)
     if features.is_fifo:
-        return scope
-    if any(route.kind in kinds and route.kind in features.kept for route in features.handled):
+        return (
+            add_to(scope, "freshMsgs", tla.subset("msg2", f"Range({outbox})", "IsKept(msg2)")) if sends_kept else scope
+        )
+    if sends_kept:
         scope = add_to(scope, "keptMsgs", f"Kept({outbox})")
         scope = add_to(scope, "pendingMsgs", f"Kept({outbox})")
     if any(route.kind in kinds for route in features.votes):
@@ -202,7 +205,7 @@ def purge(scope: Scope, prime: str = "'") -> Scope:
         return scope
     if context.has("network"):
         scope = scope.write("network", f"Purge({scope.read('network')}, LAMBDA msg2 : Undeliverable(msg2){prime})")
-    for variable in ("keptMsgs", "pendingMsgs"):
+    for variable in ("keptMsgs", "pendingMsgs", "freshMsgs"):
         scope = retain(scope, variable, f"~(Undeliverable(msg2){prime})")
     scope = retain(scope, "pendingVotes", f"~(Gone(msg2.vote.to){prime})")
     for variable in ("heldMsgs", "countedMsgs"):

@@ -86,6 +86,7 @@ def _consume(scope: Scope, kind: str, routes: tuple[Route, ...]) -> Scope:
     if any(route in features.votes for route in routes):
         is_genuine = r"msg.from \notin byzantine" if context.has("byzantine") else tla.TRUE
         scope = effects.count_votes(scope, tla.conditional(tla.conjunction(is_genuine, "IsVote(msg)"), "{msg}", "{}"))
+    scope = effects.remove_from(scope, "freshMsgs", "{msg}")
     return scope.write("network", "IF stays THEN network ELSE Consume(msg)")
 
 
@@ -132,7 +133,13 @@ def add_delivery(context: Context, catalogue: Catalogue, handlers: list[Handler]
     if staying := [handler.step.any_variant("msg", tla.TRUE) for handler in handlers if handler.may_stay]:
         remark = "A persistent message is handled and remains at the head of its queue."
         define("Redeliver(msg)", tla.bullets(tla.AND, [linked, tla.bullets(tla.OR, staying)]), remark)
-        catalogue.faults.append(tla.exists("msg", incoming, "Redeliver(msg)"))
+        first = incoming
+        if context.has("freshMsgs"):
+            first = rf"{incoming} \cap freshMsgs"
+            repeated = partial(tla.exists, "msg", rf"{incoming} \ freshMsgs")
+            tracked = tla.conjunction("Redeliver(msg)", "Repeated({msg})")
+            catalogue.repeats.append(Repetition(repeated("Redeliver(msg)"), repeated(tracked)))
+        catalogue.faults.append(tla.exists("msg", first, "Redeliver(msg)"))
     if context.has("pendingMsgs"):
         repeated = partial(tla.exists, "msg", r"keptMsgs \ pendingMsgs")
         again = tla.disjunction(taken, forged)

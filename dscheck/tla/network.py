@@ -71,13 +71,19 @@ def variables(context: Context) -> Iterator[Variable]:
         )
     elif features.has_transient:
         yield Variable("network", "networkVars", "the bag of messages in flight", tla.EMPTY)
-    keeps = not features.is_fifo and any(route.kind in features.kept for route in features.handled)
+    handles_kept = any(route.kind in features.kept for route in features.handled)
+    keeps = handles_kept and not features.is_fifo
     has_votes = bool(features.votes)
     may_cut = bool(settings.cut and link_roles(context))
     may_miss = may_cut or any(map(settings.may_recover, features.crashing))
     for is_needed, name, remark in (
         (keeps, "keptMsgs", "persistent messages, which may be delivered any number of times"),
         (keeps and features.tracks_pending, "pendingMsgs", "those of them not delivered since they were last sent"),
+        (
+            handles_kept and features.is_fifo and features.has_liveness,
+            "freshMsgs",
+            "persistent messages not handled since they were last sent",
+        ),
         (has_votes, "heardMsgs", "messages that count towards a quorum"),
         (has_votes and may_cut and settings.heal != 0 and not features.is_fifo, "heldMsgs", "will count after a heal"),
         (
