@@ -158,3 +158,54 @@ def test_only_a_verdict_that_needs_a_restarted_timer_lists_it():
         .replace("WAY == 1:", "WAY == 1 and restarts == 0:\n        restarts = 1")
     )
     assert dscheck.check_text(text, checks="only_started").checks[0].assumptions == ()
+
+
+WIDE_QUORUM = """protocol Wide
+message Vote kept
+process Voter[13] ordered:
+    on start:
+        send Vote to Counter
+process Counter:
+    var all_voted: bool = false
+    var most_voted: bool = false
+    on 13 Vote when not all_voted:
+        all_voted = true
+    on 12 Vote when not most_voted:
+        most_voted = true
+faults:
+    crash up to 1 of Counter
+    recover up to 1 of Counter
+final: Counter.all_voted or not Counter.most_voted
+check wide: expect deadlock
+"""
+
+WIDE_SIGNATURES = """protocol Wide
+message Vote(v: 0..7, w: 0..7) kept
+message Decide(v: 0..7, w: 0..7)
+process Node[4]:
+    action vote when false:
+        send Vote(0, 0) to Leader
+process Leader:
+    on start:
+        send Decide(0, 0) to Learner
+    on Vote(v, w) when false:
+        send Decide(v, w) to Learner
+process Learner:
+    var decided: bool = false
+    on Decide(v, w) from leader in Leader when count(q in Node if signed(Vote(v, w), q)) >= 2:
+        decided = true
+faults:
+    byzantine up to 2 of Node
+final: Learner.decided
+check wide: expect deadlock
+"""
+
+
+@pytest.mark.parametrize(
+    ("text", "reason"),
+    [(WIDE_QUORUM, "over 12 senders"), (WIDE_SIGNATURES, "over 20,000")],
+    ids=["votes", "signatures"],
+)
+def test_too_many_subsets_to_enumerate_become_a_listed_assumption(text, reason):
+    (check,) = dscheck.check_text(text).checks
+    assert any(reason in assumption for assumption in check.assumptions)

@@ -162,9 +162,8 @@ class _EffectAnalysis:
 
     def _list(self, text: str) -> None:
         """Add an assumption to the result, unless neither deadlock nor quiescence depends on retries."""
-        matters = self._lowering.checks_deadlock or self._lowering.uses_quiescence
-        if matters and text not in self._lowering.approximations:
-            self._lowering.approximations.append(text)
+        if self._lowering.checks_deadlock or self._lowering.uses_quiescence:
+            self._lowering.approximate(text)
 
     def _has_effect(self, rule: Rule, chain: tuple[str, ...]) -> Expression:
         """Return the formula that some path of a rule has an effect. `chain` has the messages that led to it."""

@@ -335,6 +335,11 @@ class Lowering:
         """The kinds of message whose signatures a guard tests."""
         return verified_kinds(self.checked)
 
+    def approximate(self, assumption: str) -> None:
+        """Have the result list an assumption that stands in for an exact encoding."""
+        if assumption not in self.approximations:
+            self.approximations.append(assumption)
+
     def is_honest(self, who: Expression) -> Expression:
         """Return the formula that a process is not Byzantine."""
         assert isinstance(who.domain, Id)

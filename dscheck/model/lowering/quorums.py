@@ -145,10 +145,14 @@ class _Quorum:
         is_reused = len(self.mail.quorums) > 1 or self.may_lie or bool(reads_in(self.threshold))
         if not is_read and not (self.mail.counted.stored and is_reused):
             return None
+        if size > MAX_SENDERS and not is_read:
+            self.lowering.approximate(
+                f"a quorum of `{self.kind}` has received every vote that was sent (over {MAX_SENDERS} senders)"
+            )
+            return None
         if size > MAX_SENDERS:
             text = f"this quorum would enumerate every subset of {size} senders"
-            remedy = "remove `from` and `each`" if is_read else "check it without recoveries and link failures"
-            advice = f"use at most {MAX_SENDERS} senders, or {remedy}"
+            advice = f"use at most {MAX_SENDERS} senders, or remove `from` and `each`"
             raise self.lowering.refuse("DS0507", text, handler.message.span, advice)
         over = self._sets(range(max(0, least), size + 1))
         return self._parameter("senders·" if handler.sender is None else name, over, shown=False)

@@ -107,7 +107,8 @@ def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effect:
     for signature, messages in _signatures(test, {}):
         if signature.kind in lowering.accountable:
             recorded[signature.domain] += messages
-    chosen = {of: Bound(f"forged {serial} {number}!", Set(of)) for number, of in enumerate(recorded)}
+    candidates = {of: sets for of, size in recorded.items() if (sets := _candidates(lowering, of, size)) is not None}
+    chosen = {of: Bound(f"forged {serial} {number}!", Set(of)) for number, of in enumerate(candidates)}
 
     def holds(forged: dict[Tuple, Expression]) -> Expression:
         def is_forged(signature: Signature) -> Expression:
@@ -130,16 +131,14 @@ def _forgery(lowering: Lowering, test: Expression, serial: int) -> Effect:
         record = record_byzantine_message(lowering, message.domain.kinds[0].name, message, signer)
         body += (ForEach(one.name, forged, record),)
     for of, forged in chosen.items():
-        candidates = _candidates(lowering, of, recorded[of])
-        body = (Choose(forged.name, candidates, body, Failure("choice", "nothing to choose from")),)
+        body = (Choose(forged.name, candidates[of], body, Failure("choice", "nothing to choose from")),)
     return body[0]
 
 
-def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal:
+def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal | None:
     """Return the sets of (signer, message) pairs within the Byzantine budget, with a limit on each signer's messages.
 
-    Raises:
-        SpecError: There are too many.
+    If there are too many, return None, and list the assumption under which the guard then runs without a record.
     """
     ids, messages = of.items
     assert isinstance(ids, Id)
@@ -150,9 +149,11 @@ def _candidates(lowering: Lowering, of: Tuple, per_signer: int) -> Literal:
     crowds = range(min(ids.size, lowering.configuration.byzantine[ids.process]) + 1)
     options = sum(comb(len(claims), size) for size in sizes[: MAX_BYZANTINE_CHOICES.bit_length()])
     if sum(comb(ids.size, crowd) * options**crowd for crowd in crowds) > MAX_BYZANTINE_CHOICES:
-        text = f"a guard may need more than {MAX_BYZANTINE_CHOICES:,} different sets of Byzantine `{kind}` signatures"
-        advice = "give its fields smaller ranges, or use a smaller `byzantine` budget"
-        raise lowering.refuse("DS0508", text, lowering.checked.messages[kind].span, advice)
+        lowering.approximate(
+            f"verifying a Byzantine `{kind}` signature does not make it `said` or available to later steps "
+            f"(a guard may need over {MAX_BYZANTINE_CHOICES:,} different sets)"
+        )
+        return None
     signable = [subset for size in sizes for subset in combinations(claims, size)]
     every = (
         frozenset((signer, claim) for signer, subset in zip(signers, subsets, strict=True) for claim in subset)
