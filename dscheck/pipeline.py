@@ -397,8 +397,9 @@ def _check(
         exploration = with_initial_tightness(system, exploration, follow_up)
         exploration = with_restart_assumptions(system, exploration, follow_up)
         if any(stops(assumption.name) for assumption in system.assumed):
-            from dscheck.verdicts.suppressed_timeouts import with_suppressed_timeouts
+            from dscheck.verdicts.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
 
+            exploration = with_late_releases(system, exploration, follow_up)
             remaining = limits.after(time.monotonic() - start_time)
             exploration = with_suppressed_timeouts(system, exploration, follow_up, remaining)
         if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):

@@ -288,11 +288,13 @@ class Assumption:
         name: The timer as written. It also names the property that the assumption never removes a timeout.
         condition: The condition as written.
         block: The timing block that proves the assumption, or an empty string.
+        formula: The condition, in which `self` is the owner of the timer.
     """
 
     name: str
     condition: str
     block: str
+    formula: Expression
 
 
 @record

@@ -7,6 +7,9 @@ way out. An additional step therefore ends all faults, and the goal is required 
 A delay also pauses while the timeout's own guard is false. If it always comes back, the timeout is suppressed too.
 No property of the engines expresses that, so the same search only tests a necessary condition: after a delay, the timer
 can neither fire nor stop. Where that occurs, the state graph is examined here.
+
+Likewise, the main search sees a release only in a step out of a delay. If it finds none, another search looks for one
+during a pause.
 """
 
 from collections.abc import Iterable, Sequence
@@ -15,12 +18,13 @@ from typing import NamedTuple
 
 from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.model.constraints import constrained
-from dscheck.model.domains import Id, element_of
+from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Write
 from dscheck.model.expressions import Bound, Expression, Let, Literal, Quantified, Read
 from dscheck.model.layout import State
 from dscheck.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
+from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.system import Instance, Property, Rule, System, Variable
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
@@ -38,10 +42,61 @@ class _Timer(NamedTuple):
 
     Attributes:
         is_free: its timeout is enabled, or it is not running.
+        is_allowed: the condition of the assumption is true.
     """
 
     is_delayed: Expression
     is_free: Expression
+    is_allowed: Expression
+
+
+def with_late_releases(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Recheck the assumptions that delay a timeout, but whose condition never becomes true in the very next step."""
+    for prop in system.properties:
+        name = released_name(prop.name)
+        if (
+            prop.kind != "assumption"
+            or {exploration.outcomes[prop.name], exploration.outcomes[name]} != {Outcome.HOLDS}
+            or (prop.name, DELAYS) in exploration.unexercised
+        ):
+            continue
+        result = search(_with_watched_delay(system, name, _timers(system, prop)), name)
+        if release := result.violations.get(name):
+            violation = Violation(name, "release", _original_run(system, release.schedule))
+            exploration = replace(
+                exploration,
+                outcomes={**exploration.outcomes, name: Outcome.VIOLATED},
+                violations={**exploration.violations, name: violation},
+            )
+        elif result.end is not SearchEnd.EXHAUSTED:
+            unknown = replace(exploration, outcomes={**exploration.outcomes, name: Outcome.UNKNOWN})
+            exploration = _stopped(unknown, result, "the release of a delayed timeout")
+    return exploration
+
+
+def _with_watched_delay(system: System, name: str, timers: Sequence[_Timer]) -> System:
+    """Add steps that pick a delayed timer, and an invariant that its release violates. Runs end when it is free."""
+    watched = Read("the watched timer", (), Int(0, len(timers)))  # 0 stands for none.
+    picks, is_over, is_released = [], [], []
+    for number, timer in enumerate(timers, 1):
+        may_pick = conjunction(compare("==", watched, 0), timer.is_delayed)
+        pick = Write(watched.variable, (), Literal(number, watched.domain))
+        picks.append(Rule(f"watch {number}", "action", None, (), may_pick, (pick,)))
+        is_over.append(conjunction(compare("==", watched, number), timer.is_free))
+        is_released.append(conjunction(compare("==", watched, number), timer.is_allowed))
+    goes_on = negation(disjunction(*is_over))
+    return replace(
+        system,
+        variables=(
+            *system.variables,
+            Variable(watched.variable, (), watched.domain, "shared", ghost=True, hidden=True),
+        ),
+        initial=(*system.initial, Write(watched.variable, (), Literal(0, watched.domain))),
+        rules=(*(replace(rule, guard=conjunction(goes_on, rule.guard)) for rule in system.rules), *picks),
+        properties=(Property(name, "invariant", negation(disjunction(*is_released))),),
+        symmetric=frozenset(),
+        rings=frozenset(),
+    )
 
 
 def with_suppressed_timeouts(system: System, exploration: Exploration, search: Search, limits: Limits) -> Exploration:
@@ -78,12 +133,17 @@ def with_suppressed_timeouts(system: System, exploration: Exploration, search: S
     rechecked = replace(exploration, outcomes=outcomes, violations=violations, depths=depths)
     if result.end is SearchEnd.EXHAUSTED:
         return rechecked
+    return _stopped(rechecked, result, "a timeout that an assumption suppresses")
+
+
+def _stopped(exploration: Exploration, result: Exploration, sought: str) -> Exploration:
+    """Record that a limit stopped the second search, whose result is given."""
     note = (
-        "all states were explored, but the second search, for a timeout that an assumption suppresses, "
+        f"all states were explored, but the second search, for {sought}, "
         f"stopped after {result.statistics.states:,} states"
     )
     statistics = replace(exploration.statistics, complete=False)
-    return replace(rechecked, end=result.end, statistics=statistics, notes=(*exploration.notes, note))
+    return replace(exploration, end=result.end, statistics=statistics, notes=(*exploration.notes, note))
 
 
 def _with_end_of_faults(system: System, assumptions: list[Property]) -> System:
@@ -132,8 +192,10 @@ def _timers(system: System, assumption: Property) -> list[_Timer]:
     )
     is_running = Read(f"{ids.process}.{timer}", (Bound(someone.name, ids),), BOOL)
     is_free = disjunction(negation(is_running), *(rule.guard for rule in timeouts if not rule.is_fault))
+    is_allowed = next(assumed.formula for assumed in system.assumed if assumed.name == assumption.name)
+    formulas = someone.body, is_free, is_allowed
     return [
-        _Timer(*(Let(someone.name, Literal(index, ids), formula, BOOL) for formula in (someone.body, is_free)))
+        _Timer(*(Let(someone.name, Literal(index, ids), formula, BOOL) for formula in formulas))
         for index in range(ids.size)
     ]
 

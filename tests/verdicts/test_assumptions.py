@@ -440,3 +440,46 @@ def test_random_runs_refute_a_length_but_do_not_confirm_it(tmp_path, steps, met)
     (check,) = pipeline.check_paths([str(path)], options).checks
     assert check.met is met
     assert any("is not judged" in note for note in check.notes) is met
+
+
+LATE_REPLY = """protocol Late
+message Done
+process Worker:
+    var done: bool = false
+    action finish when not done:
+        done = true
+        send Done to Watcher
+process Watcher:
+    var heard: bool = false
+    var gave_up: bool = false
+    timer patience{after}
+    on start:
+        start patience
+    on Done:
+        heard = true
+        {then}
+    action give_up when {impatient}:
+        gave_up = true
+        stop patience
+    on timeout patience:
+        pass
+assume patience waits until {condition}
+final: true
+check c expect holds
+"""
+
+
+@pytest.mark.parametrize("engine", ["reference", "native"])
+@pytest.mark.parametrize(
+    ("changes", "met"),
+    [
+        ({}, True),
+        ({"then": "stop patience"}, True),
+        ({"condition": "heard and gave_up", "impatient": "not gave_up and not heard", "then": "stop patience"}, False),
+    ],
+)
+def test_a_delay_may_be_released_while_it_pauses_but_not_after_the_timer_has_stopped(engine, changes, met):
+    parts = {"after": " after silence", "then": "pass", "impatient": "false", "condition": "heard"}
+    check = answered(LATE_REPLY.format(**parts | changes), engine=engine)
+    assert check.met is met, check.reason
+    assert met or "never released" in check.reason

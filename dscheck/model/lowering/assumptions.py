@@ -2,7 +2,8 @@
 
 Two generated properties keep an assumption from hiding executions. It must not be the only thing that disables a
 timeout in a final state, since that would remove the timeout. And some execution must delay a timeout and then
-release it, or the assumption is vacuous. `verdicts.suppressed_timeouts` extends the first to cycles.
+release it, or the assumption is vacuous. `verdicts.suppressed_timeouts` extends the first to cycles,
+and the second to a delay that pauses before it ends.
 """
 
 from dscheck.language import syntax
@@ -62,9 +63,15 @@ def assumptions_of(lowering: Lowering) -> tuple[Assumption, ...]:
             name=assumption_name(node),
             condition=source.words(node.condition.span),
             block="" if node.because is None else node.because.name,
+            formula=_condition(lowering, process, node),
         )
-        for node in assumed(lowering).values()
+        for (process, _), node in assumed(lowering).items()
     )
+
+
+def _condition(lowering: Lowering, process: str, node: syntax.Assume) -> Expression:
+    own = Bound("self", lowering.id_domain(process))
+    return lower_expression(lowering, node.condition, Scope(lowering.checked.tables, process, {"self": own}))
 
 
 def assumption_guard(lowering: Lowering, info: ProcessInfo, timer: str, scope: Scope, ready: Expression) -> Expression:
@@ -151,7 +158,6 @@ def assumption_properties(lowering: Lowering) -> list[Property]:
     for (process, timer), node in assumed(lowering).items():
         name = assumption_name(node)
         everyone = lowering.all_ids(process)
-        own = Bound("self", lowering.id_domain(process))
         delayed = disjunction(*lowering.delays[process, timer])
         someone = Quantified("exists", "self", everyone, delayed, BOOL)
         text = lowering.checked.source.slice(node.span)
@@ -165,11 +171,8 @@ def assumption_properties(lowering: Lowering) -> list[Property]:
                 span=node.span,
             )
         )
-        scope = Scope(lowering.checked.tables, process, {"self": own})
         # The same step may stop the timer, because the awaited reply has arrived.
-        comes_true = conjunction(
-            before_step(delayed, lowering.definitions), lower_expression(lowering, node.condition, scope)
-        )
+        comes_true = conjunction(before_step(delayed, lowering.definitions), _condition(lowering, process, node))
         release = negation(Quantified("exists", "self", everyone, comes_true, BOOL))
         properties.append(Property(released_name(name), "release", release, text=text, span=node.span))
     return properties
