@@ -68,7 +68,7 @@ class Step:
         kind: action, arrival, quorum, timeout, crash, recover, loss, duplicate, cut, heal, discard or fade.
         action: the name of the action, message, timer or fault.
         label: a short description, such as `Node[0] request` or `Node[1] on Request(1) from Node[0]`.
-        bindings: parameters and nondeterministic choices, as strings.
+        bindings: parameters and nondeterministic choices, as strings. A repeated choice has its last value.
         sent: the messages sent, including those dropped immediately.
         received: the messages removed from the network.
         changes: the variables whose value changed.

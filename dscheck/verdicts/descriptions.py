@@ -147,11 +147,7 @@ class Describer:
         process = ""
         if own is not None and rule.process is not None:
             process = self.system.process_name(rule.process, own.value)
-        bindings = {
-            binding.name: show(binding.value, binding.domain, self.system.singletons)
-            for binding in transition.bindings
-            if binding.shown
-        }
+        bindings = self.shown_bindings(transition)
         events = tuple(self._events(before, transition))
         failed = transition.failed
         return Step(
@@ -159,7 +155,7 @@ class Describer:
             kind=rule.kind,
             action=rule.name if rule.kind == "fade" else rule.subject,
             label=self._label(rule, process, bindings, events) + _odds(transition),
-            bindings=bindings,
+            bindings=dict(bindings),
             sent=tuple(event for event in events if event.kind in {"sent", "dropped", "duplicated"}),
             received=tuple(event for event in events if event.kind in {"received", "lie", "discarded", "lost"}),
             changes=tuple(self._changes(before, transition.successor)),
@@ -169,16 +165,25 @@ class Describer:
             head=self._head(rule),
         )
 
+    def shown_bindings(self, transition: Transition) -> list[tuple[str, str]]:
+        """Return the names and printed values of the parameters and choices in order. A choice may recur."""
+        return [
+            (binding.name, show(binding.value, binding.domain, self.system.singletons))
+            for binding in transition.bindings
+            if binding.shown
+        ]
+
     def _head(self, rule: Rule) -> str:
         """Return the header of a rule's declaration on one line, without comments."""
         text = "" if rule.span is None else re.sub("#.*", "", self.system.source.slice(rule.span))
         return " ".join(re.split(r":\s*\n", text)[0].split())
 
-    def _label(self, rule: Rule, process: str, bindings: dict[str, str], events: tuple[MessageEvent, ...]) -> str:
+    def _label(self, rule: Rule, process: str, made: list[tuple[str, str]], events: tuple[MessageEvent, ...]) -> str:
+        bindings = dict(made)
         fields = {
             parameter.name for parameter in rule.parameters if rule.kind == "quorum"
         }  # The messages already show these.
-        choices = ", ".join(f"{name} = {value}" for name, value in bindings.items() if name not in fields)
+        choices = ", ".join(f"{name} = {value}" for name, value in made if name not in fields)
         shown = (f" ({choices})" if choices else "") + (", again" if rule.fault_variant == "repeat" else "")
         torn = ", crashing in mid-step" if rule.torn else ""
         taken = next((event for event in events if event.kind not in {"sent", "dropped"}), None)

@@ -187,7 +187,9 @@ class _Replay:
             self.warnings.append(Caution("vacuity", text, self._system.source.line_of(line.span)))
 
     def _fit(self, pattern: StepPattern, transition: Transition, step: Step) -> Fit:
-        return self._matcher.fit(pattern, self._system.rules[transition.rule], step)
+        return self._matcher.fit(
+            pattern, self._system.rules[transition.rule], step, self._describer.shown_bindings(transition)
+        )
 
     def _enabled(self) -> Iterator[tuple[_Candidate, Transition, Step]]:
         for candidate in self.candidates:

@@ -16,10 +16,11 @@ from contextlib import suppress
 from dataclasses import field
 from enum import IntEnum
 from itertools import permutations
+from math import inf
 
 from dscheck.model import domains
 from dscheck.model.domains import Domain, element_of
-from dscheck.model.effects import Choose, Note
+from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note
 from dscheck.model.rewriting import effects_in
 from dscheck.model.system import Rule, System
 from dscheck.record import mutable
@@ -51,9 +52,10 @@ class Fit(IntEnum):
     """How closely a pattern describes a step."""
 
     NONE = 0
-    PARTS = 1  # Nothing in the pattern contradicts the step.
-    PREFIX = 2  # Also, its senders are the first ones of the step.
-    WHOLE = 3  # Also, it omits nothing of the label.
+    EARLIER = 1  # Nothing in the pattern contradicts the step.
+    PARTS = 2  # Also, its values of a repeated choice are the last ones.
+    PREFIX = 3  # Also, its senders are the first ones of the step.
+    WHOLE = 4  # Also, it omits nothing of the label, except earlier values of a repeated choice.
 
 
 @mutable
@@ -72,7 +74,7 @@ class StepPattern:
         kinds: the kinds of rule that it can denote.
         processes: the process that takes the step, or the ends of a link.
         subject: the action, timer or handled message; empty if it is omitted.
-        choices: the value of each named parameter or choice, in each domain that this name has.
+        choices: the successive values of each named parameter or choice, in each domain that this name has.
         variants: the suffixes, such as `again`.
         out_of_range: why a choice can never have its value, if that is so.
     """
@@ -81,7 +83,7 @@ class StepPattern:
     processes: list[_Process] = field(default_factory=list)
     subject: str = ""
     messages: list[_Message] = field(default_factory=list)
-    choices: dict[str, dict[Domain, Hashable]] = field(default_factory=dict)
+    choices: dict[str, list[dict[Domain, Hashable]]] = field(default_factory=dict)
     variants: set[Tokens] = field(default_factory=set)
     out_of_range: str = ""
 
@@ -121,8 +123,8 @@ class StepMatcher:
         if not is_quorum and (len(named) > 1 or len(dict(fields)) < len(fields)):
             raise Unreadable("only a quorum handler takes several messages", "write one `refused` line for each")
 
-    def fit(self, pattern: StepPattern, rule: Rule, step: Step) -> Fit:
-        """Compare a pattern with a described transition of `rule`."""
+    def fit(self, pattern: StepPattern, rule: Rule, step: Step, bindings: Sequence[tuple[str, str]]) -> Fit:
+        """Compare a pattern with a described transition of `rule`, whose shown `bindings` are given in order."""
         variants = {words for words, has in ((_AGAIN, rule.fault_variant == "repeat"), (_TORN, rule.torn)) if has}
         ends = [step.bindings["a"], step.bindings["b"]] if step.kind in {"cut", "heal"} else [step.process]
         events = list(_events(step))
@@ -132,9 +134,13 @@ class StepMatcher:
             and pattern.variants <= variants
             and any(all(map(self._denotes, pattern.processes, order)) for order in permutations(ends))
             and all(self._has_message(message, events) for message in pattern.messages)
-            and all(self._has_choice(step, name, values) for name, values in pattern.choices.items())
         ):
             return Fit.NONE
+        chosen = [
+            (wanted, [value for other, value in bindings if other == name]) for name, wanted in pattern.choices.items()
+        ]
+        if not all(self._has_values(wanted, made[-len(wanted) :]) for wanted, made in chosen):
+            return Fit.EARLIER if all(self._has_values(wanted, made) for wanted, made in chosen) else Fit.NONE
         if self._is_whole(pattern, step):
             return Fit.WHOLE
         senders = [sender for message in pattern.messages for sender, _ in message.senders]
@@ -148,7 +154,8 @@ class StepMatcher:
                 for message in parsed.messages
                 for sender in message.senders or [(("", None), False)]
             }
-            return parsed.kinds, set(parsed.processes), parsed.subject, sent, parsed.choices, parsed.variants
+            last = {name: values[-1] for name, values in parsed.choices.items()}
+            return parsed.kinds, set(parsed.processes), parsed.subject, sent, last, parsed.variants
 
         return any(content(pattern) == content(self.parse(label)) for label in (step.label, step.full_label))
 
@@ -170,10 +177,15 @@ class StepMatcher:
             for sender, lies in message.senders
         )
 
-    def _has_choice(self, step: Step, name: str, values: dict[Domain, Hashable]) -> bool:
-        for domain, value in values.items() if name in step.bindings else ():
+    def _has_values(self, wanted: Sequence[dict[Domain, Hashable]], made: Sequence[str]) -> bool:
+        """Return whether the wanted values are a subsequence of the printed ones."""
+        rest = iter(made)
+        return all(any(self._is_value(printed, values) for printed in rest) for values in wanted)
+
+    def _is_value(self, printed: str, values: dict[Domain, Hashable]) -> bool:
+        for domain, value in values.items():
             with suppress(Unreadable):  # The name has another type in this step.
-                actual = read_value(self.system, step.bindings[name], domain)
+                actual = read_value(self.system, printed, domain)
                 if isinstance(domain, domains.Message) and isinstance(value, tuple) and isinstance(actual, tuple):
                     actual = (actual[0], actual[1] & value[1])  # The pattern may omit fields.
                 if actual == value:
@@ -187,6 +199,22 @@ def _events(step: Step) -> Iterator[MessageEvent]:
         yield MessageEvent(step.bindings["message"], step.bindings["sender"], step.bindings["receiver"], "lost")
     yield from step.received
     yield from (event for event in step.sent if event.kind == "duplicated")
+
+
+def _most_choices(effects: Effects, name: str) -> float:
+    """Return an upper bound on how often one execution of the effects chooses a value for this name."""
+    most = 0.0
+    for effect in effects:
+        match effect:
+            case Choose():
+                most += (effect.name == name) + _most_choices(effect.body, name)
+            case If():
+                most += max(_most_choices(effect.then, name), _most_choices(effect.otherwise, name))
+            case LetIn():
+                most += _most_choices(effect.body, name)
+            case ForEach() if _most_choices(effect.body, name):
+                return inf
+    return most
 
 
 class _Parser(ValueReader):
@@ -337,22 +365,34 @@ class _Parser(ValueReader):
                 remedy = hint(self.peek(), known, f"it has {', '.join(known) or 'none'}")
                 raise Unreadable(f"this step has no parameter or choice `{self.peek()}`", remedy)
             values = self._in_each(known[name])
-            if self._pattern.choices.setdefault(name, values) != values:
-                raise Unreadable(f"`{name}` is given two values")
+            given = self._pattern.choices.setdefault(name, [])
+            if not given or len(given) < max(self._most_values(rule, name) for rule in self._rules()):
+                given.append(values)
+            elif given != [values]:
+                raise Unreadable(f"`{name}` is given {'two' if len(given) == 1 else 'too many'} values")
 
-    def _choice_domains(self) -> dict[str, list[Domain]]:
-        """Return the domains of the shown parameters and choices of the rules that the pattern can denote."""
+    @staticmethod
+    def _most_values(rule: Rule, name: str) -> float:
+        return sum(one.shown and one.name == name for one in rule.parameters) + _most_choices(rule.body, name)
+
+    def _rules(self) -> Iterator[Rule]:
+        """Yield the rules that the pattern can denote."""
         pattern = self._pattern
-        known: dict[str, list[Domain]] = {}
         for rule in self._system.rules:
             is_own = rule.process is None or all(rule.process == name for name, _ in pattern.processes)
             if rule.kind in pattern.kinds and pattern.subject in {"", rule.subject} and is_own:
-                for parameter in rule.parameters:
-                    if parameter.shown:
-                        known.setdefault(parameter.name, []).append(parameter.domain)
-                for effect in effects_in(rule.body):
-                    if isinstance(effect, Choose) and effect.shown:
-                        known.setdefault(effect.name, []).append(element_of(effect.over.domain))
+                yield rule
+
+    def _choice_domains(self) -> dict[str, list[Domain]]:
+        """Return the domains of the shown parameters and choices of the rules that the pattern can denote."""
+        known: dict[str, list[Domain]] = {}
+        for rule in self._rules():
+            for parameter in rule.parameters:
+                if parameter.shown:
+                    known.setdefault(parameter.name, []).append(parameter.domain)
+            for effect in effects_in(rule.body):
+                if isinstance(effect, Choose) and effect.shown:
+                    known.setdefault(effect.name, []).append(element_of(effect.over.domain))
         return known
 
     def _in_each(self, candidates: Sequence[Domain]) -> dict[Domain, Hashable]:

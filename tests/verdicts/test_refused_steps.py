@@ -165,8 +165,9 @@ def assert_labels_denote_their_steps(system, seed):
         enabled = list(transitions(system, state))
         for transition in random.sample(enabled, min(6, len(enabled))):
             step = describer.step(state, transition)
+            rule, bindings = system.rules[transition.rule], describer.shown_bindings(transition)
             for label in (step.label, step.full_label):
-                assert matcher.fit(matcher.parse(label), system.rules[transition.rule], step) is Fit.WHOLE, label
+                assert matcher.fit(matcher.parse(label), rule, step, bindings) is Fit.WHOLE, label
         states = [transition.successor for transition in enabled if transition.successor is not None]
 
 
@@ -175,3 +176,42 @@ def test_no_step_counts_as_refused_after_a_failure():
     lines = "scenario s:\n    A go\n    expect violates range\n    refused A go\n"
     (result,) = dscheck.check_text(spec + lines, checks="s").checks
     assert result.reason.endswith("`A go` cannot be tried after a failure")
+
+
+REPEATED = """protocol Repeated
+process P:
+    var total: 0..9 = 0
+    action go when total == 0:
+        for round in 1..2:
+            choose x in {round, round + 1}:
+                total = 2 * total + x
+    action once:
+        if total == 0:
+            choose x in {1, 2}:
+                total = x
+        else:
+            choose x in {1, 2}:
+                total = x
+scenario example:
+    """
+
+
+@pytest.mark.parametrize(
+    ("lines", "met"),
+    [
+        ("refused P go (x = 1)", False),
+        ("refused P go (x = 1, x = 3)", False),
+        ("refused P go (x = 3, x = 1)", True),
+        ("P go (x = 1, x = 3); expect P.total == 5", True),
+        ("P go (x = 2, x = 2); expect P.total == 6", True),
+        ("P go (x = 2); expect P.total in {4, 6}", True),
+    ],
+)
+def test_a_pattern_sees_every_value_of_a_choice_in_a_loop(lines, met):
+    (check,) = dscheck.check_text(REPEATED + lines.replace("; ", "\n    ") + "\n", checks="example").checks
+    assert check.met is met, check.reason
+    assert met or "`P go (x = 1, x = " in check.reason
+
+
+def test_two_values_of_a_choice_that_is_made_once_are_an_error():
+    assert "`x` is given two values" in str(dscheck.check_text(REPEATED + "refused P once (x = 1, x = 2)\n"))
