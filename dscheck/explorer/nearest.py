@@ -10,7 +10,7 @@ from dscheck.explorer.position import Position
 from dscheck.model.expressions import Literal
 from dscheck.model.lowering.context import disjunction, enabled_somewhere, negation
 from dscheck.model.start_states import starting_in
-from dscheck.model.system import Property, Rule, System
+from dscheck.model.system import Property, Refinement, Rule, System
 from dscheck.options import Limits
 from dscheck.results.links import RunLink
 from dscheck.search.exploration import SearchEnd
@@ -34,7 +34,7 @@ def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str
         Complaint: the goal is invalid or unreachable, or a limit was reached.
     """
     system = _system_for_goal(position, " ".join(goal.split()))
-    (target,) = system.properties
+    target = system.properties[0]
     from_start = bool(target.instances) or target.limit is not None
     if not from_start:
         if position.failed:
@@ -69,8 +69,10 @@ def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str
 
 
 def _system_for_goal(position: Position, goal: str) -> System:
-    """Return the system with a single property, which is violated exactly where the goal is satisfied."""
+    """Return the system with properties of a single name, which is violated exactly where the goal is satisfied."""
     system = position.system
+    if parts := tuple(prop for prop in system.properties if prop.name == goal and isinstance(prop.origin, Refinement)):
+        return replace(system, properties=parts)  # One part is for the steps, and one for the initial state.
     target = next((prop for prop in system.properties if prop.name == goal and prop.kind != "tight"), None)
     if target is None and (rules := list(_rules_named(system, goal))):
         target = Property(FORMULA, "reachable", disjunction(*map(enabled_somewhere, rules)))

@@ -148,3 +148,11 @@ def test_no_action_is_both_offered_and_refused(path):
         ]
         if position.offers:
             address = position.after(random.choice(position.offers).move)
+
+
+def test_a_search_for_a_refinement_finds_a_wrong_initial_state(tmp_path):
+    counter = "protocol Counter\nshared var x: 0..2 = {}\nprocess P:\n    action rise when x < 2:\n        x += 1\n"
+    (tmp_path / "abstract.dsc").write_text(counter.format(0))
+    (tmp_path / "late.dsc").write_text(counter.format(1) + 'refines same "abstract.dsc":\n    x = x\n')
+    with ExplorerServer(tmp_path / "late.dsc", Limits()) as server:
+        assert server.execute({"nearest": "same"}).get("status") == "the current state already matches"
