@@ -88,7 +88,7 @@ def test_what_is_saved_is_a_trace_of_the_spec_and_a_test_of_an_adapter(typed):
         leave = ask
 
         def observe(self):
-            return {}
+            return {"Server.holder": self.asked[0] if self.asked else None}
 
     assert typed("go served; save run.jsonl; save test_run.py", "--set", "N=3")[0] == 0
     assert run(["verify", "run.jsonl"]) == 0
