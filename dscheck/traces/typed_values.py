@@ -202,18 +202,24 @@ def first_unpaired(parts: Sequence[Any], items: Sequence[Any], fit: Callable[[An
     Uses bipartite matching by augmenting paths, because a part may fit several items.
     H. W. Kuhn: The Hungarian method for the assignment problem. Naval Research Logistics 2, 1955.
     """
-    taken_by: dict[int, int] = {}
+    taken_by: dict[int, Any] = {}
+    for number, part in enumerate(parts):
+        if not _place(part, items, fit, taken_by, set()):
+            return number
+    return None
 
-    def place(part: int, tried: set[int]) -> bool:
-        for at, item in enumerate(items):
-            if at not in tried and fit(parts[part], item):
-                tried.add(at)
-                if at not in taken_by or place(taken_by[at], tried):
-                    taken_by[at] = part
-                    return True
-        return False
 
-    return next((part for part in range(len(parts)) if not place(part, set())), None)
+def _place(
+    part: Any, items: Sequence[Any], fit: Callable[[Any, Any], bool], taken_by: dict[int, Any], tried: set[int]
+) -> bool:
+    """Give a part an item, moving other parts if necessary. As a closure, this would leave a reference cycle."""
+    for at, item in enumerate(items):
+        if at not in tried and fit(part, item):
+            tried.add(at)
+            if at not in taken_by or _place(taken_by[at], items, fit, taken_by, tried):
+                taken_by[at] = part
+                return True
+    return False
 
 
 def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[Any, Value], bool]) -> bool:
