@@ -10,7 +10,7 @@ import mmap
 import os
 import re
 import time
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from copy import deepcopy
 from dataclasses import replace
 from enum import Enum
@@ -38,6 +38,7 @@ _FORKED = (
     "a forked process recorded in its copy of an in-memory TraceRecorder, so the event is missing from the trace; "
     "pass stream_to=FILE, or create a recorder in each process"
 )
+_spare_flags: dict[int, Iterator[memoryview]] = {}  # by process id
 
 
 class _SentMessage(NamedTuple):
@@ -101,7 +102,7 @@ class TraceRecorder:
         self._pid = 0
         self._process_token = ""
         self._owner_pid = os.getpid()
-        self._lost_events = mmap.mmap(-1, 1)  # a flag that forked copies share, since a child's error may go unseen
+        self._lost_events = _shared_flag()  # A forked child's error may go unseen.
         self._stream = None if stream_to is None else _Stream(Path(stream_to), self._header)
 
     def call(
@@ -480,6 +481,17 @@ class _Stream:
     def read(self) -> Trace:
         (trace,) = read_traces([str(self.path)], json_lines.NAME)
         return trace
+
+
+def _shared_flag() -> memoryview:
+    """Return a zero byte that forked copies share. Flags share pages, because a process can have only so many."""
+    pid = os.getpid()  # A child must not hand out the bytes that its parent will.
+    if (flag := next(_spare_flags.get(pid, iter(())), None)) is None:
+        page = memoryview(mmap.mmap(-1, mmap.PAGESIZE))
+        # Unlike a generator, `map` may be advanced by several threads.
+        _spare_flags[pid] = map(page.__getitem__, map(slice, range(1, len(page)), range(2, len(page) + 1)))
+        flag = page[:1]
+    return flag
 
 
 def _node_name(node: object) -> str:

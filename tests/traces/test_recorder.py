@@ -142,13 +142,21 @@ def test_verify_takes_records():
         dscheck.verify([*records, {"role": "leader"}])
 
 
+def test_more_recorders_than_memory_mappings_can_be_alive():
+    recorders = [dscheck.TraceRecorder() for _ in range(70_000)]
+    recorders[-1].event("a")
+    assert [len(recorder.trace.events) for recorder in recorders[-2:]] == [0, 1]
+
+
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
 @pytest.mark.parametrize("streams", [False, True])
 def test_a_forked_process_can_record_only_to_a_file(tmp_path, streams):
     recorder = dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl" if streams else None)
+    other = dscheck.TraceRecorder()
     worker = multiprocessing.get_context("fork").Process(target=recorder.event, args=("worker", "start"))
     worker.start()
     worker.join()
+    assert not other.trace.events
     assert worker.exitcode == (0 if streams else 1)
     if streams:
         assert [event.node for event in recorder.trace.events] == ["worker"]
