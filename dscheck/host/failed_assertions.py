@@ -19,12 +19,17 @@ from functools import lru_cache
 from inspect import CO_COROUTINE
 from traceback import walk_tb
 from types import FrameType, TracebackType
-from typing import Any
+from typing import Any, Literal
 
 from dscheck.host.patching import CannotPatch, replaced
 
 _CATCH_ALL = frozenset({"Exception", "BaseException"})
-_Clause = tuple[frozenset[str], bool]  # the names in a handler, and whether it ends with a bare `raise`
+_Raises = Literal["never", "sometimes", "always"]  # whether a handler executes a bare `raise`
+_Clause = tuple[frozenset[str], _Raises]  # with the names in the handler
+_MAYBE_RAISED_AGAIN = (
+    "a handler that names this assertion may have passed it on to one that discards it; "
+    "if it did not, write `raise error` instead of its bare `raise`, which leaves no trace"
+)
 
 
 class AssertionWatch:
@@ -204,14 +209,20 @@ def _was_discarded(error: BaseException) -> bool:
     source = "".join(linecache.getlines(frame.f_code.co_filename, frame.f_globals))
     if not source:
         return True
+    may_be_expected = False
     for clauses in _handlers_around(source, error.__traceback__.tb_lineno):
         for names, raises_again in clauses:
             is_named = any(_denotes(name, error, frame) for name in names - _CATCH_ALL)
             if is_named or names & _CATCH_ALL:
-                if raises_again:
+                if raises_again == "always":
                     break
+                if is_named and raises_again == "sometimes":
+                    may_be_expected = True
+                    break
+                if may_be_expected and not is_named:
+                    error.add_note(_MAYBE_RAISED_AGAIN)
                 return not is_named
-    return not _reached_c_caller(error.__traceback__)
+    return not may_be_expected and not _reached_c_caller(error.__traceback__)
 
 
 def _reached_c_caller(traceback: TracebackType) -> bool:
@@ -241,7 +252,7 @@ def _handlers_around(source: str, line: int) -> list[list[_Clause]]:
     try:
         tree = ast.parse(source)
     except SyntaxError:  # The file has changed since it was imported.
-        return [[(_CATCH_ALL, False)]]
+        return [[(_CATCH_ALL, "never")]]
     handlers: list[list[_Clause]] = []
     for node in ast.walk(tree):  # Outer statements come first.
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and _covers(node.body, line):
@@ -249,14 +260,19 @@ def _handlers_around(source: str, line: int) -> list[list[_Clause]]:
         elif isinstance(node, ast.Try | ast.TryStar) and _covers(node.body, line):
             handlers.insert(0, [_clause(handler) for handler in node.handlers])
         elif isinstance(node, ast.With | ast.AsyncWith) and _covers([node], line):
-            handlers[:0] = [[(_names(item.context_expr), False)] for item in reversed(node.items)]
+            handlers[:0] = [[(_names(item.context_expr), "never")] for item in reversed(node.items)]
     return handlers
 
 
 def _clause(handler: ast.ExceptHandler) -> _Clause:
-    last = handler.body[-1]
     names = _CATCH_ALL if handler.type is None else _names(handler.type)
-    return names, isinstance(last, ast.Raise) and last.exc is None
+    if _is_bare_raise(handler.body[-1]):
+        return names, "always"
+    return names, "sometimes" if any(map(_is_bare_raise, ast.walk(handler))) else "never"
+
+
+def _is_bare_raise(node: ast.AST) -> bool:
+    return isinstance(node, ast.Raise) and node.exc is None
 
 
 def _covers(statements: list[ast.stmt], line: int) -> bool:

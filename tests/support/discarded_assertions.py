@@ -95,6 +95,29 @@ async def raised_again_into_a_catch_all():
             raise
 
 
+async def raised_again_under_a_condition():
+    with suppress(Exception):
+        try:
+            fail()
+        except AssertionError as error:
+            if "harmless" not in str(error):
+                raise
+
+
+async def expected_under_a_condition():
+    try:
+        fail()
+    except AssertionError as error:
+        if "wrong" not in str(error):
+            raise
+    with suppress(Exception):
+        try:
+            fail()
+        except AssertionError as error:
+            if "wrong" not in str(error):
+                raise error
+
+
 async def raised_again_from_a_task():
     async def work():
         try:
@@ -166,8 +189,15 @@ DISCARDING = [
     through_pytest_fail,
     logged_while_logging_is_off,
     raised_again_into_a_catch_all,
+    raised_again_under_a_condition,
     raised_again_from_a_task,
     beside_misleading_names,
     in_an_executor_job,
 ]
-EXPECTING = [expected_through_a_local_variable, expected_by_name, expected_by_pytest, consumed_by_c_code]
+EXPECTING = [
+    expected_under_a_condition,
+    expected_through_a_local_variable,
+    expected_by_name,
+    expected_by_pytest,
+    consumed_by_c_code,
+]
