@@ -1,4 +1,4 @@
-"""The standard library's ways to read a clock. Each one is simulated, or else makes the result unknown."""
+"""The standard library's ways to read a clock. Each one is simulated, or else the result says that it is not."""
 
 import gc
 import os
@@ -13,7 +13,7 @@ from types import BuiltinFunctionType
 from typing import Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
-from dscheck.asyncio_simulation.isolation import Redirected, report_unknown
+from dscheck.asyncio_simulation.isolation import Redirected, active_run, is_user_code, report_unknown
 from dscheck.asyncio_simulation.jobs import sleep
 from dscheck.host.patching import diverted, replaced
 
@@ -78,6 +78,24 @@ def _real_clock(name: str, run: Cluster, *_: object) -> Any:
             "or pass allow_real_clock=True if the value affects no decision"
         )
     return NotImplemented
+
+
+def file_time_replacements() -> Iterator[tuple[Any, str, Any]]:
+    """Yield the times of `os.stat`, which stay real, each with a replacement that notes its use."""
+    for name, member in list(vars(os.stat_result).items()):
+        if name.removesuffix("_ns") in ("st_atime", "st_birthtime", "st_ctime", "st_mtime"):
+            yield os.stat_result, name, property(partial(_read_file_time, member))
+
+
+def _read_file_time(member: Any, status: os.stat_result) -> Any:
+    if (run := active_run()) is not None:
+        frame = sys._getframe(1)
+        if frame.f_globals.get("__name__") == "genericpath":  # as in `os.path.getmtime`
+            frame = frame.f_back or frame
+        if is_user_code(frame):  # Imports and tracebacks read file times too.
+            place = f"{frame.f_code.co_filename}:{frame.f_lineno}"
+            run.log.caveats.add(f"the file time that is read at {place}, which comes from the real clock")
+    return member.__get__(status)
 
 
 @contextmanager

@@ -89,6 +89,10 @@ class Cluster:
         errors = {("exact clock", name): 0.0, (positive, name): size, (negative, name): -size}
         return errors[self.choose(list(errors))]
 
+    def deviates(self, default: Choice, deviation: Choice) -> bool:
+        """Return whether the schedule takes a deviation within the step of an executor job."""
+        return not self._early_timers and self.choose([default, deviation]) == deviation
+
     def separate_origins(self) -> None:
         """Start the hosts' monotonic clocks far apart. The seed decides which is ahead, as that can hide a bug."""
         hosts = list(self.network.hosts.values())

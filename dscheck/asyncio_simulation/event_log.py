@@ -23,6 +23,7 @@ class EventLog:
         payloads: a hash of all bytes sent, for the comparison of repeated runs.
         traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket, and which of
             "tcp" and "udp" have carried data.
+        caveats: what the run relied on that is not simulated, as lines of the result.
     """
 
     def __init__(self, journal: Journal, *, needs_messages: bool) -> None:
@@ -32,6 +33,7 @@ class EventLog:
         self.operation_ids = count(1)
         self.payloads = sha256()
         self.traffic: set[str] = set()
+        self.caveats: set[str] = set()
         self.describe: Describe | None = None
         self.frame: Frame | None = None
         self._needs_messages = needs_messages

@@ -1,7 +1,8 @@
 """Executor jobs. They run on real threads, but only one thread of a simulation runs at a time.
 
 The scheduler hands control to a job and waits until it ends, sleeps or finds a lock taken. So a job is atomic between
-these points, and the schedule determines everything else. The start of a job and each resumption is a packet.
+these points, and the schedule determines everything else. The start of a job and each resumption is a packet. So is
+a result that the schedule delays, because a real thread can be preempted between its effect and its return.
 """
 
 import asyncio
@@ -143,6 +144,8 @@ class _Job:
     function: Callable[[], object]
     future: asyncio.Future[Any]
     is_pure: bool  # whether it is one of our own functions, which needs no thread
+    name: str = ""  # that of the packet which brings it to its pool
+    latest: float = 0.0  # the time until which its result can be delayed
 
 
 @mutable
@@ -179,7 +182,8 @@ class Jobs:
             raise RuntimeError("cannot schedule new futures after shutdown")
         pool.unfinished += 1
         job = _Job(partial(function, *args), future, isinstance(function, Redirected))
-        self._send(partial(self._arrive, pool, job), lane=executor if pool.size == 1 else None)
+        packet = self._send(partial(self._arrive, pool, job), lane=executor if pool.size == 1 else None)
+        job.name, job.latest = packet.name, packet.latest
 
     def shut_down(self, executor: ThreadPoolExecutor, *, needs_idle: bool) -> None:
         """Refuse further jobs. The real executor stays usable, because other nodes and runs may share it."""
@@ -203,16 +207,22 @@ class Jobs:
             self._pools[executor].is_shut_down = executor._shutdown
         return self._pools[executor]
 
-    def _send(self, effect: Callable[[], None], lane: object = None) -> None:
+    def _send(self, effect: Callable[[], None], lane: object = None) -> Packet:
         table = self._table
-        table.network.send("job", table.host, table.host, lambda _: effect() if table.alive else None, lane=lane)
+        return table.network.send("job", table.host, table.host, lambda _: effect() if table.alive else None, lane=lane)
 
     def _arrive(self, pool: _Pool, job: _Job) -> None:
-        if pool.running < pool.size:
+        if job.future.cancelled() and self._deviates(job, "run", "skip", "the cancelled job"):
+            pool.unfinished -= 1  # No thread had taken it yet.
+        elif pool.running < pool.size:
             pool.running += 1
             self._start(pool, job)
         else:
             pool.backlog.append(job)
+
+    def _deviates(self, job: _Job, default: str, deviation: str, what: str) -> bool:
+        subject = f"{what} {job.name}"
+        return self._table.alive and not job.is_pure and active_run().deviates((default, subject), (deviation, subject))
 
     def _start(self, pool: _Pool, job: _Job) -> None:
         if job.is_pure and pool.initialize is None:
@@ -232,10 +242,19 @@ class Jobs:
                 _initialize(pool.initialize)
             result = job.function()
         except BaseException as error:  # noqa: BLE001 - it belongs to the task that awaits the job
-            self._finish(job.future, None, error)
+            finish = partial(self._finish, job.future, None, error)
         else:
-            self._finish(job.future, result, None)
+            finish = partial(self._finish, job.future, result, None)
         pool.unfinished -= 1
+        if self._deviates(job, "deliver", "delay", "the result of"):
+            late = self._send(partial(self._return, pool, worker, finish))
+            late.held = True
+            late.earliest = late.latest = max(job.latest, self._table.network.now)
+        else:
+            self._return(pool, worker, finish)
+
+    def _return(self, pool: _Pool, worker: _Worker | None, finish: Callable[[], None]) -> None:
+        finish()
         if worker is not None:
             pool.idle.append(worker)
         self._start_next(pool)

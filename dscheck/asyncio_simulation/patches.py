@@ -16,7 +16,7 @@ from types import BuiltinFunctionType, ModuleType
 from typing import Any
 
 from dscheck.asyncio_simulation.anyio_threads import anyio_replacements
-from dscheck.asyncio_simulation.clocks import clock_functions, simulated_datetimes
+from dscheck.asyncio_simulation.clocks import clock_functions, file_time_replacements, simulated_datetimes
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.descriptors import descriptor_functions
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
@@ -106,6 +106,7 @@ def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
 def _attributes() -> Iterator[tuple[Any, str, Any]]:
     """Yield attributes of modules and classes, each with its replacement."""
     yield from job_replacements()
+    yield from file_time_replacements()
     yield from anyio_replacements()
     yield socket, "socket", _RedirectedSocket
     yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]

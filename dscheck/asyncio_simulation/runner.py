@@ -34,7 +34,8 @@ class Schedule:
 
     Attributes:
         shared_origin: whether the monotonic clocks of all hosts start at zero.
-        early_timers: whether a timer may fire a rounding error early. Only saved schedules that lack the field need it.
+        early_timers: whether a timer may fire a rounding error early, and the start of a job is its only choice. Only
+            saved schedules that lack the field need it.
     """
 
     seed: int
@@ -53,6 +54,7 @@ class Run:
         digest: a hash of its options, events and payloads.
         quiescent: whether it ended because nothing was left to do.
         traffic: the kinds of socket operation that happened, as in `EventLog`.
+        caveats: what it relied on that is not simulated.
         logged: identifies the exceptions that nodes have caught and logged.
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
         servers: the nodes that were declared as servers.
@@ -72,6 +74,7 @@ class Run:
     digest: str
     quiescent: bool
     traffic: frozenset[str]
+    caveats: frozenset[str]
     logged: frozenset[str]
     unfinished: dict[str, str]
     servers: frozenset[str]
@@ -198,6 +201,7 @@ class Runner:
                     digest=sha256(repr(outcome).encode()).hexdigest(),
                     quiescent=scheduler.is_quiescent(),
                     traffic=frozenset(log.traffic),
+                    caveats=frozenset(log.caveats),
                     logged=frozenset(map(_signature, cluster.assertions.logged)),
                     unfinished=cluster.unfinished(),
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),

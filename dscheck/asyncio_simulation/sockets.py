@@ -15,6 +15,7 @@ from dscheck.asyncio_simulation.network import LOCAL_NAMES, Host, Network, Packe
 
 Address = tuple[str, int]
 _MAX_DATAGRAM = 65_507
+_SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers of a real connection.
 _EPHEMERAL_PORTS = range(32_768, 61_000)
 _NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
 _HARMLESS_FLAGS = _NO_WAIT | getattr(socket, "MSG_NOSIGNAL", 0)
@@ -334,6 +335,8 @@ class StreamSocket(Socket):
         self._read_closed = False
         self._write_closed = False
         self._was_reset = False
+        self._has_peer_ended = False
+        self._unread_bytes = 0  # including those in flight
 
     @property
     def readable(self) -> bool:
@@ -359,6 +362,11 @@ class StreamSocket(Socket):
         peer = self._peer
         return peer is not None and not (self._was_reset or peer._was_reset or (self._released and peer._released))
 
+    @property
+    def _is_connected(self) -> bool:
+        """Whether the kernel has a connection, which it forgets after a reset or when both directions have ended."""
+        return self._peer is not None and not (self._has_peer_ended and self._write_closed)
+
     def listen(self, _backlog: int = 0) -> None:
         self._route(("", 0))
         self._listening = True
@@ -372,7 +380,7 @@ class StreamSocket(Socket):
             raise self._would_block()
         self._table.log.traffic.add("accept")
         connection = self._inbox.popleft()
-        return connection, connection.getpeername()
+        return connection, connection._remote
 
     def connect(self, address: Address) -> None:
         if self._remote is not None or self._listening:
@@ -391,7 +399,7 @@ class StreamSocket(Socket):
 
     def getpeername(self) -> Address:
         address = super().getpeername()
-        if self._peer is None:
+        if not self._is_connected:
             raise os_error(errno.ENOTCONN)
         return address
 
@@ -406,6 +414,9 @@ class StreamSocket(Socket):
             raise os_error(self._take_error() or errno.EPIPE)
         if data:
             target = self._peer._host
+            self._peer._unread_bytes += len(data)
+            if self._peer._unread_bytes > _SMALL_BUFFER_BYTES:
+                self._table.log.caveats.add(f"a full send buffer, although {self._host.name} wrote enough to fill one")
             self.unframed += data
             self._table.log.traffic.add("tcp")
             messages = self._table.log.stream_written(self._host, target, self.unframed)
@@ -431,11 +442,12 @@ class StreamSocket(Socket):
                 self._inbox.appendleft(replace(packet, data=packet.data[room:]))
             else:
                 self._table.log.packet_read(packet)
+        self._unread_bytes -= len(data)
         return bytes(data)
 
     def shutdown(self, how: int) -> None:
         self._require_open()
-        if self._peer is None:
+        if not self._is_connected:
             if self._listening or self._connecting:
                 escape("shutdown() of a socket that listens or connects")
             raise os_error(errno.ENOTCONN)
@@ -503,7 +515,7 @@ class StreamSocket(Socket):
 
     def _on_end(self, _packet: Packet | None = None) -> None:
         self._mark_ready()
-        self._read_closed = True
+        self._read_closed = self._has_peer_ended = True
 
     def _on_reset(self, _packet: Packet | None = None) -> None:
         self._error = errno.EPIPE if self._read_closed else errno.ECONNRESET

@@ -47,6 +47,7 @@ class Summary:
         self._interleavings: set[int] = set()
         self._verbs: set[str] = set()
         self._traffic: set[str] = set()
+        self._caveats: set[str] = set()
         self._logged: set[str] = set()
 
     def has_new_deviation(self, run: Run) -> bool:
@@ -63,6 +64,7 @@ class Summary:
         self._interleavings.add(run.interleaving)
         self._verbs |= _verbs_of(run)
         self._traffic |= run.traffic
+        self._caveats |= run.caveats
         self._logged |= run.logged
 
     def missing_traffic(self) -> str | None:
@@ -94,6 +96,7 @@ class Summary:
             lines.append("monotonic clocks: one origin for all hosts, because the scenario or a condition reads one")
         if runner.ignored_modules:
             lines.append(f"discarded assertions ignored in: {', '.join(runner.ignored_modules)}")
+        lines += [f"not simulated: {caveat}" for caveat in sorted(self._caveats)]
         lines += [f"caught and logged: {signature}" for signature in sorted(self._logged)]
         return SimulationResult(self.runs, checks, "\n".join(lines), schedules, tuple(self.unfinished))
 

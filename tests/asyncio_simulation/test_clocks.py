@@ -2,6 +2,7 @@
 
 import asyncio
 import math
+import os
 import random
 import threading
 import time
@@ -56,6 +57,16 @@ def test_every_clock_follows_virtual_time_and_is_restored():
     start = Lease().start
     explore_node(main, until=DAY)
     assert start <= Lease().start <= datetime.now()
+
+
+@pytest.mark.parametrize("read", [lambda: os.stat(__file__).st_mtime_ns, lambda: os.path.getmtime(__file__)])  # noqa: PTH116, PTH204
+def test_a_pass_names_the_line_that_reads_a_file_time(read):
+    async def main(node):
+        assert read() == expected
+
+    expected = read()
+    assert f"file time that is read at {__file__}:{read.__code__.co_firstlineno}" in str(explore_node(main))
+    assert "file time" not in str(explore_node(lambda node: asyncio.to_thread(os.path.getsize, __file__)))
 
 
 def test_another_thread_keeps_the_real_clock():

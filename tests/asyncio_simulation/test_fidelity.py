@@ -107,6 +107,25 @@ async def polling(abort):
         return results
 
 
+async def ended_connection(how):
+    loop = asyncio.get_running_loop()
+    with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket() as client:
+        listener.setblocking(False)
+        client.setblocking(False)
+        await loop.sock_connect(client, listener.getsockname())
+        address = client.getsockname()
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", how == "reset", 0))
+        client.close()
+        await asyncio.sleep(SETTLE / 5)
+        peer, accepted = await loop.sock_accept(listener)
+        with peer:
+            results = [accepted == address]
+            for direction in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
+                results += map(outcome, (lambda: peer.getpeername() == address, partial(peer.shutdown, direction)))
+                await asyncio.sleep(SETTLE / 5)
+            return results
+
+
 # Each call gets a connected socket `s` with b"abc" waiting, and together they use every parameter of every method.
 SOCKET_CALLS = [
     lambda s: (s.recv(2, socket.MSG_PEEK), s.recv(9, socket.MSG_DONTWAIT), outcome(lambda: s.recv(1))),
@@ -155,6 +174,7 @@ async def socket_methods(kind):
     [
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
         *(partial(polling, False), partial(polling, True)),
+        *(partial(ended_connection, "reset"), partial(ended_connection, "close")),
         *(partial(socket_methods, socket.SOCK_STREAM), partial(socket_methods, socket.SOCK_DGRAM)),
     ],
 )
@@ -165,6 +185,11 @@ def test_every_schedule_gives_the_real_result(program):
         assert await program() == expected
 
     explore_node(main, split=1, samples=10, bound=0 if getattr(program, "func", None) is socket_methods else 1)
+
+
+def test_a_pass_says_if_a_real_send_buffer_could_have_filled():
+    assert "not simulated: a full send buffer" in str(explore_node(lambda node: half_close(), bound=0))
+    assert "not simulated" not in str(explore_node(lambda node: closed_peer(b"x"), bound=0))
 
 
 @pytest.mark.parametrize("kind", [socket.SOCK_STREAM, socket.SOCK_DGRAM])

@@ -7,6 +7,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
+from functools import partial
 
 import pytest
 
@@ -170,3 +171,44 @@ async def block_loop_on_lock(node):
 def test_what_is_not_modelled_is_unknown(main, reason):
     with pytest.raises(SimulationUnknown, match=reason):
         explore_node(main)
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+def test_a_job_can_return_after_a_later_one_only_on_another_thread(workers):
+    async def main(node):
+        run = partial(asyncio.get_running_loop().run_in_executor, ThreadPoolExecutor(workers))
+        database, cache = {"key": "old"}, {}
+
+        async def read():
+            cache["key"] = await run(database.get, "key")
+
+        async def write():
+            await run(database.update, {"key": "new"})
+            cache.clear()
+
+        await asyncio.gather(read(), write())
+        assert cache.get("key") != "old", "stale entry"
+
+    with pytest.raises(SimulationFailure, match="stale entry") if workers > 1 else nullcontext():
+        explore_node(main, bound=1, samples=20)
+
+
+def test_a_late_result_stays_within_the_delay():
+    async def main(node):
+        await asyncio.wait_for(asyncio.to_thread(int), 1.5)
+
+    explore_node(main, delay=1, bound=3, samples=0)
+
+
+def test_a_job_that_is_cancelled_before_it_starts_may_or_may_not_run():
+    async def main(node):
+        done = []
+        with suppress(TimeoutError):
+            await asyncio.wait_for(asyncio.to_thread(done.append, 1), 1)
+            return
+        await asyncio.sleep(5)
+        outcomes.add(len(done))
+
+    outcomes = set()
+    explore_node(main, delay=2, bound=2, samples=0)
+    assert outcomes == {0, 1}
