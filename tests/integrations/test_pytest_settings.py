@@ -319,7 +319,7 @@ def test_a_generated_case_that_no_quiescent_implementation_can_take_fails(run, p
         class Adapter:
             sent = False
             def ping(self, process): self.sent = True
-            def hurry(self, process): raise NotImplementedError
+            def hurry(self, process): raise RuntimeError("this step is never driven")
             def observe(self): return {"B.got": self.sent}
 
         @pytest.fixture

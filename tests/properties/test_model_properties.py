@@ -94,8 +94,10 @@ def is_linearizable(target, events):
     initial = {"initial": None} if target in ("register", "cas_register", "kv") else {}
     initial |= {"initial": 0} if target == "counter" else {}
     report = dscheck.verify(history_trace(*lines), checks="linearizability", model=model, strict_null=True, **initial)
-    assert report.exit_code() in (0, 1), report
-    return report.exit_code() == 0
+    [finding] = report.traces[0].findings
+    # A history that has an order but no read is unknown, because it could not have failed.
+    assert report.exit_code() in (0, 1) or finding.kind == "no read", finding.reason
+    return report.exit_code() != 1
 
 
 @pytest.mark.parametrize(

@@ -58,6 +58,7 @@ JUNIT = {
     "testcase": ({"testsuite"}, {"name"}, {"classname", "time", "group"}),
     "failure": ({"testcase"}, set(), {"message", "type"}),
     "error": ({"testcase"}, set(), {"message", "type"}),
+    "system-out": ({"testcase", "testsuite"}, set(), set()),
 }
 
 

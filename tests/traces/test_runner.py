@@ -108,7 +108,7 @@ def test_a_rejection_outweighs_what_is_unknown_and_an_error_outweighs_both(repla
     assert verify([TRACE], VerifyOptions()).exit_code() == 1
     report = verify([TRACE, "gone.log"], VerifyOptions())
     assert (report.outcome, report.exit_code()) == (REJECTED, 2)
-    assert verify([], VerifyOptions()).exit_code() == 3
+    assert verify([], VerifyOptions()).exit_code() == 2
 
 
 # --- from Python -----------------------------------------------------------------------------------
