@@ -11,8 +11,8 @@ import argparse
 from contextlib import suppress
 from pathlib import Path
 
-from dscheck.engines.errors import Refused
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.diagnostics import Refused
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions import dead_messages, dead_variables
 from dscheck.engines.reductions.read_sets import parts
 from dscheck.engines.strategy import ANALYSES, answer
@@ -34,7 +34,7 @@ def counts(system: System) -> tuple[int, int]:
     properties = tuple(prop for prop in system.properties if prop.kind != "final")
     seen = {part.variable for part in parts(properties) if isinstance(part, Read)}
     visible = [slot for slot, (variable, _) in enumerate(layout_of(system).slots) if variable.name in seen]
-    stepper = ReferenceStepper(system, Formulas())
+    stepper = GeneratedStepper(system, Formulas())
     states = list(stepper.initial()[0])
     numbers = {state: number for number, state in enumerate(states)}
     reached, steps, confluent = dict.fromkeys(numbers.values()), [], []

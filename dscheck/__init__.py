@@ -57,7 +57,7 @@ if TYPE_CHECKING:
     )
     from dscheck.traces.checks import WrongQuestion
     from dscheck.traces.errors import TraceError
-    from dscheck.traces.event import Event, Trace
+    from dscheck.traces.events.event import Event, Trace
     from dscheck.traces.finding import TraceFinding, TraceOutcome
     from dscheck.traces.recorder import TraceRecorder
     from dscheck.traces.verdict import TraceReport, TraceResult
@@ -157,8 +157,8 @@ _EXPORT_MODULES = {
     "read_trace": "dscheck.api.traces",
     "read_traces": "dscheck.api.traces",
     "verify": "dscheck.api.traces",
-    "Event": "dscheck.traces.event",
-    "Trace": "dscheck.traces.event",
+    "Event": "dscheck.traces.events.event",
+    "Trace": "dscheck.traces.events.event",
     "TraceError": "dscheck.traces.errors",
     "TraceFinding": "dscheck.traces.finding",
     "TraceOutcome": "dscheck.traces.finding",

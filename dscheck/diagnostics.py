@@ -74,6 +74,10 @@ class Complaint(Exception):
         self.help = help_text
 
 
+class Refused(Exception):
+    """An engine cannot check the system, though another may. The message gives the reason without a full stop."""
+
+
 class SpecError(Exception):
     """The spec is invalid.
 

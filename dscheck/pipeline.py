@@ -17,6 +17,7 @@ from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.engines.errors import CheckpointError, PlaceError, usable_disk
 from dscheck.engines.registry import UnknownEngine, engine_named, generated_text
 from dscheck.engines.strategy import answer
+from dscheck.host.parallel import run_in_parallel
 from dscheck.inputs import find_specs, overrides_of, sources
 from dscheck.internal_errors import InternalErrorCollector
 from dscheck.language import syntax
@@ -33,7 +34,6 @@ from dscheck.record import record
 from dscheck.results.graph import GraphTooLarge, StateGraph
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
 from dscheck.search.exploration import Exploration, SearchEnd, Violation
-from dscheck.search.parallel import run_in_parallel
 from dscheck.search.watchdog import end_of, guarded
 from dscheck.source import SourceFile
 from dscheck.verdicts.block_results import answer_blocks, chosen_blocks, constants_of, proofs_of
@@ -391,7 +391,7 @@ def _check(
             recorder=recorder,
         )
         if exploration.has_unproven_lengths:
-            from dscheck.verdicts.shortening import with_shortened_runs
+            from dscheck.explanations.shortening import with_shortened_runs
 
             exploration = with_shortened_runs(searched, exploration, limits.after(time.monotonic() - start_time))
         exploration = with_initial_tightness(system, exploration, follow_up)

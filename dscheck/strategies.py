@@ -10,7 +10,7 @@ from dscheck.options import setting_texts
 from dscheck.record import record
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 from dscheck.runs.labelled import Label, SpecRuns
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.simulation import recorded
 
 __all__ = ["Behaviour", "behaviours", "schedules", "traces", "vector_clocks"]

@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from dscheck.host.cache_folder import cache_folder
+from dscheck.host.cache_folder import cache_folder as find_cache_folder
 from tests.support.browser import browser, tab  # noqa: F401 - fixtures
+from tests.support.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.
 # `--hypothesis-profile=searching` tries new examples.
@@ -23,7 +24,7 @@ gc.set_threshold(100_000)  # as the command does
 
 HERE = Path(__file__).parent
 GOLDEN = HERE / "golden"
-CACHE_FOLDER = cache_folder()
+CACHE_FOLDER = find_cache_folder()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

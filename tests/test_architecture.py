@@ -56,7 +56,7 @@ def imports(path: Path) -> Iterator[tuple[ast.stmt, str]]:
 
 def test_the_c_runtime_has_no_dependency_cycle() -> None:
     """Calls between C files and includes between C folders form no cycle."""
-    files = {path: path.read_text("utf-8") for path in (PACKAGE / "engines/native/runtime").glob("*/*.[ch]")}
+    files = {path: path.read_text("utf-8") for path in (PACKAGE / "runtime/c").glob("*/*.[ch]")}
     folders: dict[str, set[str]] = {path.parent.name: set() for path in files}
     for path, text in files.items():
         folders[path.parent.name] |= set(re.findall(r'#include "(\w+)/', text)) - {path.parent.name}

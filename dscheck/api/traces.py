@@ -11,7 +11,7 @@ from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
-from dscheck.traces.event import OrderKind, Trace
+from dscheck.traces.events.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit

@@ -11,7 +11,7 @@ from hashlib import sha256
 from dscheck.asyncio_simulation.event_log import Record
 from dscheck.record import record
 from dscheck.traces.checks import CONFORMANCE, chosen_checks, mutual_exclusion
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions

@@ -16,7 +16,7 @@ from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.time_bases import header_with_time_bases

@@ -11,16 +11,16 @@ import click
 
 import dscheck.version
 from dscheck.cli.console import wants_colour, write_stdout
-from dscheck.engines.errors import CompilerProblem
-from dscheck.engines.native.toolchain import cache
-from dscheck.engines.native.toolchain.compiler import find_compilers, version_line
-from dscheck.engines.native.toolchain.folder import cache_location
-from dscheck.engines.native.toolchain.recipes import runtime_recipe
 from dscheck.host.cache_folder import made_cache_folder
 from dscheck.host.cores import usable_cores
+from dscheck.host.limits import default_memory_limit
 from dscheck.host.memory import physical_bytes
 from dscheck.results.verdict import EXIT_MET
-from dscheck.search.limits import default_memory_limit
+from dscheck.runtime import cache
+from dscheck.runtime.compiler import find_compilers, version_line
+from dscheck.runtime.errors import CompilerProblem
+from dscheck.runtime.folder import cache_location
+from dscheck.runtime.recipes import runtime_recipe
 
 LIBRARIES = (
     "click",

@@ -9,8 +9,7 @@ from dscheck import pipeline
 from dscheck.cli.check_runner import SET_OPTION
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stdout
-from dscheck.diagnostics import Complaint
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Complaint, Refused
 from dscheck.options import CheckOptions
 from dscheck.results.verdict import EXIT_MET
 

@@ -9,8 +9,8 @@ import click
 
 from dscheck.cli.console import os_error_text
 from dscheck.spelling import closest
-from dscheck.traces.event import ORDERS
-from dscheck.traces.formats.named_mappings import mapping_names
+from dscheck.traces.events.event import ORDERS
+from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults

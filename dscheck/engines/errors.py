@@ -2,12 +2,8 @@
 
 from pathlib import Path
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import Complaint, Refused
 from dscheck.search.exploration import Exploration
-
-
-class Refused(Exception):
-    """This engine cannot check the system, though another may. The message gives the reason without a full stop."""
 
 
 class TakesLong(Refused):
@@ -37,10 +33,6 @@ def usable_disk(folder: Path) -> Path:
         why = "it is not a folder" if isinstance(problem, FileExistsError) else str(problem.strerror).lower()
         raise PlaceError(f"states cannot be kept in {folder}: {why}", "give --disk a folder to write in") from problem
     return folder
-
-
-class CompilerProblem(Refused):
-    """The native runtime could not be built or loaded."""
 
 
 class InterpreterLimit(Refused):

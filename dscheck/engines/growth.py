@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
 
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.domains import Value, is_unbounded
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
@@ -43,7 +43,7 @@ def growth_of(system: System) -> Growth | None:
     if not growing:
         return None
     with suppress(LimitReached), guarded(_TIME_LIMIT):
-        stepper = ReferenceStepper(system, Formulas())
+        stepper = GeneratedStepper(system, Formulas())
         repetitions = (cycle for walk in range(_WALKS) for cycle in _repetitions(stepper, growing, Random(walk)))  # noqa: S311
         shortest = min(repetitions, key=lambda cycle: len(cycle[1]), default=None)
         if shortest is not None:

@@ -7,8 +7,8 @@ from dataclasses import replace
 from functools import partial
 from typing import NoReturn
 
+from dscheck.diagnostics import Refused
 from dscheck.engines.effort import listening
-from dscheck.engines.errors import Refused
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions.driver import Analyses, Reducing
 from dscheck.engines.reductions.permutations import Symmetry

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.engines.definition import DefinitionStepper
+from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions.permutations import NewIds, Symmetry, inverse
 from dscheck.model.layout import State
@@ -27,7 +27,7 @@ class ReducedStepper:
         self._system = system
         self._symmetry = symmetry
         self._precedences = precedences
-        self._definition = DefinitionStepper(system, Formulas())
+        self._definition = InterpreterStepper(system, Formulas())
         self.edges_to = whole.edges_to
         self.fair_edges = whole.fair_edges
         self.violations = whole.violations

@@ -3,8 +3,9 @@
 from dataclasses import replace
 from typing import NamedTuple
 
-from dscheck.engines.definition import DefinitionStepper
-from dscheck.engines.errors import CheckpointError, InterpreterLimit, Refused
+from dscheck.diagnostics import Refused
+from dscheck.engines.errors import CheckpointError, InterpreterLimit
+from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.request import Request
 from dscheck.engines.restarts import merge, with_notes
 from dscheck.model.system import System
@@ -32,15 +33,15 @@ class UnknownEngine(Exception):
 
 
 def _reference_stepper(system: System, formulas: Formulas) -> Stepper:
-    from dscheck.engines.python.reference import ReferenceStepper
+    from dscheck.engines.generated.stepper import GeneratedStepper
 
-    return ReferenceStepper(system, formulas)
+    return GeneratedStepper(system, formulas)
 
 
 ENGINES: tuple[EngineEntry, ...] = (
     EngineEntry("reference", _reference_stepper, "compiled to Python"),
     EngineEntry("native", None, "the C runtime, on all cores"),
-    EngineEntry("definition", DefinitionStepper, "the reference semantics, slow"),
+    EngineEntry("definition", InterpreterStepper, "the reference semantics, slow"),
 )
 
 
@@ -74,7 +75,7 @@ def generated_text(engine: EngineEntry, system: System) -> str:
         from dscheck.engines.native.explore import bytecode_as_c
 
         return bytecode_as_c(system)
-    from dscheck.engines.python.reference import source_of
+    from dscheck.engines.generated.stepper import source_of
 
     return source_of(system, queries_of(system).formulas)
 

@@ -15,7 +15,7 @@ from dscheck.search.queries import Queries
 
 if TYPE_CHECKING:
     from dscheck.engines.native.bytecode.compiler import Compiled
-    from dscheck.engines.native.toolchain.library import Search
+    from dscheck.engines.native.library import Search
     from dscheck.engines.reductions.permutations import Symmetry
 
 MIN_PACED_LEVEL = 1_000  # states; a search need not pause for a `Pacer` before smaller levels

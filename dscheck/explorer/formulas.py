@@ -4,6 +4,7 @@ from dataclasses import replace
 from functools import lru_cache
 
 from dscheck.diagnostics import Complaint, SpecError
+from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.position import Position
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
@@ -15,7 +16,6 @@ from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.source import SourceFile
-from dscheck.verdicts.descriptions import failure_text
 
 FORMULA = "the_nearest_state"  # The name of the added property.
 

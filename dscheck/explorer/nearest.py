@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from dscheck.diagnostics import Complaint
 from dscheck.engines.strategy import answer
+from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.formulas import FORMULA, with_formula
 from dscheck.explorer.position import Position
 from dscheck.model.expressions import Literal
@@ -15,7 +16,6 @@ from dscheck.options import Limits
 from dscheck.results.links import RunLink
 from dscheck.search.exploration import SearchEnd
 from dscheck.semantics.replay import replay
-from dscheck.verdicts.descriptions import failure_text
 from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.opening import moves_of
 

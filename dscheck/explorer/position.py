@@ -7,6 +7,10 @@ from itertools import islice
 from typing import NamedTuple
 
 from dscheck.diagnostics import Complaint
+from dscheck.explanations.descriptions import describe_run, describe_step, failure_text
+from dscheck.explanations.disabled_actions import DisabledStep, disabled_steps
+from dscheck.explanations.histories import explain_history
+from dscheck.explanations.refinement import explain_refinement
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import State
 from dscheck.model.lower import lower
@@ -20,11 +24,7 @@ from dscheck.semantics.step import Transition, initial_states, rule_transitions
 from dscheck.source import SourceFile
 from dscheck.traces.runner.specs import plan_of
 from dscheck.verdicts.counterexamples import counter_text
-from dscheck.verdicts.descriptions import describe_run, describe_step, failure_text
-from dscheck.verdicts.disabled_actions import DisabledStep, disabled_steps
-from dscheck.verdicts.histories import explain_history
 from dscheck.verdicts.link_formats import LinkFormats
-from dscheck.verdicts.refinement import explain_refinement
 
 MAX_OFFERED = 200  # Maximum number of transitions listed per rule.
 

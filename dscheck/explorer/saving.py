@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from dscheck.diagnostics import Complaint
+from dscheck.explanations.descriptions import describe_run
 from dscheck.explorer.position import Position
 from dscheck.host.terminal import dscheck_command
 from dscheck.report.diagrams.picture import Figure
@@ -17,7 +18,6 @@ from dscheck.runs.labelled import SpecRuns
 from dscheck.runs.pytest_text import tests_as_text
 from dscheck.semantics.replay import Run
 from dscheck.traces.simulation import as_json_lines, recorded
-from dscheck.verdicts.descriptions import describe_run
 from dscheck.verdicts.scenarios import violated_at_end
 
 SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")

@@ -5,6 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from dscheck.diagnostics import Complaint
+from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
@@ -15,7 +16,6 @@ from dscheck.report.text.columns import WIDTH, flow, printable
 from dscheck.report.text.counterexample_as_text import counterexample_as_text, effects_text
 from dscheck.results.counterexample import Reason
 from dscheck.results.links import Move, RunLink
-from dscheck.verdicts.descriptions import Describer
 
 HELP = """\
 NUMBER       Take the step with this number.

@@ -3,6 +3,7 @@
 from typing import Any
 
 from dscheck.diagnostics import Complaint
+from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import command_of
@@ -15,7 +16,6 @@ from dscheck.report.diagrams.svg import drawing
 from dscheck.report.diagrams.viewer.run_view import run_data, source_data
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Reason
-from dscheck.verdicts.descriptions import Describer
 
 
 def view_of(position: Position) -> dict[str, Any]:

@@ -8,6 +8,7 @@ from dataclasses import field
 from pathlib import Path
 from typing import Any
 
+from dscheck.explanations.descriptions import describe_step
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.model.domains import Domain, Value
@@ -25,7 +26,6 @@ from dscheck.traces.conformance.name_matching import NETWORK, match_nodes
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, process_set
 from dscheck.traces.runner.specs import STEPPER, system_as_declared, system_of
-from dscheck.verdicts.descriptions import describe_step
 from dscheck.verdicts.scenarios import steps_before
 
 _HIDDEN_FIELDS = ("@", "·")

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 
 from dscheck.host.interpreter import gc_paused
+from dscheck.host.limits import memory_limit
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
 from dscheck.model.layout import State
 from dscheck.options import Limits
@@ -19,7 +20,6 @@ from dscheck.results.verdict import Statistics
 from dscheck.search.bounds import Graph, PendingBounds, Rounds
 from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration, PartialResults, SearchEnd
 from dscheck.search.graph_recording import FairGraphBuilder
-from dscheck.search.limits import memory_limit
 from dscheck.search.liveness import check_liveness
 from dscheck.search.queries import DEADLOCK, Queries
 from dscheck.search.stepper import Edge, Stepper

@@ -10,10 +10,10 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+from dscheck.host.limits import memory_limit
 from dscheck.host.memory import resident_bytes
 from dscheck.options import Limits
 from dscheck.search.exploration import SearchEnd
-from dscheck.search.limits import memory_limit
 
 _POLL_INTERVAL = 0.2  # seconds
 _GRACE_SECONDS = 1.0  # Seconds of grace, so that code that polls the limit can stop cleanly and report more.

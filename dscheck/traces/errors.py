@@ -1,6 +1,6 @@
 """The error raised for an unreadable trace, with its location and a remedy."""
 
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
 
 
 class TraceError(Exception):

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from dscheck.traces.event import Event
+from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Witness
 
 _MAX_LENGTH = 60  # Two values of this length fit on one line of an explanation.

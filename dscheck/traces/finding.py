@@ -8,7 +8,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.results.spacetime import Diagram
 from dscheck.results.timeline import Timeline
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
 
 
 class TraceOutcome(StrEnum):

@@ -22,11 +22,11 @@ from typing import Any, NamedTuple, Self
 from weakref import finalize
 
 from dscheck.clocks.vector import VectorClock
-from dscheck.traces.event import ORDERS, Event, EventKind, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, Event, EventKind, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.fields import KINDS
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.writers import json_lines
-from dscheck.traces.packed_events import nodes_in
 
 NodeId = str | int
 ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]

@@ -25,7 +25,7 @@ from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, message_events, rule_transitions
 from dscheck.traces.conformance.name_matching import NETWORK
 from dscheck.traces.conformance.steps import Actor, Steps, messages_of, persistent_kinds, process_set
-from dscheck.traces.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.writers.json_lines import event_record, header_record
 
 _OBSERVABLE = {"variable", "timer", "clock", "up", "honest"}

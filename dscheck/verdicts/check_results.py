@@ -57,7 +57,7 @@ def result_of(
         if growth is not None:
             notes += (growth.text,)
         elif exploration.statistics.states >= _MIN_BREAKDOWN_STATES and exploration.end is not SearchEnd.INTERRUPTED:
-            from dscheck.verdicts.breakdown import breakdown_notes
+            from dscheck.explanations.breakdown import breakdown_notes
 
             notes += breakdown_notes(system, exploration.statistics.depth, was_guided=options.search.kind == "guided")
     starts_from = plan.prefix[-1].name.name if plan.prefix else ""

@@ -3,6 +3,14 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from dscheck.explanations.causes import causes_of
+from dscheck.explanations.descriptions import Describer, describe_run, failure_text
+from dscheck.explanations.disabled_actions import explain_deadlock, lost_messages
+from dscheck.explanations.histories import explain_history
+from dscheck.explanations.lasso import explain_lasso
+from dscheck.explanations.obstacles import Obstacles, obstacles_to
+from dscheck.explanations.refinement import explain_refinement
+from dscheck.explanations.traps import explain_trap
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Monitor, Property, Refinement, System
 from dscheck.results.counterexample import Counterexample, Reason, Step
@@ -11,15 +19,7 @@ from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import NotConfirmed, Run, Schedule, replay
 from dscheck.source import Span
-from dscheck.verdicts.causes import causes_of
-from dscheck.verdicts.descriptions import Describer, describe_run, failure_text
-from dscheck.verdicts.disabled_actions import explain_deadlock, lost_messages
-from dscheck.verdicts.histories import explain_history
-from dscheck.verdicts.lasso import explain_lasso
-from dscheck.verdicts.obstacles import Obstacles, obstacles_to
 from dscheck.verdicts.opening import Opener
-from dscheck.verdicts.refinement import explain_refinement
-from dscheck.verdicts.traps import explain_trap
 
 
 def counterexample_of(system: System, violation: Violation, opener: Opener | None = None) -> Counterexample:

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.host.limits import memory_limit_text
 from dscheck.language import syntax
 from dscheck.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model.system import Assumption
@@ -10,7 +11,6 @@ from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.results.verdict import BlockResult, Outcome, PropertyResult
 from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration, SearchEnd
-from dscheck.search.limits import memory_limit_text
 from dscheck.verdicts.pruning import SAFETY_KINDS
 
 DEADLOCK = "deadlock"

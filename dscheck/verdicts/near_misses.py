@@ -6,6 +6,11 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from math import ceil
 
+from dscheck.explanations.causes import branch_of, causes_of
+from dscheck.explanations.descriptions import describe_run
+from dscheck.explanations.disabled_actions import disabled_at, is_explained
+from dscheck.explanations.obstacles import is_sent, obstacles_to
+from dscheck.explanations.state_sample import StateSample
 from dscheck.model.domains import Int, order_key
 from dscheck.model.effects import If, LetIn
 from dscheck.model.expressions import Expression, Invoke, Read
@@ -23,12 +28,7 @@ from dscheck.semantics.explain import explain_goal
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import replay
 from dscheck.semantics.step import rule_transitions
-from dscheck.verdicts.causes import branch_of, causes_of
-from dscheck.verdicts.descriptions import describe_run
-from dscheck.verdicts.disabled_actions import disabled_at, is_explained
-from dscheck.verdicts.obstacles import is_sent, obstacles_to
 from dscheck.verdicts.opening import Opener
-from dscheck.verdicts.state_sample import StateSample
 
 _MAX_CANDIDATES = 100  # The states in which one guard or branch is examined.
 _MAX_LISTED_VALUES = 6

@@ -12,6 +12,7 @@ from dscheck.engines.probabilistic.native_recording import ChoiceRecorder
 from dscheck.engines.probabilistic.reachability import Extreme
 from dscheck.engines.probabilistic.solving import Value
 from dscheck.engines.request import Request
+from dscheck.explanations.descriptions import describe_run, failure_text
 from dscheck.host.interpreter import gc_paused
 from dscheck.language import syntax
 from dscheck.model.constants import OPERATORS
@@ -23,7 +24,6 @@ from dscheck.results.verdict import CheckResult, Outcome, Probability, PropertyR
 from dscheck.search.watchdog import LimitReached, guarded
 from dscheck.semantics.evaluate import StepFailed
 from dscheck.semantics.replay import replay
-from dscheck.verdicts.descriptions import describe_run, failure_text
 from dscheck.verdicts.expectations import end_text
 
 _DIGITS = 6  # Significant digits in text reports.

@@ -4,9 +4,11 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.engines.native.walks import walks
 from dscheck.engines.restarts import with_notes
+from dscheck.explanations.shortening import Finding, Shrinker
+from dscheck.host.limits import memory_limit
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
 from dscheck.model.domains import Int
@@ -19,12 +21,10 @@ from dscheck.model.system import Property, System, Variable
 from dscheck.options import Limits, RandomRuns
 from dscheck.results.verdict import Statistics
 from dscheck.search.exploration import Exploration, PartialResults, SearchEnd
-from dscheck.search.limits import memory_limit
 from dscheck.search.queries import queries_of
 from dscheck.search.watchdog import end_of, guarded
 from dscheck.semantics.replay import Schedule, ScheduledStep
 from dscheck.verdicts.expectations import expected_property
-from dscheck.verdicts.shortening import Finding, Shrinker
 
 _COUNTED = Int(0, 10**8)
 _ZERO = Literal(0, Int(0, 0))

@@ -4,6 +4,7 @@ from collections import deque
 from collections.abc import Mapping
 from dataclasses import replace
 
+from dscheck.explanations.descriptions import Describer
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.domains import holds_stamps
 from dscheck.model.layout import State, layout_of
@@ -14,7 +15,6 @@ from dscheck.results.graph import GraphEdge, GraphTooLarge, StateGraph
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
-from dscheck.verdicts.descriptions import Describer
 
 MAX_GRAPH_STATES = 1000
 """A drawing of more states is unreadable."""

@@ -11,6 +11,8 @@ from difflib import SequenceMatcher
 from typing import NamedTuple
 
 from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.explanations.descriptions import Describer, describe_run, failure_text
+from dscheck.explanations.disabled_actions import disabled_steps
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
@@ -26,8 +28,6 @@ from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, transitions
 from dscheck.source import Span
-from dscheck.verdicts.descriptions import Describer, describe_run, failure_text
-from dscheck.verdicts.disabled_actions import disabled_steps
 from dscheck.verdicts.printed_values import Unreadable, read_value
 from dscheck.verdicts.step_patterns import Fit, StepMatcher, StepPattern, tokens_of
 

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.constraints import constrained
 from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Write
@@ -205,7 +205,7 @@ def _run_to_recurring_delay(system: System, timers: Sequence[_Timer]) -> Schedul
     is_pruned = FALSE if system.constraint is None else negation(system.constraint)
     formulas = [formula for timer in timers for formula in (timer.is_delayed, disjunction(is_pruned, timer.is_free))]
     system = constrained(system)
-    stepper = ReferenceStepper(system, Formulas(queried=tuple(formulas)))
+    stepper = GeneratedStepper(system, Formulas(queried=tuple(formulas)))
     states, _ = stepper.initial()
     parents: dict[State, tuple[State, int] | None] = dict.fromkeys(states)
     predecessors: dict[State, list[State]] = {}

@@ -9,8 +9,7 @@ import pytest
 import dscheck as dscheck_package
 from dscheck.cli import explain as explain_module
 from dscheck.cli.new import spec_text
-from dscheck.diagnostics import Diagnostic, SpecError
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Diagnostic, Refused, SpecError
 from dscheck.language.parser import parse
 from dscheck.source import SourceFile, Span
 

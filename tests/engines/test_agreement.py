@@ -2,8 +2,8 @@
 
 import pytest
 
-from dscheck.engines.definition import DefinitionStepper
-from dscheck.engines.python import lines
+from dscheck.engines.generated import lines
+from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.registry import ENGINES, EngineEntry, stepper_of
 from dscheck.engines.strategy import answer
 from dscheck.model.system import System
@@ -40,7 +40,7 @@ def found(exploration: Exploration) -> dict[str, object]:
 def assert_same_labels(system: System, entry: EngineEntry, most: int = MOST) -> int:
     """Assert that every reachable state has the same transitions in the same order. Return the number compared."""
     formulas = queries_of(system).formulas
-    definition, other = DefinitionStepper(system, formulas), stepper_of(entry, system, formulas)
+    definition, other = InterpreterStepper(system, formulas), stepper_of(entry, system, formulas)
     assert other.initial() == definition.initial()
     waiting = definition.initial()[0]
     known = set(waiting)

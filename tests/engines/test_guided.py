@@ -11,11 +11,11 @@ from dscheck.engines import guide
 from dscheck.engines.native.guided import scheduling
 from dscheck.engines.request import Request
 from dscheck.engines.strategy import Plan, answer
+from dscheck.explanations.shortening import with_shortened_runs
 from dscheck.options import Limits, NativeOptions, SearchMode
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.counterexamples import counterexample_of, witness_of
-from dscheck.verdicts.shortening import with_shortened_runs
 from tests.support.agreement import system_of
 from tests.support.generator import FEATURE_SETS, random_spec
 

@@ -5,7 +5,7 @@ from itertools import islice, product
 
 import pytest
 
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.domains import (
     Bag,
     Bool,
@@ -174,7 +174,7 @@ def outcome(compute) -> tuple[str, object]:
 
 
 def agree(expression: Expression, of: System, states: Iterator[tuple[Value, ...]]) -> None:
-    stepper = ReferenceStepper(of, Formulas(queried=(expression,)))
+    stepper = GeneratedStepper(of, Formulas(queried=(expression,)))
     asked = 0
     for state in states:
         defined = outcome(lambda: evaluate(expression, scope_of(of, state)))  # noqa: B023

@@ -10,10 +10,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from dscheck.engines.native.toolchain.last_used import load_last_used
 from dscheck.host import files, macos, memory, terminal
 from dscheck.host.interpreter import deep_recursion
-from dscheck.search.parallel import run_in_parallel
+from dscheck.host.parallel import run_in_parallel
+from dscheck.runtime.last_used import load_last_used
 
 
 def test_macos_reports_the_footprint(monkeypatch):

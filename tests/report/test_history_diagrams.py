@@ -16,7 +16,7 @@ from dscheck.report.diagrams.history.bars import bars_of
 from dscheck.report.diagrams.svg import report_as_svg
 from dscheck.report.diagrams.viewer.report_page import report_as_html
 from dscheck.report.serialization.reports import SavedError, report_as_json, report_from_json
-from dscheck.traces.linearizability import timeline as timelines
+from dscheck.traces.histories.linearizability import timeline as timelines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
 from tests.support.browser import in_view, resize, texts
@@ -109,7 +109,7 @@ def assert_consistent(timeline):
 @pytest.mark.parametrize("is_explained", [True, False], ids=["explained", "out of budget"])
 def test_timelines_of_random_histories_agree_with_brute_force(is_explained, monkeypatch):
     if not is_explained:
-        monkeypatch.setattr("dscheck.traces.linearizability.explanation.expected_results", lambda *_: {})
+        monkeypatch.setattr("dscheck.traces.histories.linearizability.explanation.expected_results", lambda *_: {})
     alternatives = 0
     for seed in range(60):
         lines = register_history(seed, 10, wrong_from=6 if seed % 3 else None)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.domains import (
     Bag,
     Domain,
@@ -62,7 +62,7 @@ def by_definition(domains: tuple[Domain, ...]) -> Callable[[tuple], tuple]:
 
 
 def compiled(domains: tuple[Domain, ...]) -> Callable[[tuple], tuple]:
-    return ReferenceStepper(made_of(domains), Formulas()).normalise
+    return GeneratedStepper(made_of(domains), Formulas()).normalise
 
 
 def made_of(domains: tuple[Domain, ...]):

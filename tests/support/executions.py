@@ -8,7 +8,7 @@ from typing import Any
 import networkx as nx
 from hypothesis import strategies as st
 
-from dscheck.traces.event import Event, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, OrderKind, Place, Trace, TraceHeader
 
 NODES = ("a", "b", "c")
 

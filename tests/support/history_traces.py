@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
-from dscheck.traces.event import Event, EventKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, EventKind, Place, Trace, TraceHeader
 
 
 def history_trace(*lines: Sequence[Any], initial: dict[str, Any] | None = None, file: str = "h.log") -> Trace:

@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of

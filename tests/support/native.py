@@ -12,6 +12,7 @@ from dscheck.engines.native import checkpoint, job
 from dscheck.engines.native.partitioned import search as partitioned_search
 from dscheck.engines.native.partitioned.worker_pool import LocalPool
 from dscheck.engines.strategy import answer
+from dscheck.host.limits import memory_limit
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
@@ -19,7 +20,6 @@ from dscheck.model.plans import Plan, plans_of
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions, setting_texts
 from dscheck.search.exploration import Exploration
-from dscheck.search.limits import memory_limit
 from dscheck.search.queries import queries_of
 from dscheck.semantics.replay import replay
 from dscheck.source import SourceFile

@@ -1,6 +1,13 @@
 """Pairs operations one event at a time, as an oracle for the bulk pairing of `OperationTable`."""
 
-from dscheck.traces.history import History, Irregularities, _names_another_key, _operation, _pairs, has_stray_result
+from dscheck.traces.events.history import (
+    History,
+    Irregularities,
+    _names_another_key,
+    _operation,
+    _pairs,
+    has_stray_result,
+)
 
 
 def history_of(trace, words=None):

@@ -13,7 +13,7 @@ from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.source import SourceFile
-from dscheck.traces.event import Event, EventKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, EventKind, Place, Trace, TraceHeader
 
 SPECS = Path(__file__).parents[2] / "specs"
 CORPUS = os.environ.get("DSCHECK_TRACE_CORPUS", "")

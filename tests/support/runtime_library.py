@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, Self
 
 ROOT = Path(__file__).resolve().parents[2]
-RUNTIME = ROOT / "dscheck" / "engines" / "native" / "runtime"
+RUNTIME = ROOT / "dscheck" / "runtime" / "c"
 MODELS = ROOT / "tests" / "engines" / "native" / "models"
 WARNINGS = ("-std=c11", "-pthread", "-Wall", "-Wextra", "-Werror")
 

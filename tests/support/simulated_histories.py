@@ -3,7 +3,7 @@
 import random
 from typing import Any
 
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from tests.support.history_traces import history_trace
 
 VALUES = [1, 2, 3, "", None, "a", True, [1]]

@@ -5,7 +5,7 @@ from dataclasses import replace
 import z3
 from hypothesis import strategies as st
 
-from dscheck.traces.event import Event, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.real_time.bounds_on_time import ClockModel
 from tests.support.executions import executions, trace_of, without
 

@@ -1,6 +1,6 @@
 """Sample trace reports for testing every output format."""
 
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 

@@ -8,7 +8,7 @@ from itertools import combinations, product
 from random import Random
 from typing import NamedTuple
 
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.layout import layout_of
 from dscheck.search.stepper import Formulas
 
@@ -136,7 +136,7 @@ def _moves(handlers, node, sent):
 
 def by_dscheck(system, most=2_000_000):
     """Return the same combinations for a transition system, or None if it has too many states."""
-    stepper, layout = ReferenceStepper(system, Formulas()), layout_of(system)
+    stepper, layout = GeneratedStepper(system, Formulas()), layout_of(system)
     waiting = list(stepper.initial()[0])
     seen = set(waiting)
     for state in waiting:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.traces.checks import causality, clock_bounds, delivery, mutual_exclusion, single_leader
-from dscheck.traces.event import Event, Trace
+from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions

@@ -18,7 +18,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.traces.checks import causality, delivery, mutual_exclusion, single_leader
-from dscheck.traces.event import Event, OrderKind, Trace
+from dscheck.traces.events.event import Event, OrderKind, Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions

@@ -4,12 +4,12 @@ from collections.abc import Iterator
 
 import pytest
 
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.checks import causality, delivery
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.name_matching import NETWORK
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import json_lines as reader
 from dscheck.traces.formats.reading import NO_OPTIONS
@@ -64,7 +64,7 @@ def written_and_read(traces: list[Trace]) -> Iterator[Trace]:
 @pytest.mark.parametrize(("spec", "check"), CASES)
 def test_what_was_simulated_is_read_and_accepted(spec: str, check: str) -> None:
     of = system_of(spec, check)
-    steps = Steps(of, ReferenceStepper)
+    steps = Steps(of, GeneratedStepper)
     walks = [trace for trace in simulate(of, 4, 25, 11, of=steps) if trace.events]
     assert walks
     for before, after in zip(walks, written_and_read(walks), strict=True):
@@ -80,7 +80,7 @@ def test_what_was_simulated_is_read_and_accepted(spec: str, check: str) -> None:
 
 def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
     (of,) = systems_of(FAULTY)
-    steps = Steps(of, ReferenceStepper)
+    steps = Steps(of, GeneratedStepper)
     seen = set()
     for trace in simulate(of, 40, 25, 5, of=steps):
         for event in trace.events:
@@ -100,7 +100,7 @@ def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
 
 def test_the_places_are_the_lines_of_the_written_file() -> None:
     of = system_of("ricart_agrawala", "three")
-    (walk,) = simulate(of, 1, 12, 2, make=ReferenceStepper)
+    (walk,) = simulate(of, 1, 12, 2, make=GeneratedStepper)
     lines = "".join(writer.write([walk])).splitlines()
     for event in walk.events:
         assert f'"node":"{event.node}","seq":{event.seq}' in lines[event.place.line - 1]

@@ -6,13 +6,13 @@ from random import Random
 import pytest
 
 import dscheck
+from dscheck.explanations.descriptions import Describer
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.semantics.step import initial_states, transitions
 from dscheck.source import SourceFile
-from dscheck.verdicts.descriptions import Describer
 from dscheck.verdicts.step_patterns import Fit, StepMatcher
 from tests.support.agreement import system_of
 from tests.support.generator import EVERYTHING, FEATURE_SETS, random_spec

@@ -23,9 +23,9 @@ from typing import Any
 from dscheck.engines.checkpoints import PLAN, STATE, checkpoint_errors, read_document, write_document
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native.bytecode.compiler import Compiled
+from dscheck.engines.native.ffi import PROGRAM_PARTS
+from dscheck.engines.native.library import Buffer, Part, Program, Search
 from dscheck.engines.native.supervisor import SavedLevels
-from dscheck.engines.native.toolchain.ffi import PROGRAM_PARTS
-from dscheck.engines.native.toolchain.library import Buffer, Part, Program, Search
 from dscheck.host.files import open_for_update, sync_file, sync_folder
 from dscheck.options import StoreKind
 from dscheck.record import mutable, record

@@ -2,15 +2,15 @@
 
 from dataclasses import replace
 
-from dscheck.engines.definition import DefinitionStepper
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
+from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.guided.scheduling import Companion, search_alone
 from dscheck.engines.native.job import NAME, SearchJob
+from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.queries import separate_formulas
 from dscheck.engines.native.stores import search_with_store_fallback
 from dscheck.engines.native.supervisor import Supervisor
-from dscheck.engines.native.toolchain.library import runtime_library
 from dscheck.engines.request import Request
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
@@ -30,7 +30,7 @@ def explore_natively(request: Request) -> Exploration:
     supervisor = Supervisor(request)
     runtime = runtime_library(supervisor.seconds_left)
     queries = queries_of(request.system)
-    stepper = DefinitionStepper(request.system, queries.formulas)
+    stepper = InterpreterStepper(request.system, queries.formulas)
     with guarded(request.remaining_limits()):
         initial, failures = stepper.initial()
         if not initial or any(request.stop_at(failed.failure.property) for failed in failures):
@@ -68,7 +68,7 @@ def bytecode_as_c(system: System) -> str:
         Refused: the system cannot be compiled.
     """
     queries = separate_formulas(queries_of(system))
-    initial, _ = DefinitionStepper(system, queries.formulas).initial()
+    initial, _ = InterpreterStepper(system, queries.formulas).initial()
     if not initial:
         raise Refused("there is no initial state")
     return compile_system(system, queries, initial).image.as_c()

@@ -4,9 +4,9 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
+from dscheck.engines.native.ffi import BoundStatus
+from dscheck.engines.native.library import NativeFinding, Search
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
-from dscheck.engines.native.toolchain.ffi import BoundStatus
-from dscheck.engines.native.toolchain.library import NativeFinding, Search
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System

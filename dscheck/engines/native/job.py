@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, cast
 
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
+from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
 from dscheck.engines.native.findings import results_of
+from dscheck.engines.native.library import Runtime, Search
 from dscheck.engines.native.model import ModelStepper, NativeModel
 from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
-from dscheck.engines.native.toolchain.ffi import Overflow, ReportStruct, SearchOptions, Store
-from dscheck.engines.native.toolchain.library import Runtime, Search
 from dscheck.engines.request import MIN_PACED_LEVEL, Request
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import peak_resident_bytes, resident_bytes

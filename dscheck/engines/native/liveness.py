@@ -9,12 +9,7 @@ from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Literal
 
-from dscheck.engines.native.findings import sort_violations
-from dscheck.engines.native.model import NativeModel
-from dscheck.engines.native.queries import progress_formulas
-from dscheck.engines.native.reconstruction import ScheduleBuilder
-from dscheck.engines.native.supervisor import Supervisor
-from dscheck.engines.native.toolchain.ffi import (
+from dscheck.engines.native.ffi import (
     FAIR_COLUMNS,
     FAIR_TRUNCATED,
     LASSO_LOST,
@@ -24,7 +19,12 @@ from dscheck.engines.native.toolchain.ffi import (
     LivenessQueryStruct,
     Status,
 )
-from dscheck.engines.native.toolchain.library import Search
+from dscheck.engines.native.findings import sort_violations
+from dscheck.engines.native.library import Search
+from dscheck.engines.native.model import NativeModel
+from dscheck.engines.native.queries import progress_formulas
+from dscheck.engines.native.reconstruction import ScheduleBuilder
+from dscheck.engines.native.supervisor import Supervisor
 from dscheck.record import mutable, record
 from dscheck.search.exploration import Loop, PartialResults, SearchEnd
 from dscheck.search.fair_cycles import with_exit

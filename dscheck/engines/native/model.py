@@ -5,10 +5,10 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import TypeAlias
 
-from dscheck.engines.definition import DefinitionStepper
+from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.bytecode.pool import Pool
-from dscheck.engines.native.toolchain.library import Program, Runtime
+from dscheck.engines.native.library import Program, Runtime
 from dscheck.engines.precedence import Instance
 from dscheck.model.domains import Domain, Value
 from dscheck.model.layout import State
@@ -111,7 +111,7 @@ class NativeModel:
         return row
 
 
-class ModelStepper(DefinitionStepper):
+class ModelStepper(InterpreterStepper):
     """The reference semantics, which evaluates only the rule instances that the model names for a step."""
 
     def __init__(self, model: NativeModel) -> None:

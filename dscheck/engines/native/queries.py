@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.engines.errors import Refused
-from dscheck.engines.native.toolchain.ffi import NativeBoundQuery, NativeQueries
+from dscheck.diagnostics import Refused
+from dscheck.engines.native.ffi import NativeBoundQuery, NativeQueries
 from dscheck.model.expressions import FAILURES
 from dscheck.search.queries import DEADLOCK, Queries
 

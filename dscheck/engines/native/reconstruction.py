@@ -6,8 +6,8 @@ so its runs are replayed from the initial state by choosing the successor with t
 
 from collections.abc import Callable, Iterable, Sequence
 
+from dscheck.engines.native.library import NativeFinding, Search
 from dscheck.engines.native.model import NativeModel
-from dscheck.engines.native.toolchain.library import NativeFinding, Search
 from dscheck.model.layout import State
 from dscheck.model.system import Obligation
 from dscheck.record import record

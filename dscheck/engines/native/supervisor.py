@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Protocol
 
-from dscheck.engines.native.toolchain.ffi import ReportStruct, Status
-from dscheck.engines.native.toolchain.library import Program, Search
+from dscheck.engines.native.ffi import ReportStruct, Status
+from dscheck.engines.native.library import Program, Search
 from dscheck.engines.request import Level, Request
+from dscheck.host.limits import memory_limit
 from dscheck.host.memory import resident_bytes
 from dscheck.progress import Progress
 from dscheck.record import record
 from dscheck.search.exploration import SearchEnd
-from dscheck.search.limits import memory_limit
 from dscheck.search.watchdog import LimitReached, end_of
 
 _SLICE = 50  # Milliseconds per wait. This bounds the delay in noticing Ctrl-C or a timeout.

@@ -3,11 +3,11 @@
 import ctypes
 from collections.abc import Collection, Iterator, Sequence
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.engines.native.bytecode.compiler import compile_system
+from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.queries import separate_formulas
-from dscheck.engines.native.toolchain.library import runtime_library
 from dscheck.model.expressions import FAILURES
 from dscheck.model.layout import State
 from dscheck.model.system import System

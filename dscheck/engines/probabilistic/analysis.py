@@ -3,9 +3,9 @@
 from contextlib import closing, suppress
 from dataclasses import replace
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.engines.native.explore import explore_natively
-from dscheck.engines.native.toolchain.library import runtime_library
+from dscheck.engines.native.library import runtime_library
 from dscheck.engines.probabilistic.construction import markov_model
 from dscheck.engines.probabilistic.kernels import Kernels
 from dscheck.engines.probabilistic.native_kernels import NativeKernels

@@ -1,7 +1,7 @@
 """Interval iteration (Haddad and Monmege, 2014) with outward rounding.
 
 The bounds of a node are replaced by the best weighted mean of its successors' bounds, so they are sound after any
-number of sweeps. `runtime/markov/iteration.c` is the native counterpart.
+number of sweeps. `runtime/c/markov/iteration.c` is the native counterpart.
 
 An expected cost has no upper bound to start from. As in sound value iteration (Quatmann and Katoen, 2018), the sweeps
 therefore maintain `value <= gathered + (1 - escape) * U`, where U is the greatest value in the component. Once all

@@ -1,4 +1,4 @@
-"""The sequential algorithms on a decision process, in the C runtime; see `runtime/markov.h`."""
+"""The sequential algorithms on a decision process, in the C runtime; see `runtime/c/markov.h`."""
 
 import ctypes
 from typing import Any
@@ -6,8 +6,8 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
-from dscheck.engines.native.toolchain.ffi import DecisionProcessStruct, GraphStruct, IterationStruct
-from dscheck.engines.native.toolchain.library import Runtime
+from dscheck.engines.native.ffi import DecisionProcessStruct, GraphStruct, IterationStruct
+from dscheck.engines.native.library import Runtime
 from dscheck.engines.probabilistic.decision_process import DecisionProcess, Floats, Mask
 from dscheck.engines.probabilistic.interval_iteration import Iteration
 from dscheck.engines.probabilistic.kernels import Components, Kernels

@@ -12,9 +12,9 @@ import numpy as np
 
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled, compile_system
+from dscheck.engines.native.ffi import Answer
+from dscheck.engines.native.library import Search
 from dscheck.engines.native.model import NativeModel
-from dscheck.engines.native.toolchain.ffi import Answer
-from dscheck.engines.native.toolchain.library import Search
 from dscheck.engines.probabilistic.decision_process import Numbers, offsets
 from dscheck.engines.probabilistic.recording import EdgeLabel, Log, RecordedGraph, logging_rule
 from dscheck.model.domains import Int

@@ -1,6 +1,6 @@
 """Preconditions that several reductions share."""
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.model.domains import holds_stamps
 from dscheck.model.system import System
 

@@ -12,9 +12,10 @@ from itertools import compress
 from operator import ne
 from random import Random
 
+from dscheck.diagnostics import Refused
 from dscheck.engines.effort import report_effort
-from dscheck.engines.errors import Refused, TakesLong
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.errors import TakesLong
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions.applicability import require_local_analysis
 from dscheck.engines.reductions.conditions import Comparison, comparisons, covering
 from dscheck.engines.reductions.local_states import Label, LocalAnalysis, Process, Tables
@@ -86,7 +87,7 @@ def dead_messages(system: System, tries: int | None) -> tuple[DeadMessages, ...]
 
 def _finds_ineffective_delivery(system: System, steps: int) -> bool:
     """Return whether seeded random executions with `steps` steps in total find a delivery without effect."""
-    stepper, random = ReferenceStepper(replace(system, properties=()), Formulas()), Random(0)  # noqa: S311
+    stepper, random = GeneratedStepper(replace(system, properties=()), Formulas()), Random(0)  # noqa: S311
     arrivals = {at for at, rule in enumerate(system.rules) if rule.kind in {"arrival", "discard"} and not rule.is_fault}
     slots = layout_of(system).slots
     initial = following = stepper.initial()[0]

@@ -8,7 +8,7 @@ dead variables are bisimilar.
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.engines.reductions.applicability import require_safety_only
 from dscheck.engines.reductions.read_sets import is_own, parts, read_by, reads, written_by
 from dscheck.engines.simplify import Simplifier, free_names

@@ -5,7 +5,8 @@ from dataclasses import field, replace
 from functools import partial
 from typing import Any, Protocol, TypeVar
 
-from dscheck.engines.errors import Refused, TakesLong
+from dscheck.diagnostics import Refused
+from dscheck.engines.errors import TakesLong
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, symmetry
 from dscheck.engines.reductions.second_pass import StopAt, explore_with_partial_order

@@ -15,9 +15,10 @@ from dataclasses import replace
 from itertools import product
 from math import inf, prod
 
+from dscheck.diagnostics import Refused
 from dscheck.engines.effort import report_effort
-from dscheck.engines.errors import Refused, TakesLong
-from dscheck.engines.python.reference import ReferenceStepper
+from dscheck.engines.errors import TakesLong
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions.read_sets import foreign_reads, is_own, local_guard, observed_parts, parts, written_by
 from dscheck.model.domains import Value, members
 from dscheck.model.effects import Write
@@ -85,7 +86,7 @@ class Process:
 
     def _steps(
         self, system: System, rules: list[Rule], slots: tuple[tuple[Variable, tuple[int, ...]], ...]
-    ) -> tuple[ReferenceStepper, list[int]]:
+    ) -> tuple[GeneratedStepper, list[int]]:
         """Return a stepper for the rules, and the slots outside this process that they depend on."""
         channels = {variable.name for variable in system.variables if variable.role == "channel"}
         shared = {variable.name for variable in system.variables if variable.role == "shared"}
@@ -106,7 +107,7 @@ class Process:
                 raise Refused(f"{rule.name} reads the network state")
             # Whether a write to a shared variable has an effect depends on the value that it replaces.
             seen |= names | (written_by(rule.body) & shared)
-        stepper = ReferenceStepper(replace(system, rules=tuple(rules), properties=()), Formulas())
+        stepper = GeneratedStepper(replace(system, rules=tuple(rules), properties=()), Formulas())
         return stepper, [
             slot for slot, (variable, _) in enumerate(slots) if variable.name in seen and slot not in self.own
         ]
@@ -139,7 +140,7 @@ class LocalAnalysis:
         self._purpose = purpose
         self._max_states = max_states
         self._slots = layout_of(system).slots
-        initial, _ = ReferenceStepper(replace(system, properties=()), Formulas()).initial()
+        initial, _ = GeneratedStepper(replace(system, properties=()), Formulas()).initial()
         if not initial:
             raise Refused("there is no initial state")
         self.processes = [

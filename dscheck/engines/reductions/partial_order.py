@@ -13,10 +13,10 @@ from functools import cache
 from itertools import combinations
 from typing import NamedTuple
 
+from dscheck.diagnostics import Refused
 from dscheck.engines.effort import report_effort
-from dscheck.engines.errors import Refused
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.precedence import Move, Precedence
-from dscheck.engines.python.reference import ReferenceStepper
 from dscheck.engines.reductions.applicability import require_local_analysis
 from dscheck.engines.reductions.commuting import MoveEffect, Result, on_cycles, prioritised_states
 from dscheck.engines.reductions.local_states import Local, LocalAnalysis, Process
@@ -275,13 +275,13 @@ class _LocalGraph:
             for down in combinations(up_slots, count):
                 yield tuple(0 if slots[at][0].role == "budget" else at not in down and blank[at] for at in around)
 
-    def _stepper(self, group: Sequence[int]) -> ReferenceStepper:
+    def _stepper(self, group: Sequence[int]) -> GeneratedStepper:
         system = self._system
         rules = []
         for at in group:
             rule = self.process.restricted(system.rules[at])
             rules.append(replace(rule, guard=local_guard(system, rule.guard)) if at in self._waiting else rule)
-        return ReferenceStepper(replace(system, rules=tuple(rules), properties=()), Formulas())
+        return GeneratedStepper(replace(system, rules=tuple(rules), properties=()), Formulas())
 
     def _whole(self, local: Local) -> State:
         state = self._analysis.blank.copy()

@@ -5,7 +5,7 @@ from contextlib import suppress
 from dataclasses import replace
 from math import factorial, prod
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.engines.reductions.applicability import require_safety_only
 from dscheck.engines.reductions.read_sets import parts, read_by
 from dscheck.engines.simplify import Simplifier

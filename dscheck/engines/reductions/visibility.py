@@ -5,7 +5,7 @@ from dataclasses import replace
 from itertools import count
 from typing import NamedTuple
 
-from dscheck.engines.errors import Refused
+from dscheck.diagnostics import Refused
 from dscheck.engines.reductions.read_sets import parts, read_by
 from dscheck.engines.simplify import Known, Simplifier, TooLong, free_names
 from dscheck.model.domains import Bool, Int, Value

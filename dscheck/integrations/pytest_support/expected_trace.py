@@ -22,11 +22,11 @@ from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, TraceHeader
+from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.header_fields import resolve_spec_path
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.named_mappings import mapping_names
+from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source

@@ -8,10 +8,10 @@ from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import Report
-from dscheck.traces.event import EVERYWHERE, Event, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, Event, Trace, TraceHeader
+from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.readers.itf import FIRST
 from dscheck.traces.formats.writers import itf
-from dscheck.traces.recorded_values import Map
 from dscheck.traces.verdict import TraceReport
 
 

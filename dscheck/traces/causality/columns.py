@@ -9,12 +9,12 @@ from functools import cached_property, wraps
 from itertools import pairwise
 from typing import TypeVar
 
+from dscheck.host.limits import default_memory_limit
 from dscheck.host.memory import resident_bytes
 from dscheck.record import record
-from dscheck.search.limits import default_memory_limit
-from dscheck.traces.arrays import Numbers, grouped_order, np
-from dscheck.traces.event import Event, Trace
-from dscheck.traces.packed_events import PackedEvents, packed
+from dscheck.traces.events.arrays import Numbers, grouped_order, np
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import PackedEvents, packed
 
 _Derived = TypeVar("_Derived")
 

@@ -9,11 +9,11 @@ A. Schiper, J. Eggli, A. Sandoz: A new algorithm to implement causal ordering. W
 
 from bisect import bisect_left
 
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.happens_before import HappensBefore, message_cycle
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.event_descriptions import placed, witness
+from dscheck.traces.events.arrays import np
 from dscheck.traces.finding import Fault
 
 NOT_FIFO = "not in FIFO order"

@@ -1,11 +1,11 @@
 """Check that the order of a file is causal. By transitivity, it suffices to check immediate causes."""
 
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns, TableTooLarge
 from dscheck.traces.causality.happens_before import NoOrder, happens_before
 from dscheck.traces.causality.messages import SendOf
-from dscheck.traces.event import Trace
-from dscheck.traces.packed_events import marks_of
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import marks_of
 
 
 def effect_before_cause(trace: Trace, columns: Columns, edges: SendOf) -> tuple[int, int] | None:

@@ -13,13 +13,13 @@ from functools import cached_property
 from typing import Literal
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
-from dscheck.traces.event import Trace
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import kinds_of, marks_of
 
 _MAX_CYCLE_STARTS = 64  # starting points of the search for a shortest cycle
 

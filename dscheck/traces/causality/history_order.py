@@ -7,15 +7,15 @@ orders. A rejection must hold in all of them, so it is confirmed on a history th
 
 from dataclasses import replace
 
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER
-from dscheck.traces.event import Trace
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, times_of
 from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.packed_events import kinds_of, marks_of, packed, times_of
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
 SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."

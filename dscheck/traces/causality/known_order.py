@@ -15,14 +15,14 @@ from dataclasses import replace
 from functools import cached_property
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_declared_error, recorded_intervals
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import placed
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import marks_of, times_of
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import marks_of, times_of
 
 IF_CLOCKS_AGREE = "if the clocks of the nodes agree"
 DECLARE_SKEW = "Pass --skew with the largest error of a clock, or --skew 0 if all timestamps come from one clock."

@@ -10,9 +10,9 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks, Numbers, np
-from dscheck.traces.event import Event
-from dscheck.traces.packed_events import PackedEvents, kinds_of, packed
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.packed_events import PackedEvents, kinds_of, packed
 
 _ANYONE = -1  # the peer of an event that records none, or that of a broadcast
 _FOREIGN = -2  # a peer that is no node of the trace

@@ -4,13 +4,13 @@ from collections.abc import Hashable, Iterator, Sequence
 from itertools import compress
 
 from dscheck.record import record
-from dscheck.traces.arrays import np
-from dscheck.traces.event import Trace
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, packed
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.time_bases import MINUTE, time_bases_of, time_range
 from dscheck.traces.formats.timestamps import DAY, SECONDS
-from dscheck.traces.history import OPERATION_KINDS
-from dscheck.traces.packed_events import column_of, kinds_of, marks_of, nodes_in, packed
-from dscheck.traces.recorded_values import frozen
 
 _Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
 _UNNAMED_OBJECT: _Subject = ("key", None)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from dscheck.traces.causality.happens_before import NoOrder, happens_before
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, Trace
+from dscheck.traces.events.event import Place, Trace
 
 
 def with_vector_clocks(trace: Trace) -> Trace:

@@ -13,13 +13,13 @@ from typing import Any
 
 from dscheck.traces.causality.messages import matched_messages
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event, Trace
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.joined_traces import Part, joined
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import group_rotations
-from dscheck.traces.packed_events import kinds_of, marks_of, nodes_in, packed
 
 _MERGE_REQUESTED = "The files are one run, as requested."
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.

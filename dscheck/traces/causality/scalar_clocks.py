@@ -10,16 +10,16 @@ S. Kulkarni, M. Demirbas, D. Madappa, B. Avva, M. Leone: Logical physical clocks
 
 from collections.abc import Callable
 
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import placed, witness
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import ABSENT
 from dscheck.traces.finding import Fault
-from dscheck.traces.packed_events import ABSENT
 
 NOT_AFTER_SEND = "receipt not after its sending"
 NOT_AFTER_CAUSE = "effect not after its cause"

@@ -8,12 +8,12 @@ timestamps allow. Together they have each uncertain pair of a return and an invo
 from collections.abc import Iterator
 from dataclasses import replace
 
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.history_order import rests_on_timestamps
-from dscheck.traces.event import TimeBase, Trace
-from dscheck.traces.history import OPERATION_KINDS
-from dscheck.traces.packed_events import kinds_of, marks_of, packed, times_of
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import TimeBase, Trace
+from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, times_of
 
 
 def strictest_orders(trace: Trace) -> Iterator[Trace]:

@@ -6,11 +6,11 @@ K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 from collections.abc import Mapping
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, int64_array
 from dscheck.traces.causality.happens_before import HappensBefore
-from dscheck.traces.event import TimeBase, Trace
-from dscheck.traces.packed_events import marks_of, nodes_in, times_of
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import TimeBase, Trace
+from dscheck.traces.events.packed_events import marks_of, nodes_in, times_of
 
 FOREVER = (1 << 63) - 1  # the end of an unbounded interval; its negation is the start
 _MAX_ERROR = 1 << 61  # A larger error makes the interval unbounded, so that sums of errors fit in 64 bits.

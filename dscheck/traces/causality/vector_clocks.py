@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of, require_memory
 from dscheck.traces.causality.happens_before import check_recorded_vectors
 from dscheck.traces.causality.messages import Matching
@@ -19,10 +18,11 @@ from dscheck.traces.causality.vector_rules import (
     VectorFault,
     VectorResult,
 )
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import described, placed, witness
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Fault, Witness
-from dscheck.traces.packed_events import marks_of
 
 
 @record

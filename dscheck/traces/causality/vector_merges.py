@@ -7,13 +7,13 @@ certainly knows, and its upper bound is unlimited after a delivery whose send is
 from collections.abc import Iterator
 from functools import cached_property
 
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import TableTooLarge, columns_of, require_memory
 from dscheck.traces.causality.happens_before import HappensBefore, happens_before, may_receive
 from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.vector_rules import CYCLE, DANGLING, GAP, NOT_CLOSED, TOO_MUCH, VectorFault
-from dscheck.traces.event import Trace
-from dscheck.traces.packed_events import kinds_of, marks_of
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 
 _UNKNOWN_SOURCE = -2  # what the event received is not recorded
 _NOTHING_RECEIVED = -1

@@ -10,7 +10,6 @@ from collections.abc import Callable, Hashable, Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING, DUPLICATE, NOT_CLOSED
 from dscheck.traces.causality.versions import (
@@ -22,10 +21,11 @@ from dscheck.traces.causality.versions import (
     sibling_fault,
     supersedes,
 )
-from dscheck.traces.event import Dot, Event
 from dscheck.traces.event_descriptions import entries, placed, witness
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Dot, Event
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault
-from dscheck.traces.packed_events import kinds_of, marks_of, packed
 
 WRITES = frozenset({"write", "put", "set", "append", "add", "cas", "update", "delete", "remove", "store"})
 UNRECORDED = "unrecorded writes"

@@ -8,8 +8,8 @@ N. Preguiça et al.: Dotted version vectors: logical clocks for optimistic repli
 from collections.abc import Iterable, Mapping, Sequence
 
 from dscheck.record import record
-from dscheck.traces.event import Dot, Event
 from dscheck.traces.event_descriptions import entries, placed, witness
+from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
 
 

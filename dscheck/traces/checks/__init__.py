@@ -29,16 +29,16 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.checks.histories import Conventions, assumptions_of, built_in_words
 from dscheck.traces.durations import in_unit
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import TRANSACTION, operation_names
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.history import TRANSACTION, operation_names
-from dscheck.traces.isolation.levels import STRICT
-from dscheck.traces.linearizability.objects.catalogue import OBJECTS, object_named
-from dscheck.traces.linearizability.objects.locks import LOCK, OWNED_LOCK
-from dscheck.traces.linearizability.objects.object_type import ObjectType
-from dscheck.traces.linearizability.objects.transactions import MULTI_REGISTER
-from dscheck.traces.linearizability.timeline import TimelineRequest
+from dscheck.traces.histories.isolation.levels import STRICT
+from dscheck.traces.histories.linearizability.timeline import TimelineRequest
+from dscheck.traces.histories.models.catalogue import OBJECTS, object_named
+from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
+from dscheck.traces.histories.models.object_type import ObjectType
+from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import DELIVERY_WORDS, ISOLATION_LEVELS, VerifyOptions
 
 CONFORMANCE = "conformance"
@@ -116,7 +116,7 @@ def names_a_spec(model: str) -> bool:
 def _model(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
     """Return the model that the options name, or else the one that the header names."""
     if isinstance(options.object, type):
-        from dscheck.traces.linearizability.objects.python_object import python_object
+        from dscheck.traces.histories.models.python_object import python_object
 
         return python_object(options.object, _words(trace, options))
     if options.object is not None:

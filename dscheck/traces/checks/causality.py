@@ -11,7 +11,6 @@ from functools import partial
 from typing import Any
 
 from dscheck.search.watchdog import LimitReached
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, message_cycle
@@ -28,10 +27,11 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
-from dscheck.traces.event import Event, Place, Trace
 from dscheck.traces.event_descriptions import counted, counted_with, placed, witness
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event, Place, Trace
+from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 
 CHECK = "causality"
 EFFECT_FIRST = "effect before cause"

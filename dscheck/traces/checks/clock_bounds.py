@@ -14,11 +14,11 @@ from typing import Any
 
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import all_of, counted, counted_with, placed
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.packed_events import kinds_of, marks_of
 from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
 from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections

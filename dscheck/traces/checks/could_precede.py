@@ -11,10 +11,10 @@ from typing import Any
 
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import described, placed
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, Witness
-from dscheck.traces.packed_events import marks_of
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.proofs import clock_witness, describe_step, describe_steps, steps_of, witnesses

@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import causal_fault, fifo_fault, first_deliveries, with_last_copies
 from dscheck.traces.causality.happens_before import (
@@ -20,11 +19,12 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, counted_with, described, placed, witness
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import kinds_of, marks_of, packed
 
 CHECK = "delivery"
 UNSENT = "received but not sent"

@@ -6,9 +6,9 @@ from typing import NamedTuple
 
 from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Trace
-from dscheck.traces.formats.field_mapping import as_text
-from dscheck.traces.packed_events import marks_of
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Trace
+from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.formats.mapping.field_mapping import as_text
 
 
 class Status(NamedTuple):

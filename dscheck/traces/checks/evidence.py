@@ -11,7 +11,6 @@ from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import (
     CONFORMANCE,
@@ -25,15 +24,16 @@ from dscheck.traces.checks import (
     sessions,
     single_leader,
 )
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import counted, counted_with, listed
+from dscheck.traces.events.arrays import Marks
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
+from dscheck.traces.events.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
-from dscheck.traces.history import FAULT_INJECTOR, OPERATION_KINDS
-from dscheck.traces.linearizability.objects.locks import LOCK, OWNED_LOCK
-from dscheck.traces.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in
+from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 
 INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"

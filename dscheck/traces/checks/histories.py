@@ -7,21 +7,21 @@ from typing import Any
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, listed
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import History, HistoryError, Operation, first_overlap
+from dscheck.traces.events.operation_list import NEVER, Groups, OperationList, bulk_history_of
+from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
-from dscheck.traces.history import History, HistoryError, Operation, first_overlap
-from dscheck.traces.linearizability.formatting import describe_with_location
-from dscheck.traces.linearizability.objects.catalogue import BUILT_IN_FUNCTIONS, OBJECTS, detect_object, object_named
-from dscheck.traces.linearizability.objects.containers import COUNTER, ELEMENT_SET, SET, ambiguous_echo, is_numeric_echo
-from dscheck.traces.linearizability.objects.locks import LOCK, OWNED_LOCK
-from dscheck.traces.linearizability.objects.object_type import Assumptions, ObjectType, is_acknowledgement
-from dscheck.traces.linearizability.objects.registers import COMPARE
-from dscheck.traces.linearizability.objects.transactions import MULTI_REGISTER
-from dscheck.traces.linearizability.partitioning import Partition, distinct_operations, partition
-from dscheck.traces.operation_list import NEVER, Groups, OperationList, bulk_history_of
+from dscheck.traces.histories.linearizability.formatting import describe_with_location
+from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
+from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, OBJECTS, detect_object, object_named
+from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, SET, ambiguous_echo, is_numeric_echo
+from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
+from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, is_acknowledgement
+from dscheck.traces.histories.models.registers import COMPARE
+from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import UNSET
-from dscheck.traces.recorded_values import Truth
 
 _MALFORMED = "malformed history"
 

@@ -8,20 +8,20 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.history_order import order_is_uncertain, why_order_is_refuted, why_unordered
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, assumptions_of, built_in_words
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, listed
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import FAILED, INDETERMINATE, OK, TRANSACTION, HistoryError, OperationTable
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
-from dscheck.traces.history import FAILED, INDETERMINATE, OK, TRANSACTION, HistoryError, OperationTable
-from dscheck.traces.isolation.anomalies import UNWRITTEN_VALUE
-from dscheck.traces.isolation.dependencies import Dependencies
-from dscheck.traces.isolation.explanation import anomaly_name, explain
-from dscheck.traces.isolation.levels import STRICT, Levels
-from dscheck.traces.isolation.observations import Observations, Untraceable
-from dscheck.traces.linearizability.formatting import describe_with_location
-from dscheck.traces.linearizability.objects.transactions import MULTI_REGISTER
+from dscheck.traces.histories.isolation.anomalies import UNWRITTEN_VALUE
+from dscheck.traces.histories.isolation.dependencies import Dependencies
+from dscheck.traces.histories.isolation.explanation import anomaly_name, explain
+from dscheck.traces.histories.isolation.levels import STRICT, Levels
+from dscheck.traces.histories.isolation.observations import Observations, Untraceable
+from dscheck.traces.histories.linearizability.formatting import describe_with_location
+from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.long_runs import collector_paused
 from dscheck.traces.options import ISOLATION_LEVELS, UNSET, IsolationLevel
-from dscheck.traces.recorded_values import frozen
 
 CHECK = "isolation"
 UNTRACEABLE = "no dependency graph"

@@ -14,19 +14,19 @@ from typing import Any
 
 from dscheck.search.watchdog import LimitReached
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, PreparedHistory, bounds_exceeded, prepare
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted
+from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.linearizability.budget import BudgetExhausted, WorkBudget
-from dscheck.traces.linearizability.checker import MAX_NODES, decide
-from dscheck.traces.linearizability.explanation import explain, explain_briefly
-from dscheck.traces.linearizability.first_violation import earlier_violations, with_details
-from dscheck.traces.linearizability.formatting import format_order, key_label
-from dscheck.traces.linearizability.hints import configuration_hint
-from dscheck.traces.linearizability.objects.object_type import ObjectType
-from dscheck.traces.linearizability.result import PartitionResult
-from dscheck.traces.linearizability.shrinking import shrink_refutation
-from dscheck.traces.linearizability.timeline import TimelineBuilder, TimelineRequest
+from dscheck.traces.histories.linearizability.budget import BudgetExhausted, WorkBudget
+from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
+from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly
+from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_details
+from dscheck.traces.histories.linearizability.formatting import format_order, key_label
+from dscheck.traces.histories.linearizability.hints import configuration_hint
+from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
+from dscheck.traces.histories.linearizability.timeline import TimelineBuilder, TimelineRequest
+from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.options import UNSET
 
 CHECK = "linearizability"

@@ -9,13 +9,13 @@ from dataclasses import replace
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import counted, listed, placed, witness
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
 from dscheck.traces.exclusion.sections import LockUse, leases_by_lock, lock_uses
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import marks_of
 from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections

@@ -1,10 +1,10 @@
 """Relates options to a trace: the checks that they imply, and the options that have no effect on it."""
 
 from dscheck.traces.checks import delivery, isolation, linearizability
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.packed_events import kinds_of, marks_of
 
 
 def checks_implied_by_options(trace: Trace, options: VerifyOptions) -> tuple[str, ...]:

@@ -2,7 +2,7 @@
 
 import re
 
-from dscheck.traces.event import RESIGNED
+from dscheck.traces.events.event import RESIGNED
 
 LEADER_WORDS = ("leader", "leading", "master", "primary")
 _NEGATIONS = (

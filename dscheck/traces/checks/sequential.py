@@ -21,17 +21,22 @@ from dscheck.traces.checks.histories import (
     finish_by_program_order,
     prepare,
 )
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.history import Operation
-from dscheck.traces.linearizability.checker import decide
-from dscheck.traces.linearizability.formatting import describe_state, describe_with_location, format_order, witness
-from dscheck.traces.linearizability.objects.object_type import ObjectType
-from dscheck.traces.linearizability.partitioning import Partition
-from dscheck.traces.linearizability.program_order import ProgramSearch, Step
-from dscheck.traces.linearizability.result import PartitionResult
-from dscheck.traces.linearizability.shrinking import minimize
+from dscheck.traces.histories.linearizability.checker import decide
+from dscheck.traces.histories.linearizability.formatting import (
+    describe_state,
+    describe_with_location,
+    format_order,
+    witness,
+)
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.linearizability.program_order import ProgramSearch, Step
+from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.shrinking import minimize
+from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.options import UNSET
 
 CHECK = "sequential-consistency"

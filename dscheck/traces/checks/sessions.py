@@ -13,21 +13,21 @@ from typing import Any
 
 from dscheck.record import record
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, finish_by_program_order, prepare
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import each_of
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import History, Operation
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.history import History, Operation
-from dscheck.traces.linearizability.formatting import (
+from dscheck.traces.histories.linearizability.formatting import (
     describe_with_location,
     format_value,
     key_label,
     key_prefix,
     witness,
 )
-from dscheck.traces.linearizability.objects.object_type import Assumptions
-from dscheck.traces.linearizability.objects.registers import READ, WRITE
+from dscheck.traces.histories.models.object_type import Assumptions
+from dscheck.traces.histories.models.registers import READ, WRITE
 from dscheck.traces.options import UNSET
-from dscheck.traces.recorded_values import frozen
 
 CHECK = "session-guarantees"
 READ_YOUR_WRITES = "read your writes"

@@ -7,13 +7,13 @@ from functools import cached_property
 from itertools import pairwise
 
 from dscheck.host.terminal import shell_command
-from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.checks.elections import Election, Leadership, Roles, Status, elections_in, statuses_in
 from dscheck.traces.checks.roles import is_leader, is_resignation
-from dscheck.traces.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.event_descriptions import counted, listed, placed, shortened, witness
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, exclusion
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome

@@ -13,7 +13,6 @@ from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import initial_states
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
@@ -27,11 +26,12 @@ from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between
 from dscheck.traces.conformance.validation import Validation, undecided
-from dscheck.traces.event import EVERYWHERE, Event, Trace
 from dscheck.traces.event_descriptions import listed
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import EVERYWHERE, Event, Trace
+from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.long_runs import collector_paused
-from dscheck.traces.packed_events import kinds_of, sequence_numbers
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard"}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}

@@ -9,7 +9,7 @@ from dscheck.model.layout import State
 from dscheck.record import mutable, record
 from dscheck.semantics.step import Binding
 from dscheck.traces.conformance.steps import Actor
-from dscheck.traces.event import EVERYWHERE, Event
+from dscheck.traces.events.event import EVERYWHERE, Event
 
 START = -1  # in place of a rule, for the messages that `on start` sends
 Ticket = int | str  # stands for a message id; see `message_links`

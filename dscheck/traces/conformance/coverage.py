@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.event import Event
 from dscheck.traces.event_descriptions import counted, listed
-from dscheck.traces.history import OPERATION_KINDS
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.history import OPERATION_KINDS
 
 
 @record

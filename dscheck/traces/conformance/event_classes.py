@@ -8,8 +8,8 @@ import pickle
 from collections.abc import Hashable, Iterable, Sequence
 from typing import Any
 
-from dscheck.traces.event import Event
-from dscheck.traces.packed_events import column_of
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.packed_events import column_of
 
 # All that `StepMatcher.constraint` and `RecordedStep` take from an event, apart from its place in a step.
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")

@@ -31,11 +31,11 @@ from dscheck.traces.conformance.nearest import matches_arguments, matches_messag
 from dscheck.traces.conformance.properties import describe_violation, reason_lines
 from dscheck.traces.conformance.search import Explanation, Search, SearchResult
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import counted, described, witness
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import column_of, sequence_numbers
+from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
-from dscheck.traces.packed_events import column_of, sequence_numbers
-from dscheck.traces.recorded_values import text_of
 
 NAME = "conformance"
 _MAX_LINE_LENGTH = 150  # characters per line

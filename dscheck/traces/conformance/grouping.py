@@ -10,8 +10,8 @@ from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.message_links import MessageLinks
 from dscheck.traces.conformance.step_matcher import StepMatcher, switch_of
-from dscheck.traces.event import Event
-from dscheck.traces.packed_events import column_of
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.packed_events import column_of
 
 # The class of an event, and that of its send if it is a delivery.
 _EventKey = tuple[int, int | None]

@@ -13,8 +13,8 @@ from typing import NamedTuple
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.conformance.constraints import Link
 from dscheck.traces.conformance.steps import Actor
-from dscheck.traces.event import Event
-from dscheck.traces.packed_events import column_of
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.packed_events import column_of
 
 # The index of a send, or the id if it does not single out one; and the receiver.
 _Key = tuple[int | str, Actor]

@@ -14,7 +14,7 @@ from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import MessagePattern, Mismatch, RecordedStep
 from dscheck.traces.conformance.steps import Actor, Process, process_set
-from dscheck.traces.typed_values import first_unpaired
+from dscheck.traces.events.typed_values import first_unpaired
 
 
 class RecordedDeliveries:

@@ -26,9 +26,9 @@ from dscheck.traces.conformance.constraints import (
 from dscheck.traces.conformance.event_classes import fingerprint, flat_value
 from dscheck.traces.conformance.name_matching import Naming, UnknownName, messages_named, rules_named, without_module
 from dscheck.traces.conformance.steps import Actor, Process, messages_between, process_set
-from dscheck.traces.event import EVERYWHERE, Event
-from dscheck.traces.recorded_values import SCALAR_TYPES, text_of
-from dscheck.traces.typed_values import TypedValues, first_unpaired
+from dscheck.traces.events.event import EVERYWHERE, Event
+from dscheck.traces.events.recorded_values import SCALAR_TYPES, text_of
+from dscheck.traces.events.typed_values import TypedValues, first_unpaired
 
 SENT_KINDS = {"sent", "dropped"}
 RECEIVED_KINDS = {"received", "discarded", "heard"}

@@ -5,11 +5,11 @@ from dataclasses import field, replace
 from operator import ge, itemgetter
 
 from dscheck.record import record
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.conformance.constraints import Link, RecordedStep
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.event import Event
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event
 
 # The number of matched steps in each lane.
 Cut = tuple[int, ...]

@@ -12,7 +12,6 @@ from operator import itemgetter
 from typing import Literal
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import NoOrder, has_unrecorded_causes
 from dscheck.traces.causality.known_order import (
@@ -24,8 +23,9 @@ from dscheck.traces.causality.known_order import (
     known_order,
 )
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, truncations
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import counted, placed
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import Trace
 from dscheck.traces.exclusion.sections import (
     Overlap,
     Period,

@@ -16,13 +16,13 @@ from operator import attrgetter
 from typing import Literal, NamedTuple
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import placed, witness
+from dscheck.traces.events.arrays import Numbers
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Witness
-from dscheck.traces.packed_events import marks_of
 
 OverlapKind = Literal["overlap seen", "overlap possible"]
 

@@ -10,14 +10,14 @@ from functools import lru_cache
 from itertools import chain
 from typing import Any, Protocol
 
-from dscheck.traces.arrays import Numbers, first_occurrences, np
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event
+from dscheck.traces.events.arrays import Numbers, first_occurrences, np
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.packed_events import CodedColumn, EventColumns, EventList
 from dscheck.traces.formats.json_text import fast_decode
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.scanner import Column, Dialect, Scan, scan_lines
-from dscheck.traces.packed_events import CodedColumn, EventColumns, EventList
 
 LEADING_LINES = 200  # Readers learn the conventions of a file from its first lines.
 BULK_FROM = 50_000  # lines. For a shorter file, loading the runtime takes longer than it saves.

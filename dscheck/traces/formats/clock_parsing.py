@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event, Place
+from dscheck.traces.events.event import Event, Place
+from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.json_text import DECODER
-from dscheck.traces.packed_events import nodes_in, packed
 
 _BRACKETS = re.compile(r"(?:<class 'int'>,\s*)?[\w.%#]*[\[{(](.*)[\]})]")
 _ENTRY = re.compile(

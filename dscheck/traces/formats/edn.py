@@ -10,9 +10,9 @@ from contextlib import suppress
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
+from dscheck.traces.events.recorded_values import Map, exact_number, frozen
 from dscheck.traces.formats.json_text import CUT_OFF
-from dscheck.traces.recorded_values import Map, exact_number, frozen
 
 _TOKEN = re.compile(
     r"""[\s,]*(?:

@@ -10,15 +10,25 @@ from functools import lru_cache
 from typing import Any
 
 from dscheck.spelling import closest
-from dscheck.traces.arrays import first_occurrences
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import GROUP_SYNONYMS, NOTHING, REPORTED_LEADER, Dot, Event, EventKind, Place, draft, finished
+from dscheck.traces.events.arrays import first_occurrences
+from dscheck.traces.events.event import (
+    GROUP_SYNONYMS,
+    NOTHING,
+    REPORTED_LEADER,
+    Dot,
+    Event,
+    EventKind,
+    Place,
+    draft,
+    finished,
+)
+from dscheck.traces.events.packed_events import ABSENT, EventColumns, PackedEvents
 from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.numbering import OPERATION_KINDS, Pairing, numbered
 from dscheck.traces.formats.tagged_values import decode
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser
-from dscheck.traces.packed_events import ABSENT, EventColumns, PackedEvents
 
 KINDS: tuple[EventKind, ...] = ("internal", "send", "recv", "invoke", "ok", "fail", "info")
 KIND_SYNONYMS: dict[str, str] = {

@@ -15,7 +15,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import ORDERS, Place, TraceHeader
+from dscheck.traces.events.event import ORDERS, Place, TraceHeader
 from dscheck.traces.formats.json_text import DECODER
 
 

@@ -7,9 +7,9 @@ with `[key [old new]]` instead of `[old new]`.
 from collections.abc import Sequence
 from typing import Any
 
-from dscheck.traces.arrays import np
-from dscheck.traces.event import Event
-from dscheck.traces.packed_events import CodedColumn, PackedEvents, SharedFields, kinds_of, packed
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.packed_events import CodedColumn, PackedEvents, SharedFields, kinds_of, packed
 
 _SPLIT = "Each value is read as [key, value], as jepsen.independent writes it: each key is an object."
 _NOT_SPLIT = "Values are pairs of one object: if they are [key, value], the invocations of reads lack the key."

@@ -17,15 +17,15 @@ from typing import Any, Literal
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Event, Place, Trace, TraceHeader
-from dscheck.traces.formats.draft_mapping import rule_length
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
 from dscheck.traces.formats.reading import NO_OPTIONS
+from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.spans import trace_of_spans
 from dscheck.traces.formats.time_bases import in_common_unit, joined_time_bases
-from dscheck.traces.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")

@@ -7,8 +7,8 @@ from functools import cache
 from typing import Any, NoReturn
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place
-from dscheck.traces.recorded_values import exact_number
+from dscheck.traces.events.event import Place
+from dscheck.traces.events.recorded_values import exact_number
 
 CUT_OFF = "the file ends in the middle of a value; remove the incomplete record and close any open brackets"
 ONLY_RECORDS = "expected JSON here"

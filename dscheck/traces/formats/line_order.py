@@ -5,12 +5,12 @@ Implicit sequence numbers and operation ids depend on the order, so they are rec
 
 from collections.abc import Sequence
 
-from dscheck.traces.arrays import np
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event, TraceHeader
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event, TraceHeader
+from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import marks_of, packed, times_of
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."

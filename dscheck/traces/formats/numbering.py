@@ -5,9 +5,9 @@ A completion belongs to the last invocation of its process, as in Knossos' `hist
 
 from dataclasses import replace
 
-from dscheck.traces.arrays import Marks, Numbers, grouped_order, np
-from dscheck.traces.event import EventKind, Place
-from dscheck.traces.packed_events import ABSENT, CodedColumn, EventColumns
+from dscheck.traces.events.arrays import Marks, Numbers, grouped_order, np
+from dscheck.traces.events.event import EventKind, Place
+from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns
 
 OPERATION_KINDS = frozenset({"invoke", "ok", "fail", "info"})
 _MAX_PAIRING_NOTES = 3

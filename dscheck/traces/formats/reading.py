@@ -5,10 +5,10 @@ from typing import Literal
 
 from dscheck.record import record
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
-from dscheck.traces.packed_events import nodes_in
 
 
 @record

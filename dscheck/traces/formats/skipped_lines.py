@@ -8,7 +8,7 @@ import re
 from dataclasses import replace
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.event import Place, Trace
+from dscheck.traces.events.event import Place, Trace
 
 _KEYWORD = re.compile('lead|master|primary|hold|kind|node"')  # a cheap filter for the expression below
 _EVENT_FIELD = re.compile(

@@ -13,9 +13,9 @@ from itertools import chain
 from pathlib import Path
 
 from dscheck.record import record
-from dscheck.traces.arrays import np
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Place
 from dscheck.traces.long_runs import report_progress
 
 STANDARD_INPUT = "-"

@@ -5,7 +5,7 @@ from dataclasses import field
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
 
 
 @record

@@ -14,10 +14,10 @@ from math import inf
 from typing import Any, NamedTuple
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.event import GROUP_SYNONYMS, RESIGNED
+from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.leader_claims import leader_claim, mentions_leader
-from dscheck.traces.formats.log_fields import is_role, is_term
+from dscheck.traces.formats.service_logs.leader_claims import leader_claim, mentions_leader
+from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
 from dscheck.traces.formats.span_record import Span
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})

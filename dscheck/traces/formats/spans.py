@@ -17,13 +17,13 @@ from dataclasses import replace
 from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import EventKind, Place, Trace
-from dscheck.traces.formats.field_mapping import FieldMapping, mapping_of
+from dscheck.traces.events.event import EventKind, Place, Trace
+from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.formats.fields import EventBuilder
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_states import STATE_FIELDS, Moment, SpanStates
-from dscheck.traces.packed_events import EventList
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
 _ID = re.compile(r"[0-9a-fA-F]+")

@@ -7,7 +7,7 @@ native format uses them too, so conversion between the two is lossless.
 import json
 from typing import Any
 
-from dscheck.traces.recorded_values import Map, Record, Tuple, Unserializable, plain
+from dscheck.traces.events.recorded_values import Map, Record, Tuple, Unserializable, plain
 
 _TAGS = frozenset({"#set", "#map", "#tup", "#bigint", "#unserializable"})
 LARGEST_PLAIN = 1 << 53  # readers that use doubles lose digits above this

@@ -5,10 +5,11 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.timestamps import (
     LOCAL,
@@ -19,7 +20,6 @@ from dscheck.traces.formats.timestamps import (
     TimestampParser,
     TimeUnit,
 )
-from dscheck.traces.packed_events import marks_of, nodes_in, packed, times_of
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace

@@ -14,7 +14,7 @@ from typing import Any, Literal, NamedTuple
 from dscheck.record import record
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
 from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, zone_named
 
 TimeUnit = Literal["ns", "us", "ms", "s"]

@@ -10,8 +10,8 @@ if TYPE_CHECKING:
 @cache
 def native_library() -> "ctypes.CDLL | None":
     """Return the runtime, compiling it if necessary, or None if that is not possible on this machine."""
-    from dscheck.engines.errors import CompilerProblem
-    from dscheck.engines.native.toolchain.loading import load_runtime
+    from dscheck.runtime.errors import CompilerProblem
+    from dscheck.runtime.loading import load_runtime
 
     try:
         return load_runtime()

@@ -1,4 +1,4 @@
-"""The binding of `runtime/histories/linearizer.h`, which searches for linearizations on several threads."""
+"""The binding of `runtime/c/histories/linearizer.h`, which searches for linearizations on several threads."""
 
 import ctypes
 from enum import IntEnum
@@ -6,7 +6,7 @@ from types import TracebackType
 from typing import Any, Self
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
+from dscheck.traces.events.arrays import Numbers, np
 
 UNSET_COUNT = -(1 << 63)
 NO_GUARD, EITHER, NEITHER = range(3)

@@ -1,11 +1,11 @@
-"""The binding of `runtime/histories/scanner.h`, which splits the lines of a trace file into columns."""
+"""The binding of `runtime/c/histories/scanner.h`, which splits the lines of a trace file into columns."""
 
 import ctypes
 from collections.abc import Mapping, Sequence
 from enum import IntEnum
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
+from dscheck.traces.events.arrays import Numbers, np
 
 
 class Dialect(IntEnum):

@@ -11,17 +11,17 @@ from fractions import Fraction
 from math import lcm
 
 from dscheck.record import record
-from dscheck.traces.arrays import Marks, Numbers, np
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.time_intervals import truncations
-from dscheck.traces.event import Trace
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Omission
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.packed_events import kinds_of, marks_of
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
 
 

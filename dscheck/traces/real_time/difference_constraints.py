@@ -15,7 +15,7 @@ from heapq import heappop, heappush
 from itertools import pairwise
 
 from dscheck.record import record
-from dscheck.traces.arrays import Numbers, np
+from dscheck.traces.events.arrays import Numbers, np
 
 
 @record

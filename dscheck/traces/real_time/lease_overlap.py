@@ -12,7 +12,7 @@ from math import inf
 from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.exclusion.checker import NOT_ORDERED, RECORD_CAUSES, TOO_CLOSE, UNFINISHED, Exclusion, lines_overlap
 from dscheck.traces.exclusion.sections import Section, describe_acquisition
 from dscheck.traces.finding import TraceOutcome, Witness

@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 from fractions import Fraction
 
 from dscheck.record import record
-from dscheck.traces.event import Event
 from dscheck.traces.event_descriptions import counted, described, placed, witness
+from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault, Witness
 from dscheck.traces.real_time.bounds_on_time import BoundKind, TimeSystem
 from dscheck.traces.time_formatting import format_duration, format_timestamp

@@ -5,15 +5,15 @@ from dataclasses import replace
 from itertools import islice
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
-from dscheck.traces.arrays import np
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.event import Event, Trace
 from dscheck.traces.event_descriptions import shortened
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.writers.shiviz import described
-from dscheck.traces.linearizability.formatting import format_value
-from dscheck.traces.packed_events import nodes_in, packed
-from dscheck.traces.recorded_values import frozen
+from dscheck.traces.histories.linearizability.formatting import format_value
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_timestamp
 from dscheck.traces.verdict import TraceResult

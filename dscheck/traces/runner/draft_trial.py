@@ -5,11 +5,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.formats.draft_mapping import ADVICE, rule_length, with_node_from_file
+from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.draft_mapping import ADVICE, rule_length, with_node_from_file
 from dscheck.traces.input_files import group_rotations
-from dscheck.traces.packed_events import nodes_in
 from dscheck.traces.verdict import TraceReport
 
 

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
 
+from dscheck.host.limits import memory_limit
 from dscheck.host.memory import resident_bytes
 from dscheck.options import Limits
-from dscheck.search.limits import memory_limit
 from dscheck.search.watchdog import OutOfMemory, OutOfTime, guarded
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 

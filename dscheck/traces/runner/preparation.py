@@ -7,11 +7,11 @@ from typing import Any
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import EVERYWHERE, Event, Trace
+from dscheck.traces.events.event import EVERYWHERE, Event, Trace
+from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, packed
+from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.packed_events import CHECKED_VARIABLES, marks_of, packed
-from dscheck.traces.recorded_values import plain
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 

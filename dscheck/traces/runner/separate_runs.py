@@ -6,8 +6,8 @@ from dataclasses import replace
 from dscheck.record import record
 from dscheck.traces.causality.possible_runs import RunOutline, possible_runs
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.event import Trace
 from dscheck.traces.event_descriptions import listed
+from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.verdict import TraceResult
 

@@ -24,13 +24,13 @@ from dscheck.source import SourceFile
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.finding import TraceFinding
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
-from dscheck.traces.history import FAULT_INJECTOR
-from dscheck.traces.linearizability.objects.object_type import ObjectType
-from dscheck.traces.linearizability.objects.spec_actions import NotAnObject
-from dscheck.traces.linearizability.objects.spec_object import SpecObjects
+from dscheck.traces.histories.models.object_type import ObjectType
+from dscheck.traces.histories.models.spec_actions import NotAnObject
+from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import Unreadable
 

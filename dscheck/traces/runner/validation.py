@@ -10,11 +10,11 @@ from dscheck.spelling import closest
 from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import ORDERS, Place, Trace
+from dscheck.traces.events.event import ORDERS, Place, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, OF_TRACE, UNITS, expected
 from dscheck.traces.formats.readers import itf, json_lines
-from dscheck.traces.linearizability.objects.catalogue import object_named
+from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 
 _CHOICES: dict[str, Collection[str]] = {

@@ -22,18 +22,18 @@ from dscheck.traces.checks import CONFORMANCE, TraceCheck, chosen_checks, names_
 from dscheck.traces.checks.evidence import INPUT, MISSING_FIELD, UNPARSED, incomplete_event_notes, require_evidence
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.formats.guessed_reading import nodes_note
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.guessed_reading import nodes_note
 from dscheck.traces.formats.sources import STANDARD_INPUT
+from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, trace_files
-from dscheck.traces.linearizability.objects.object_type import ModelError
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.packed_events import nodes_in, packed
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits

@@ -15,7 +15,7 @@ from dscheck.search.bounds import Graph, Rounds
 from dscheck.search.queries import BoundQuery
 from dscheck.semantics.evaluate import StepFailed
 
-RUNTIME = Path(__file__).resolve().parents[3] / "dscheck" / "engines" / "native" / "runtime"
+RUNTIME = Path(__file__).resolve().parents[3] / "dscheck" / "runtime" / "c"
 DRIVER = Path(__file__).with_name("bounds_driver.c")
 FAILS, OVERFLOWS = 1 << 60, 1 << 59
 OPEN, FOUND, ABSENT, UNDECIDABLE, WITHOUT_VALUE = range(5)

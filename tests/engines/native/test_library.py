@@ -8,11 +8,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from dscheck.engines.native import ffi
 from dscheck.engines.native.explore import bytecode_as_c
-from dscheck.engines.native.partitioned import partition
-from dscheck.engines.native.toolchain import ffi
-from dscheck.engines.native.toolchain.cache import load_library
-from dscheck.engines.native.toolchain.ffi import (
+from dscheck.engines.native.ffi import (
     BoundStatus,
     NativeBoundQuery,
     NativeQueries,
@@ -21,9 +19,11 @@ from dscheck.engines.native.toolchain.ffi import (
     Store,
     queries_struct,
 )
-from dscheck.engines.native.toolchain.folder import cache_location
-from dscheck.engines.native.toolchain.library import Part, Search, runtime_library
-from dscheck.engines.native.toolchain.recipes import RUNTIME, Recipe, texts
+from dscheck.engines.native.library import Part, Search, runtime_library
+from dscheck.engines.native.partitioned import partition
+from dscheck.runtime.cache import load_library
+from dscheck.runtime.folder import cache_location
+from dscheck.runtime.recipes import RUNTIME, Recipe, texts
 from tests.support.systems import ricart_agrawala
 
 STRUCTS = {

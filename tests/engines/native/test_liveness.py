@@ -163,7 +163,7 @@ def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch)
 INTERRUPTED = """
 import os, signal, sys, threading
 from dscheck.cli.commands import run
-from dscheck.engines.native.toolchain.library import Search
+from dscheck.engines.native.library import Search
 loop = Search.lasso
 def again(search, *arguments):
     threading.Timer(0.3, os.kill, (os.getpid(), signal.SIGINT)).start()

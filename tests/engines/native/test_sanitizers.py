@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.engines.native.toolchain.recipes import RUNTIME
+from dscheck.runtime.recipes import RUNTIME
 
 RUN_WITH_LIBRARY = """
 import ctypes, sys, pytest
-from dscheck.engines.native.toolchain import loading
+from dscheck.runtime import loading
 assert loading.load_last_used
 loading.load_last_used = lambda: ctypes.CDLL(sys.argv[1])
 sys.exit(pytest.main(sys.argv[2:]))

@@ -1,4 +1,4 @@
-"""Bytecode for rules, formulas and the tables of reductions. `runtime/program/bytecode.h` describes the format."""
+"""Bytecode for rules, formulas and the tables of reductions. `runtime/c/program/bytecode.h` describes the format."""
 
 from array import array
 from collections.abc import Callable, Iterator, Sequence

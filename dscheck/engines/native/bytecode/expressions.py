@@ -1,8 +1,7 @@
-"""Bytecode for expressions and range checks. `runtime/program/bytecode.h` describes the format."""
+"""Bytecode for expressions and range checks. `runtime/c/program/bytecode.h` describes the format."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
-from pathlib import Path
 from typing import assert_never
 
 from dscheck.engines.native.bytecode.cells import Cells
@@ -46,6 +45,7 @@ from dscheck.model.expressions import (
 from dscheck.model.system import (
     System,
 )
+from dscheck.runtime.recipes import RUNTIME
 
 MOST_NAMES = 2048  # Half of the binding stack in interpreter.h; step formulas use the other half.
 _FAILURES = {name: number for number, name in enumerate(FAILURES)}
@@ -304,7 +304,7 @@ class Expressions:
 @cache
 def _opcodes() -> dict[str, int]:
     """Read the numbers of the operations from the header that defines them."""
-    header = (Path(__file__).parents[1] / "runtime" / "program" / "bytecode.h").read_text("utf-8")
+    header = (RUNTIME / "program" / "bytecode.h").read_text("utf-8")
     return {entry.partition(")")[0]: number for number, entry in enumerate(header.split("    X(")[1:])}
 
 

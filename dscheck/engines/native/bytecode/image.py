@@ -7,7 +7,7 @@ _NUMBERS_PER_LINE = 10
 
 
 class Parts(NamedTuple):
-    """`struct program_parts` of `runtime/program/bytecode.h`, which documents the fields."""
+    """`struct program_parts` of `runtime/c/program/bytecode.h`, which documents the fields."""
 
     slots: int
     counters: int
@@ -32,7 +32,7 @@ class Parts(NamedTuple):
 
 
 class Image(NamedTuple):
-    """`struct image` of `runtime/program/program.h`. The same system always gives the same image."""
+    """`struct image` of `runtime/c/program/program.h`. The same system always gives the same image."""
 
     parts: Parts
     code: "array[int]"

@@ -1,4 +1,4 @@
-"""Conversion between Python values and the 32-bit numbers of `runtime/program/pool.h`."""
+"""Conversion between Python values and the 32-bit numbers of `runtime/c/program/pool.h`."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Protocol

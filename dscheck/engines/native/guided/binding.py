@@ -1,4 +1,4 @@
-"""The ctypes declarations of `runtime/guided/guided.h`."""
+"""The ctypes declarations of `runtime/c/guided/guided.h`."""
 
 from collections.abc import Sequence
 from ctypes import CDLL, POINTER, Array, Structure, c_int32, c_uint32, c_uint64, c_void_p

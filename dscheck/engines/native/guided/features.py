@@ -1,4 +1,4 @@
-"""The division of a state into the local states by which guided search ranks it. See `runtime/guided/novelty.h`."""
+"""The division of a state into the local states by which guided search ranks it. See `runtime/c/guided/novelty.h`."""
 
 from collections.abc import Hashable
 from itertools import product

@@ -4,6 +4,7 @@ import threading
 from collections.abc import Callable
 from dataclasses import replace
 
+from dscheck.engines.native.ffi import NO_LIMIT, ReportStruct
 from dscheck.engines.native.findings import FindingNumbers, results_of
 from dscheck.engines.native.guided.binding import (
     FeatureMapStruct,
@@ -16,11 +17,10 @@ from dscheck.engines.native.guided.binding import (
 )
 from dscheck.engines.native.guided.features import FeatureMap
 from dscheck.engines.native.job import SearchJob
+from dscheck.engines.native.library import NativeFinding
 from dscheck.engines.native.model import NativeModel, Words
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Supervisor
-from dscheck.engines.native.toolchain.ffi import NO_LIMIT, ReportStruct
-from dscheck.engines.native.toolchain.library import NativeFinding
 from dscheck.model.expressions import FAILURES
 from dscheck.search.exploration import Exploration, SearchEnd
 from dscheck.search.queries import DEADLOCK

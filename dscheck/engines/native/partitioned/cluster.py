@@ -15,14 +15,15 @@ import ray
 from ray.exceptions import RayError, RayTaskError
 from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
-from dscheck.engines.errors import CompilerProblem, PlaceError
+from dscheck.engines.errors import PlaceError
+from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.partitioned.partition import Partition, PartitionSettings, PartitionStatus, Placement
 from dscheck.engines.native.partitioned.worker_pool import Result, WorkerLost
-from dscheck.engines.native.toolchain.library import runtime_library
-from dscheck.engines.native.toolchain.recipes import runtime_recipe
 from dscheck.host.cores import usable_cores
+from dscheck.host.limits import memory_limit
 from dscheck.host.memory import resident_bytes
-from dscheck.search.limits import memory_limit
+from dscheck.runtime.errors import CompilerProblem
+from dscheck.runtime.recipes import runtime_recipe
 from dscheck.version import version
 
 _SLICE = 0.05  # seconds that a wait may take

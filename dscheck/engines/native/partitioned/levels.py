@@ -9,6 +9,8 @@ import threading
 from collections.abc import Iterable, Iterator
 
 from dscheck.engines.errors import PlaceError
+from dscheck.engines.native.ffi import FAILURE_KINDS, NO_LIMIT, ReportStruct, Status
+from dscheck.engines.native.library import NativeFinding
 from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.partitioned.partition import (
     NO_SOURCE,
@@ -21,8 +23,6 @@ from dscheck.engines.native.partitioned.partition import (
 from dscheck.engines.native.partitioned.worker_pool import WorkerLost, WorkerPool
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Checkpoints, SavedLevels, Supervisor
-from dscheck.engines.native.toolchain.ffi import FAILURE_KINDS, NO_LIMIT, ReportStruct, Status
-from dscheck.engines.native.toolchain.library import NativeFinding
 from dscheck.search.watchdog import LimitReached
 from dscheck.semantics.replay import NotConfirmed
 

@@ -1,4 +1,4 @@
-"""The Python binding for one partition (`runtime/partition.h`). All arguments and results can be pickled."""
+"""The Python binding for one partition (`runtime/c/partition.h`). All arguments and results can be pickled."""
 
 import ctypes
 import os
@@ -11,13 +11,13 @@ from typing import Any, NamedTuple
 from dscheck.engines.checkpoints import checkpoint_errors
 from dscheck.engines.errors import CheckpointError, usable_disk
 from dscheck.engines.native.bytecode.image import Image
-from dscheck.engines.native.toolchain.ffi import (
+from dscheck.engines.native.ffi import (
     FindingStruct,
     NativeQueries,
     QueriesStruct,
     queries_struct,
 )
-from dscheck.engines.native.toolchain.library import Program, Runtime
+from dscheck.engines.native.library import Program, Runtime
 from dscheck.host.files import sync_file
 from dscheck.host.memory import peak_resident_bytes
 

@@ -5,6 +5,7 @@ from dataclasses import replace
 from importlib.util import find_spec
 
 from dscheck.engines.errors import CheckpointError, PlaceError
+from dscheck.engines.native.ffi import NO_LIMIT, Status
 from dscheck.engines.native.findings import results_of
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.model import NativeModel
@@ -14,7 +15,6 @@ from dscheck.engines.native.partitioned.ray_startup import connect
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerPool
 from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
-from dscheck.engines.native.toolchain.ffi import NO_LIMIT, Status
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes, resident_bytes_without_files
 from dscheck.results.verdict import Outcome

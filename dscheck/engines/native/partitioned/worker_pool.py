@@ -4,8 +4,8 @@ import threading
 from collections.abc import Callable
 from typing import Any, Protocol, TypeVar
 
+from dscheck.engines.native.library import Runtime
 from dscheck.engines.native.partitioned.partition import Partition, PartitionSettings, PartitionStatus, Placement
-from dscheck.engines.native.toolchain.library import Runtime
 
 Result = TypeVar("Result")
 

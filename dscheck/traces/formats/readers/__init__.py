@@ -8,11 +8,11 @@ from pathlib import Path
 from dscheck.host.interpreter import gc_paused
 from dscheck.spelling import hint
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, Trace
-from dscheck.traces.formats.field_mapping import mapping_of
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.log_envelopes import LineReader
-from dscheck.traces.formats.log_pattern import compiled
+from dscheck.traces.formats.mapping.field_mapping import mapping_of
+from dscheck.traces.formats.mapping.log_pattern import compiled
 from dscheck.traces.formats.readers import (
     cloudwatch,
     csv_table,
@@ -27,12 +27,12 @@ from dscheck.traces.formats.readers import (
     text_log,
 )
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
+from dscheck.traces.formats.service_logs.log_envelopes import LineReader
+from dscheck.traces.formats.service_logs.system_logs import covers, recognized_mappings
 from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import maps_attributes
-from dscheck.traces.formats.system_logs import covers, recognized_mappings
 from dscheck.traces.formats.time_bases import with_declared_time_bases
 from dscheck.traces.long_runs import collector_paused
-from dscheck.traces.packed_events import nodes_in, packed
 
 
 def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:

@@ -14,15 +14,15 @@ from typing import Any
 
 from dscheck.record import record
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, Trace
-from dscheck.traces.formats.field_mapping import FieldMapping
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.log_lines import TextRecord
-from dscheck.traces.formats.log_pattern import text_fields
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.log_pattern import text_fields
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.whole_operations import FIELDS_OF_OPERATIONS
 
 _SEPARATORS = (",", "\t", ";", "|")
 _FOR_EXCEL = re.compile(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)

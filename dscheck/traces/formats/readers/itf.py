@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import EVERYWHERE, NOTHING, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import JsonCursor
 from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in

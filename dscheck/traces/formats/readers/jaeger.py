@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, Trace
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import JsonCursor
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source

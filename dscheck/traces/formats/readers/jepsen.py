@@ -18,7 +18,8 @@ from types import NoneType
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Event, EventKind, Place, Trace, draft, finished
+from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
+from dscheck.traces.events.packed_events import EventColumns, EventList
 from dscheck.traces.formats.bulk_reading import irregular_lines
 from dscheck.traces.formats.edn import values
 from dscheck.traces.formats.independent_keys import with_independent_keys
@@ -30,7 +31,6 @@ from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.native.scanner import Column, Dialect
-from dscheck.traces.packed_events import EventColumns, EventList
 
 EDN = "jepsen-edn"
 JSON = "jepsen-json"

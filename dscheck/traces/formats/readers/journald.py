@@ -9,10 +9,10 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place
+from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, object_or_none
-from dscheck.traces.formats.log_envelopes import LoggedLine, date_of_unix_time, message_lines
-from dscheck.traces.formats.log_lines import CONTAINER, INVOCATION, PID, TIME
+from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 

@@ -12,10 +12,10 @@ from typing import Any
 
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.packed_events import CHECKED_OTHER_FIELDS, EventColumns, EventList, nodes_in
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
-from dscheck.traces.formats.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, KINDS, expected, header_duration
 from dscheck.traces.formats.json_text import (
@@ -27,15 +27,15 @@ from dscheck.traces.formats.json_text import (
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.log_fields import is_from_logger, message_text
-from dscheck.traces.formats.log_lines import StackTraces
 from dscheck.traces.formats.reading import ReadOptions, no_event
+from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
+from dscheck.traces.formats.service_logs.log_fields import is_from_logger, message_text
+from dscheck.traces.formats.service_logs.log_lines import StackTraces
 from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decode
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.native.scanner import Column, Dialect
-from dscheck.traces.packed_events import CHECKED_OTHER_FIELDS, EventColumns, EventList, nodes_in
 
 NAME = "native"
 FORMAT = "dscheck-trace/1"

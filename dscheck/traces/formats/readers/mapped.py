@@ -10,28 +10,28 @@ from itertools import chain, islice
 from typing import Any, NamedTuple
 
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
-from dscheck.traces.event import Event, Place, Trace, TraceHeader
-from dscheck.traces.formats.ambiguities import Ambiguities
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.formats.clock_parsing import with_names
-from dscheck.traces.formats.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.field_mapping import mapping_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
-from dscheck.traces.formats.guessed_reading import PARTS_OF_LINE, GuessedReading
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.leader_claims import LeaderClaims, leader_claim
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
-from dscheck.traces.formats.log_fields import EVENT_FIELDS, message_text, normalized, uninterpreted_text
-from dscheck.traces.formats.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
-from dscheck.traces.formats.node_detection import HOST_KEYS, IDENTIFYING_KEYS, node_key
-from dscheck.traces.formats.node_writers import NodeWriters
+from dscheck.traces.formats.mapping.field_mapping import mapping_of
+from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
+from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
+from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading
+from dscheck.traces.formats.service_logs.leader_claims import LeaderClaims, leader_claim
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, normalized, uninterpreted_text
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, IDENTIFYING_KEYS, node_key
+from dscheck.traces.formats.service_logs.node_writers import NodeWriters
+from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
-from dscheck.traces.formats.system_logs import LINE, is_overlooked
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser
-from dscheck.traces.formats.whole_operations import Endpoint, in_real_time, is_operation, split_operation
-from dscheck.traces.packed_events import EventList
 
 Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]

@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, Trace
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import JsonCursor
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source

@@ -5,15 +5,20 @@ from collections.abc import Iterator
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Place, Trace
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.key_values import DamagedLine
-from dscheck.traces.formats.log_envelopes import LineReader, plain_lines
-from dscheck.traces.formats.log_fields import add_known_spellings, is_from_logger, lift_nested_fields, native_record
-from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, parse_line
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.key_values import DamagedLine
+from dscheck.traces.formats.service_logs.log_envelopes import LineReader, plain_lines
+from dscheck.traces.formats.service_logs.log_fields import (
+    add_known_spellings,
+    is_from_logger,
+    lift_nested_fields,
+    native_record,
+)
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, parse_line
 from dscheck.traces.formats.skipped_lines import is_truncated, resembles_event
 from dscheck.traces.formats.sources import Source
 

@@ -14,12 +14,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
-from dscheck.traces.formats.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import parse, parse_object
-from dscheck.traces.formats.log_pattern import compiled, text_fields
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
+from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines

@@ -4,12 +4,12 @@ import re
 from collections.abc import Iterator
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.event import Place, Trace
-from dscheck.traces.formats.log_envelopes import LineReader, LoggedLine, system_lines
-from dscheck.traces.formats.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
-from dscheck.traces.formats.log_pattern import compiled, text_fields
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, system_lines
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
-from dscheck.traces.event import Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.writers import itf, json_lines, shiviz
 
 WRITERS: Mapping[str, Callable[[Sequence[Trace]], Iterator[str]]] = {

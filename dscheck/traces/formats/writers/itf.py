@@ -12,7 +12,7 @@ from itertools import groupby
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import EVERYWHERE, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.readers.itf import ACTION, FIRST, META, OPTIONS, PICKS, TAGGED, with_options
 from dscheck.traces.formats.readers.json_lines import RECORD
 from dscheck.traces.formats.tagged_values import LARGEST_PLAIN, encode

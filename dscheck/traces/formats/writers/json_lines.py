@@ -4,7 +4,7 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from dscheck.traces.event import Event, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.readers.json_lines import FORMAT, OF_HEADER
 from dscheck.traces.formats.tagged_values import encode

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.event import Event, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.formats.readers.json_lines import RECORD
 from dscheck.traces.formats.writers.json_lines import event_record, header_record
 

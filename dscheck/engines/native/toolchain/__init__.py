@@ -1,1 +1,0 @@
-"""Builds, caches and loads the C runtime, and wraps its functions for Python."""

@@ -1,0 +1,75 @@
+"""An estimate of which variables and channels account for the size of a state space.
+
+States are sampled by random walks up to the depth that the search reached. The share of a variable is the Shannon
+entropy of its entries, relative to the sum over all variables. Correlations between entries are ignored.
+"""
+
+import time
+from collections import Counter, defaultdict
+from contextlib import suppress
+from dataclasses import replace
+from math import log2
+from random import Random
+
+from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.model.constraints import restricted_rules
+from dscheck.model.layout import State, layout_of
+from dscheck.model.system import System, Variable
+from dscheck.options import Limits
+from dscheck.search.stepper import Formulas
+from dscheck.search.watchdog import LimitReached, guarded
+
+_SAMPLES = 600
+_MAX_WALK = 100  # steps
+_MAX_LISTED = 4
+_TIME_BUDGET = Limits(timeout=1)
+_LIMIT_CHANNELS = "bound the channels, as in `network.capacity = 2 block`"  # Without `block`, overflow is a violation.
+
+
+def breakdown_notes(system: System, depth: int, *, was_guided: bool) -> tuple[str, ...]:
+    """Return a note on the largest contributors and one on what to try next; none if no sample could be taken."""
+    states = _sample(replace(system, rules=restricted_rules(system)), min(depth + 1, _MAX_WALK))
+    bits: dict[Variable, float] = defaultdict(float)
+    for slot, (variable, _) in enumerate(layout_of(system).slots):
+        counts = Counter(state[slot] for state in states).values()
+        bits[variable] += sum(count / len(states) * log2(len(states) / count) for count in counts)
+    largest = sorted(filter(bits.get, bits), key=lambda variable: -bits[variable])[:_MAX_LISTED]
+    if not largest:
+        return ()
+    shares = ", ".join(f"{variable.description} {bits[variable] / sum(bits.values()):.0%}" for variable in largest)
+    search = "another `--seed`" if was_guided else "`--search guided`"
+    return (
+        f"estimated shares of the state space: {shares}",
+        f"to finish the search, {_remedy(system, largest[0])}; to look for deep bugs, try {search}",
+    )
+
+
+def _sample(system: System, depth: int) -> list[State]:
+    states: list[State] = []
+    random = Random(0)  # noqa: S311
+    with suppress(LimitReached), guarded(_TIME_BUDGET, time.process_time):
+        stepper = GeneratedStepper(system, Formulas())
+        initial, _ = stepper.initial()
+        while initial and len(states) < _SAMPLES:
+            states.append(random.choice(initial))
+            for _step in range(depth):
+                successors = [raw for _, raw, _, _ in stepper.edges(states[-1]) if raw is not None]
+                if not successors:
+                    break
+                states.append(stepper.normalise(random.choice(successors)))
+    return states
+
+
+def _remedy(system: System, variable: Variable) -> str:
+    match variable.role:
+        case "channel" if system.settings.get("network.order") != "fifo":
+            return f"{_LIMIT_CHANNELS}, or set `network.order = fifo` if the real network keeps the order"
+        case "channel":
+            return f"{_LIMIT_CHANNELS}, or send fewer messages"
+        case "kept" | "due" | "receipts":
+            return "narrow the fields of the persistent messages"
+        case "up" | "cut" | "budget" | "honest":
+            return "lower the fault budgets, or set `faults.total`"
+        case "variable" | "shared":
+            return f"narrow the type of {variable.description} or bound it with a `constraint`"
+    return "use fewer processes or add a `constraint`"

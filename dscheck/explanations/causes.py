@@ -1,0 +1,181 @@
+"""The steps that caused a violation, found by slicing the run backwards (dynamic slicing, Korel and Laski, 1988).
+
+The slice starts at the last writers of the variables in the explanation. From a handler it follows the message to the
+step that sent it, and from an assignment or message to the steps that wrote the variables it was computed from.
+"""
+
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cache
+
+from dscheck.explanations.descriptions import Describer
+from dscheck.model.layout import layout_of
+from dscheck.model.system import System
+from dscheck.record import record
+from dscheck.results.blame import blamed_steps, blamed_variables
+from dscheck.results.counterexample import Branch, Cause, Counterexample
+from dscheck.results.message_matching import match_messages
+from dscheck.semantics.data_flow import Decision, Flow, Output, flow_of, slots_read
+from dscheck.semantics.evaluate import scope_of
+from dscheck.semantics.explain import source_of, values_read
+from dscheck.semantics.replay import Run
+
+_MAX_HANDLERS = 4  # The number of different actions and handlers that are named.
+_MAX_STEPS = 12
+_MAX_DEPTH = 3  # The number of dependences between the violation and a named step.
+_MAX_FURTHER_VARIABLES = 4
+_MAX_BRANCHES = 3  # Per step.
+
+
+@record
+class Omission:
+    """A decision in a step that skipped something the property needs.
+
+    Attributes:
+        step: the 0-based index of the step.
+        skipped: what did not happen, such as `send Grant`.
+    """
+
+    step: int
+    decision: Decision
+    skipped: str
+
+
+@record
+class _Link:
+    """A step in the slice, with the output through which it matters and its distance from the violation."""
+
+    step: int
+    output: Output | None
+    effect: str
+    depth: int
+
+
+def causes_of(
+    system: System, run: Run, described: Counterexample, omissions: Sequence[Omission] = (), slots: Iterable[int] = ()
+) -> tuple[Cause, ...]:
+    """Return the steps that explain the end of a run, in execution order.
+
+    Args:
+        system: the model.
+        run: the replayed run.
+        described: the same run with its explanation, whose variables are the start of the slice.
+        omissions: decisions to report in any case.
+        slots: further variables whose final values matter, most relevant first.
+    """
+    causes: dict[int, Cause] = {}
+    for omission in omissions:
+        earlier = causes.get(omission.step, Cause(omission.step + 1))
+        branch = replace(branch_of(omission.decision, described.steps[omission.step].process), skipped=omission.skipped)
+        causes[omission.step] = _with_branches(earlier, [branch])
+    for link in _Slicer(system, run, described).links(slots):
+        line = described.steps[link.step].line
+        lines = {described.steps[step].line for step in causes} | {line}
+        if line and (link.step in causes or (len(lines) <= _MAX_HANDLERS and len(causes) < _MAX_STEPS)):
+            earlier = causes.get(link.step, Cause(link.step + 1, link.effect))
+            decisions = () if link.output is None else link.output.decisions
+            process = described.steps[link.step].process
+            branches = (branch_of(decision, process) for decision in reversed(decisions))
+            causes[link.step] = _with_branches(earlier, branches)
+    return tuple(causes[step] for step in sorted(causes))
+
+
+def branch_of(decision: Decision, process: str) -> Branch:
+    """Describe a decision of a process by its condition and the values that determined it."""
+    system = decision.scope.system
+    test = decision.statement.test
+    values = [value.removeprefix(f"{process}.") for value in values_read(test, decision.scope)]
+    span = source_of(test)
+    text = "the condition" if span is None else system.source.words(span)
+    return Branch(system.source.line_of(span), text, decision.truth, tuple(_informative(values, text)))
+
+
+def _informative(values: Iterable[str], condition: str) -> Iterator[str]:
+    """Omit a value that only repeats the condition, such as `done is true` or `mode = idle` for `mode == idle`."""
+    for value in values:
+        if condition not in {value.replace(" = ", " == "), (name := value.partition(" is ")[0]), f"not {name}"}:
+            yield value
+
+
+def _with_branches(cause: Cause, branches: Iterable[Branch]) -> Cause:
+    by_condition = {(branch.line, branch.condition): branch for branch in cause.branches}
+    for branch in branches:
+        if len(by_condition) < _MAX_BRANCHES:
+            by_condition.setdefault((branch.line, branch.condition), branch)
+    return replace(cause, branches=tuple(sorted(by_condition.values(), key=lambda branch: branch.line)))
+
+
+class _Slicer:
+    """Follows the dependences of one run backwards."""
+
+    def __init__(self, system: System, run: Run, described: Counterexample) -> None:
+        self._system = system
+        self._run = run
+        self._states = run.states
+        self._described = described
+        invariants = (prop for prop in system.properties if prop.kind == "invariant" and prop.origin is None)
+        self._formula = next((prop.condition for prop in invariants if prop.name == described.property), None)
+        self._names = {slot: name for slot, name, _ in Describer(system, layout_of(system)).shown_slots()}
+        self._send_steps = match_messages(described)[0]
+        self._flow = cache(self._flow_of)
+
+    def _flow_of(self, step: int) -> Flow:
+        return flow_of(self._system, self._states[step], self._run.steps[step])
+
+    def links(self, slots: Iterable[int]) -> Iterator[_Link]:
+        """Yield the steps of the slice, nearest to the violation first."""
+        end = len(self._states) - 1
+        slot_of = {name: slot for slot, name in self._names.items()}
+        # An explanation gives the premises first, and they matter less than the conclusion.
+        named = [slot_of[name] for name in reversed(blamed_variables(self._described))]
+        if not named and self._formula is not None:  # The explanation shows only aggregated values.
+            named = sorted(slots_read(self._formula, scope_of(self._system, self._states[-1])))
+        # If something never happens, the origin of the present values matters less than the obstacles.
+        depth = _MAX_DEPTH - 1 if self._described.shows or self._described.loop_from is not None else 0
+        waiting = deque(replace(link, effect="") for link in self._writers(named, end, depth))
+        last = len(self._run.steps) - 1
+        if last in blamed_steps(self._described) and all(link.step != last for link in waiting):
+            waiting.appendleft(self._last_step(last))
+        waiting += self._writers(list(dict.fromkeys(slots))[:_MAX_FURTHER_VARIABLES], end, _MAX_DEPTH)
+        seen = set()
+        while waiting:
+            link = waiting.popleft()
+            if (link.step, link.effect, id(link.output)) not in seen:
+                seen.add((link.step, link.effect, id(link.output)))
+                yield link
+                waiting += self._predecessors(link) if link.depth < _MAX_DEPTH else ()
+
+    def _last_step(self, step: int) -> _Link:
+        """Link the violating step when the explanation names none of its variables. All its decisions matter."""
+        flow = self._flow(step)
+        guard = self._system.rules[self._run.steps[step].rule].guard
+        return _Link(step, flow.failure or Output(guard, frozenset(), tuple(flow.decisions)), "", 0)
+
+    def _predecessors(self, link: _Link) -> Iterator[_Link]:
+        received = [note.message for note in self._run.steps[link.step].notes if note.note.kind != "sent"]
+        for sender in dict.fromkeys(number - 1 for number in self._send_steps[link.step] if number):
+            for message, output in self._flow(sender).sends.items():
+                if message in received:
+                    yield _Link(sender, output, f"sends {message[0]}", link.depth + 1)
+        step = self._run.steps[link.step]
+        rule = self._system.rules[step.rule]
+        if rule.kind == "timeout":  # A timer is a message that a process sends to itself.
+            timer = layout_of(self._system).slot(f"{rule.process}.{rule.subject}", (step.bindings[0].value,))
+            for start in self._writers([timer], link.step, link.depth + 1):
+                yield replace(start, effect=f"starts {rule.subject}")
+        if link.output is not None:
+            yield from self._writers(sorted(link.output.reads), link.step, link.depth + 1)
+            for decision in link.output.decisions:
+                yield from self._writers(sorted(decision.reads), link.step, link.depth + 2)
+
+    def _writers(self, slots: Iterable[int], before: int, depth: int) -> Iterator[_Link]:
+        """Yield the last step before the given one that changed each displayed slot."""
+        for slot in slots if depth <= _MAX_DEPTH else ():
+            changed = (step for step in reversed(range(before)) if self._changes(step, slot))
+            if slot in self._names and (step := next(changed, None)) is not None:
+                name = self._names[slot].removeprefix(f"{self._described.steps[step].process}.")
+                yield _Link(step, self._flow(step).writes.get(slot), f"sets {name}", depth)
+
+    def _changes(self, step: int, slot: int) -> bool:
+        return bool(self._states[step][slot] != self._states[step + 1][slot])

@@ -1,0 +1,227 @@
+"""Confirmation and explanation of liveness counterexamples (lassos), using only the reference semantics."""
+
+from collections.abc import Callable, Iterator, Sequence
+
+from dscheck.explanations.disabled_actions import DisabledStep, disabled_at
+from dscheck.explanations.obstacles import Obstacles, cycle_sample, obstacles_to
+from dscheck.model.domains import Clock, Message, Stamp
+from dscheck.model.layout import State, layout_of
+from dscheck.model.system import Instance, Property, Rule, System
+from dscheck.model.values import show, show_message
+from dscheck.record import record
+from dscheck.results.counterexample import Reason
+from dscheck.search.exploration import Loop
+from dscheck.semantics.evaluate import evaluate, scope_of
+from dscheck.semantics.explain import explain_formula
+from dscheck.semantics.fairness import ObligationStatus, obligation_statuses
+from dscheck.semantics.normalise import clocks_of, floors_of, normalise
+from dscheck.semantics.replay import NotConfirmed, Run
+from dscheck.semantics.step import Transition, transitions
+
+_MAX_GUARDS = 4  # Maximum number of never-enabled steps whose guard is shown.
+_MAX_UNFAIR_STEPS = 3  # Maximum number of enabled but unfair steps listed for a stuttering state.
+
+Label = Callable[[State, Transition], str]
+
+
+@record
+class LassoExplanation:
+    """The explanation of a lasso.
+
+    Attributes:
+        why: when the property was triggered, and how its goal stays false.
+        fairness: why the cycle satisfies each fairness condition, followed by the clocks that grow in each
+            iteration.
+        obstacles: the steps that could bring the goal closer, and what stops them.
+    """
+
+    why: tuple[Reason, ...]
+    fairness: tuple[Reason, ...]
+    obstacles: Obstacles
+
+
+def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: Label) -> LassoExplanation:
+    """Confirm that a run violates a liveness property, and explain it.
+
+    Args:
+        system: the model.
+        prop: the violated property.
+        loop: the position of the cycle and the violated instance.
+        run: the prefix and one iteration of the cycle.
+        label: returns the label of a transition from a state.
+
+    Raises:
+        NotConfirmed: the cycle does not close, the goal is reached, or the cycle is unfair.
+    """
+    instance = prop.instances[loop.instance]
+    states = run.states
+    layout = layout_of(system)
+    cycle = states[loop.begins :]
+    steps = run.steps[loop.begins :]
+    if not cycle or normalise(layout, cycle[0]) != normalise(layout, cycle[-1]):
+        raise NotConfirmed(f"the cycle that violates {prop.name} does not close")
+    _confirm_goal_is_missed(system, prop, instance, loop, run)
+    conditions = obligation_statuses(system, cycle, steps)
+    for standing in conditions:
+        if not standing.is_met(max(1, len(steps))):
+            what = label(standing.state, standing.example)
+            raise NotConfirmed(f"the cycle reported for {prop.name} is not fair to: {what}")
+    fairness = [_reason(system, condition, loop, steps, label) for condition in conditions]
+    obstacles = obstacles_to(system, instance.right, run, loop.begins)
+    fairness += _never_enabled(system, conditions, cycle_sample(run, loop.begins), obstacles)
+    if not steps:
+        fairness += _unfair_steps(system, cycle[0], label)
+    fairness += _growth(system, cycle)
+    return LassoExplanation(tuple(_why(system, prop, instance, loop, run)), tuple(fairness), obstacles)
+
+
+def _confirm_goal_is_missed(system: System, prop: Property, instance: Instance, loop: Loop, run: Run) -> None:
+    states = run.states
+    if instance.initially and loop.triggered_at:
+        raise NotConfirmed(f"{prop.name} applies to initial states only")
+    if not evaluate(instance.left, scope_of(system, states[loop.triggered_at])):
+        raise NotConfirmed(f"{prop.name} is not triggered after step {loop.triggered_at}")
+    if instance.lasting:
+        if _first_without(system, instance, loop, run) is None:
+            raise NotConfirmed(f"the goal of {prop.name} holds permanently after step {loop.begins}")
+        return
+    for number, state in enumerate(states[loop.triggered_at :], start=loop.triggered_at):
+        if evaluate(instance.right, scope_of(system, state)):
+            raise NotConfirmed(f"the goal of {prop.name} is reached after step {number}")
+
+
+def _first_without(system: System, instance: Instance, loop: Loop, run: Run) -> int | None:
+    """Return the index of the first state in the cycle in which the goal is false, if any."""
+    places = range(loop.begins, len(run.states))
+    return next((at for at in places if not evaluate(instance.right, scope_of(system, run.states[at]))), None)
+
+
+def _why(system: System, prop: Property, instance: Instance, loop: Loop, run: Run) -> Iterator[Reason]:
+    for name, value in instance.bindings.items():
+        yield Reason(f"for {name} = {value}", "")
+    place = _after(loop.triggered_at)
+    left, separator, right = prop.text.partition(" ~> ")
+    if separator and left != "true":
+        yield Reason(left, f"true {place}")
+    last = run.states[-1]
+    when = "false from there on"
+    if instance.lasting:
+        at = _first_without(system, instance, loop, run)
+        assert at is not None, "this was confirmed"
+        again = "and again in each round" if loop.begins < len(run.steps) else "and from there on"
+        last = run.states[at]
+        when = f"false {_after(at)}, {again}"
+    reasons = explain_formula(system, instance.right, last, last)
+    text = right if separator else prop.text
+    deeper = reasons[0].because if [reason.text for reason in reasons] == [text] else reasons
+    yield Reason(text, when, deeper)
+
+
+def _after(steps: int) -> str:
+    return f"after step {steps}" if steps else "at the start"
+
+
+# --- Fairness ---
+
+
+def _reason(
+    system: System, standing: ObligationStatus, loop: Loop, steps: Sequence[Transition], label: Label
+) -> Reason:
+    text = _describe_condition(system, standing, label)
+    if standing.taken:
+        rule = system.rules[steps[standing.taken[0]].rule]
+        is_stopped = (
+            system.rules[standing.example.rule].kind == "timeout" and standing.obligation not in rule.obligations
+        )
+        return Reason(text, f"{'stopped' if is_stopped else 'taken'} in step {loop.begins + standing.taken[0] + 1}")
+    if standing.fades:
+        return Reason(text, "gone in a later round")
+    first = next(place for place in range(len(steps)) if place not in standing.enabled)
+    return Reason(text, f"disabled {_after(loop.begins + first)}")
+
+
+def _describe_condition(system: System, standing: ObligationStatus, label: Label) -> str:
+    """Describe a fairness condition by a step that satisfies it."""
+    obligation = standing.obligation
+    values = standing.keyed[1:]
+    if not obligation.group.startswith("arrival "):
+        strong = " (strong fair)" if obligation.strength == "strong" else ""
+        return label(standing.state, standing.example) + strong
+    sender, receiver = (
+        show(value, part.domain, system.singletons) for part, value in zip(obligation.key[:2], values, strict=False)
+    )
+    bound = {binding.name: binding for binding in standing.example.bindings}
+    if len(values) == 2 or "message" not in bound:
+        return f"arrival at {receiver} from {sender}"
+    message = bound["message"]
+    assert isinstance(message.domain, Message)
+    return f"{show_message(message.value, message.domain, system.singletons)} from {sender} to {receiver}"
+
+
+def _never_enabled(
+    system: System, conditions: tuple[ObligationStatus, ...], states: Sequence[State], obstacles: Obstacles
+) -> Iterator[Reason]:
+    """List the fair actions and timeouts that are never enabled in the cycle, with their processes.
+
+    Those that come closest to being enabled show the false part of their guard, unless `obstacles` already does.
+    """
+    explained = {name for name, _ in obstacles.explained}
+    idle_steps: dict[str, DisabledStep | None] = {}
+    met = {(condition.obligation.group, condition.keyed[1]) for condition in conditions if len(condition.keyed) > 1}
+    for rule in system.rules:
+        if rule.process is None or not _has_own_fairness(rule):
+            continue
+        group = rule.obligations[0].group
+        idle = [number for number in range(system.processes[rule.process]) if (group, number) not in met]
+        if not idle:
+            continue
+        names = ", ".join(system.process_name(rule.process, number) for number in idle)
+        whose = f"every {rule.process}" if 1 < len(idle) == system.processes[rule.process] else names
+        attempts = (step for number in idle for state in states for step in disabled_at(system, rule, number, state))
+        closest = None if rule.name in explained else min(attempts, key=lambda step: step.remoteness, default=None)
+        idle_steps.setdefault(f"{rule.name} of {whose}", closest)
+    blocked = [step for step in idle_steps.values() if step is not None and step.nearness >= 0]
+    shown = {step.text for step in sorted(blocked, key=lambda step: -step.nearness)[:_MAX_GUARDS]}
+    for text, step in idle_steps.items():
+        detail = f"; {step.text}" if step is not None and step.text in shown else ""
+        yield Reason(text, f"never enabled here{detail}")
+
+
+def _has_own_fairness(rule: Rule) -> bool:
+    is_fair = any(obligation.enables for obligation in rule.obligations)
+    return rule.kind in {"action", "timeout", "quorum"} and is_fair and not rule.fault_variant
+
+
+def _unfair_steps(system: System, state: State, label: Label) -> Iterator[Reason]:
+    """List some steps that are enabled in the stuttering state but are not subject to fairness."""
+    plain = (step for step in transitions(system, state) if not system.rules[step.rule].is_fault)
+    labels = list(dict.fromkeys(label(state, step) for step in plain))
+    for text in labels[:_MAX_UNFAIR_STEPS]:
+        yield Reason(text, "enabled, but not fair")
+    if len(labels) > _MAX_UNFAIR_STEPS:
+        yield Reason(f"{len(labels) - _MAX_UNFAIR_STEPS} more", "enabled, but not fair")
+
+
+# --- Logical clocks ---
+
+
+def _growth(system: System, cycle: tuple[State, ...]) -> Iterator[Reason]:
+    layout = layout_of(system)
+    first = floors_of(layout, cycle[0])
+    last = floors_of(layout, cycle[-1])
+    for clock in clocks_of(layout):
+        before = first.of(clock)
+        after = last.of(clock)
+        if before != after:
+            yield Reason(f"{_larger(clock, before, after)} each round", "")
+
+
+def _larger(clock: Clock, before: int | tuple[int, ...], after: int | tuple[int, ...]) -> str:
+    if isinstance(clock, Stamp):
+        assert isinstance(before, int)
+        assert isinstance(after, int)
+        return f"all timestamps are {after - before} larger"
+    assert isinstance(before, tuple)
+    assert isinstance(after, tuple)
+    more = tuple(high - low for low, high in zip(before, after, strict=True))
+    return f"all vectors over {clock.process} are {show(more, clock)} larger"

@@ -1,0 +1,383 @@
+"""Why a goal stays false at the end of a run: the chain of steps that could bring it closer, and what stops each.
+
+The search goes backwards from the goal. A false condition needs a step that assigns one of its variables. That step is
+disabled by another condition, waits for a message that some step must send, or ran and took the other branch of an
+`if`.
+"""
+
+from collections import deque
+from collections.abc import Iterable, Iterator
+from dataclasses import field, replace
+from functools import cache
+from math import ceil
+
+from dscheck.explanations.causes import Omission
+from dscheck.explanations.disabled_actions import DisabledStep, disabled_at, is_explained
+from dscheck.model.domains import Id, Value
+from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
+from dscheck.model.expressions import Apply, Bound, Expression, Invoke, Literal, Read
+from dscheck.model.folding import constant_truth
+from dscheck.model.layout import State
+from dscheck.model.rewriting import conjuncts, parts_of
+from dscheck.model.system import Rule, System
+from dscheck.record import mutable, record
+from dscheck.results.counterexample import Reason
+from dscheck.semantics.data_flow import Flow, Output, Slots, flow_of, slots_read
+from dscheck.semantics.distance import distance, unmet_parts
+from dscheck.semantics.evaluate import Scope, StepFailed, evaluate, scope_of
+from dscheck.semantics.explain import source_of
+from dscheck.semantics.replay import Run
+from dscheck.source import Span
+
+_MAX_OBSTACLES = 7  # Lines.
+_MAX_CHANGES = 3  # The number of assignments along one chain.
+_MAX_PER_NEED = 3
+_MAX_OMISSIONS = 3
+_MAX_CYCLE_STATES = 8
+_MAX_TRACED_STEPS = 40  # Only this many final steps of a run are searched for skipped branches.
+_ASSIGNED_ROLES = frozenset({"variable", "shared", "timer"})
+
+
+@mutable
+class Obstacles:
+    """What keeps a goal false.
+
+    Attributes:
+        reasons: a tree of the steps that do not happen. Each waits for one of the steps below it.
+        dead_ends: the lines of that tree which state that no step can send a message or reverse an omission.
+        omissions: the branches in the run that skipped a needed assignment or message.
+        slots: the variables in the false conditions.
+        explained: the name of each rule in `reasons`, with the process at which it is explained.
+    """
+
+    reasons: tuple[Reason, ...] = ()
+    dead_ends: list[Reason] = field(default_factory=list)
+    omissions: list[Omission] = field(default_factory=list)
+    slots: list[int] = field(default_factory=list)
+    explained: set[tuple[str, str]] = field(default_factory=set)
+
+
+@record
+class _Message:
+    """The need for a message of some kind."""
+
+    kind: str
+
+    @property
+    def text(self) -> str:
+        return f"send {self.kind}"
+
+    @property
+    def suitably(self) -> str:
+        return self.text
+
+
+@record
+class _Change:
+    """The need to change a variable so that a condition gets the wanted value, or in any way without one."""
+
+    slot: int
+    condition: Expression | None
+    scope: Scope
+    wanted: bool
+
+    @property
+    def text(self) -> str:
+        variable, _ = self.scope.layout.slots[self.slot]
+        name = variable.name.rpartition(".")[2]
+        if variable.role == "timer":
+            return f"{'stop' if self.scope.state[self.slot] else 'start'} {name}"
+        return f"set {name}"
+
+    @property
+    def suitably(self) -> str:
+        """The text for a claim about all steps, which ignores assignments of unhelpful constants."""
+        if not self.text.startswith("set "):
+            return self.text
+        return f"{self.text} to {'another' if self.condition is None else 'a suitable'} value"
+
+    def is_helped_by(self, write: Write) -> bool:
+        """Return whether an assignment may bring the condition closer, judging by the values that it can have."""
+        if write.variable != self.scope.layout.slots[self.slot][0].name:
+            return False
+        if _is_constant(write.value):
+            try:
+                return self._is_better(evaluate(write.value, self.scope))
+            except StepFailed:
+                return False
+        domain = write.value.domain
+        return not isinstance(domain, Id) or any(map(self._is_better, range(domain.size)))
+
+    def _is_better(self, value: Value) -> bool:
+        state = self.scope.state
+        if self.condition is None:
+            return bool(value != state[self.slot])
+        changed = self.scope.at((*state[: self.slot], value, *state[self.slot + 1 :]))
+        before = distance(self.condition, self.scope, wanted=self.wanted)
+        return distance(self.condition, changed, wanted=self.wanted) < before
+
+
+_Need = _Message | _Change
+
+
+def _is_constant(value: Expression) -> bool:
+    return not any(isinstance(part, Read | Bound | Invoke) for part in parts_of(value))
+
+
+@mutable
+class _Node:
+    """A line of the explanation, with the lines that explain it. `changes` counts the assignments in its chain."""
+
+    text: str
+    changes: int
+    below: list["_Node"] = field(default_factory=list)
+
+    def reason(self) -> Reason:
+        return Reason(self.text, "", tuple(node.reason() for node in self.below))
+
+
+def obstacles_to(system: System, goal: Expression, run: Run, loop_from: int | None = None) -> Obstacles:
+    """Explain why no step makes a closed formula true at the end of a run, or in the cycle after `loop_from` steps."""
+    return _Search(system, run, loop_from).explain(goal)
+
+
+def cycle_sample(run: Run, loop_from: int) -> tuple[State, ...]:
+    """Return a few evenly spaced states of a cycle, or the state in which the run stutters."""
+    states = run.states[loop_from:-1] or run.states[-1:]
+    return states[:: ceil(len(states) / _MAX_CYCLE_STATES)]
+
+
+def is_sent(system: System, kind: str) -> bool:
+    """Return whether any step or `on start` can send a kind of message under the constants of the check."""
+    bodies = (system.initial, *(rule.body for rule in system.rules if is_explained(rule)))
+    return any(_provides(body, _Message(kind)) for body in bodies)
+
+
+def _providing(effects: Effects, need: _Need, switch: Expression | None = None) -> Iterator[Expression | None]:
+    """For each statement that may meet the need, yield the constant condition that disables it, or None."""
+    for effect in effects:
+        match effect:
+            case Write() if isinstance(need, _Change) and need.is_helped_by(effect):
+                yield switch
+            case LetIn(_, Apply("message", (Literal(kind), *_), span=span)) if span and need == _Message(kind):
+                yield switch
+            case If(test, then, otherwise):
+                truth = constant_truth(test)
+                yield from _providing(then, need, test if truth is False else switch)
+                yield from _providing(otherwise, need, test if truth is True else switch)
+            case LetIn(_, _, body) | ForEach(_, _, body) | Choose(_, _, body):
+                yield from _providing(body, need, switch)
+            case _:
+                pass
+
+
+def _provides(effects: Effects, need: _Need) -> bool:
+    return any(switch is None for switch in _providing(effects, need))
+
+
+class _Search:
+    """A breadth-first search over needs, which visits each condition, message and rule once."""
+
+    def __init__(self, system: System, run: Run, loop_from: int | None) -> None:
+        self._system = system
+        self._run = run
+        self._states = run.states
+        self._is_infinite = loop_from is not None
+        self._endings = (self._states[-1],) if loop_from is None else cycle_sample(run, loop_from)
+        cycle = () if loop_from is None else run.steps[loop_from:]
+        self._repeated = {(system.rules[step.rule].span, step.bindings[0].value) for step in cycle if step.bindings}
+        self._rules = [rule for rule in system.rules if is_explained(rule) and rule.process and rule.span]
+        self._latest: dict[tuple[Span | None, str], int] = {}
+        for number, step in enumerate(run.steps, start=1):
+            rule = system.rules[step.rule]
+            if rule.process is not None:
+                self._latest[rule.span, system.process_name(rule.process, step.bindings[0].value)] = number
+        self._result = Obstacles()
+        self._waiting: deque[tuple[_Need, _Node]] = deque()
+        self._seen: set[tuple[int, Expression | None] | str] = set()
+        self._lines = 0
+        self._flow = cache(self._flow_of)
+
+    def _flow_of(self, step: int) -> Flow:
+        return flow_of(self._system, self._states[step], self._run.steps[step])
+
+    def explain(self, goal: Expression) -> Obstacles:
+        root = _Node("", 0)
+        self._require(goal, scope_of(self._system, self._states[-1]), root, wanted=True)
+        while self._waiting and self._lines < _MAX_OBSTACLES:
+            self._expand(*self._waiting.popleft())
+        return replace(self._result, reasons=root.reason().because)
+
+    def _require(self, condition: Expression, scope: Scope, parent: _Node, *, wanted: bool) -> None:
+        """Queue a need for each variable of a condition that has the wrong value."""
+        for part, inner, value in unmet_parts(condition, scope, wanted=wanted):
+            for slot in sorted(slots_read(part, inner)):
+                self._queue(_Change(slot, part, inner, value), parent)
+
+    def _queue(self, need: _Change, parent: _Node) -> None:
+        is_assigned = need.scope.layout.slots[need.slot][0].role in _ASSIGNED_ROLES
+        key = need.slot, need.condition
+        is_new = key not in self._seen if need.condition else need.slot not in self._result.slots
+        if is_assigned and is_new and parent.changes < _MAX_CHANGES:
+            self._seen.add(key)
+            self._result.slots.append(need.slot)
+            self._waiting.append((need, parent))
+
+    def _expand(self, need: _Need, parent: _Node) -> None:
+        providers = [rule for rule in self._rules if _provides(rule.body, need)]
+        if not providers:
+            if isinstance(need, _Change) or not is_sent(self._system, need.kind):
+                node = self._add(self._without_provider(need), parent, need)
+                tests = [omission.decision.reads for omission in self._result.omissions]
+                if isinstance(need, _Message) or any(need.slot in reads for reads in tests):
+                    self._result.dead_ends.append(node.reason())
+            return
+        progress = self._lines, len(self._result.omissions)
+        for omission in self._omissions(need):
+            decision = omission.decision
+            self._result.omissions.append(omission)
+            self._require(decision.statement.test, decision.scope, parent, wanted=not decision.truth)
+        if unfair := list(self._unfair_steps(providers, need)):
+            for text in unfair[:_MAX_PER_NEED]:
+                self._add(text, parent, need)
+            return
+        if isinstance(need, _Change):
+            self._explain_assignment(need, parent)
+        closest = [step for rule in providers if (step := self._closest(rule, need)) is not None]
+        if not self._is_infinite:  # These steps did not reach the goal when they ran, so they are unlikely remedies.
+            closest = [step for step in closest if not self._last_run(step)]
+        for disabled in sorted(closest, key=lambda step: (self._last_run(step), -step.nearness))[:_MAX_PER_NEED]:
+            self._explain_step(disabled, parent, need)
+        names = list(dict.fromkeys(f"`{rule.name}`" for rule in providers))
+        is_unexplained = progress == (self._lines, len(self._result.omissions)) and (parent.text or not parent.below)
+        if is_unexplained and len(names) == 1:
+            self._add(f"only {names[0]} can {need.suitably}", parent, need)
+
+    def _place(self, span: Span | None) -> str:
+        return f":{self._system.source.line_of(span)}"
+
+    def _without_provider(self, need: _Need) -> str:
+        """State that no step can meet a need, and name any condition on the constants that disables one."""
+        source = self._system.source
+        for rule in self._system.rules:
+            for switch in _providing(rule.body, need):
+                never = (part for part in conjuncts(rule.guard) if constant_truth(part) is False)
+                if (test := switch or next(never, None)) is not None and (span := source_of(test)) is not None:
+                    always = "true" if constant_truth(test) else "false"
+                    return (
+                        f"{self._place(span)} {rule.name} cannot {need.text}: {source.words(span)} is always {always}"
+                    )
+        return f"no step can {need.suitably}"
+
+    def _explain_assignment(self, need: _Change, parent: _Node) -> None:
+        """Quote the latest computed assignment to a needed variable, and queue a need for each of its inputs."""
+        source = self._system.source
+        is_goal = parent.changes == 0
+        for number in self._traced_steps(need):
+            output = self._flow(number).writes.get(need.slot)
+            if output is None or _is_constant(output.value) or (span := source_of(output.value)) is None:
+                continue
+            statement = source.line(source.line_of(span)).partition("#")[0].strip()
+            if not statement.endswith(":"):  # A message field is located in the header of its handler.
+                parent = self._add(f"{self._place(span)} at {number + 1}, {statement}", parent, need)
+            scope = scope_of(self._system, self._states[-1])
+            sent = self._inputs_of_message(number, output) if is_goal else ()
+            for slot in sorted({*output.reads, *sent}):
+                self._queue(_Change(slot, None, scope, wanted=True), parent)
+            return
+
+    def _inputs_of_message(self, number: int, output: Output) -> Slots:
+        """Return the slots from which the sender computed the message, if an assignment uses one of its fields."""
+        if any(isinstance(part, Apply) and part.operator == "payload" for part in parts_of(output.value)):
+            received = [note.message for note in self._run.steps[number].notes if note.note.kind == "received"]
+            for earlier in reversed(range(number)[-_MAX_TRACED_STEPS:]):
+                if received and (sent := self._flow(earlier).sends.get(received[0])) is not None:
+                    return sent.reads
+        return frozenset()
+
+    def _traced_steps(self, need: _Need) -> Iterator[int]:
+        """Yield the indices of the final steps of the processes that can meet a need, latest first."""
+        steps = self._run.steps
+        for number in reversed(range(len(steps))[-_MAX_TRACED_STEPS:]):
+            rule = self._system.rules[steps[number].rule]
+            if rule.span and rule.process and steps[number].bindings[0].value in self._indices(rule, need):
+                yield number
+
+    def _unfair_steps(self, providers: Iterable[Rule], need: _Need) -> Iterator[str]:
+        """Describe the actions that could meet the need, but that an infinite run is free to ignore."""
+        system = self._system
+        for rule in providers if self._is_infinite else ():
+            for index in self._indices(rule, need) if rule.kind == "action" and not rule.fairness else ():
+                is_enabled = all(not any(disabled_at(system, rule, index, state)) for state in self._endings)
+                if is_enabled and (rule.span, index) not in self._repeated:
+                    who = system.process_name(rule.process or "", index)
+                    yield f"{self._place(rule.span)} {who} {rule.name} could {need.text}, but is not fair"
+                    break
+
+    def _add(self, text: str, parent: _Node, need: _Need) -> _Node:
+        node = _Node(text, parent.changes + isinstance(need, _Change))
+        if self._lines < _MAX_OBSTACLES and text not in self._seen:
+            self._seen.add(text)
+            self._lines += 1
+            parent.below.append(node)
+        return node
+
+    def _explain_step(self, disabled: DisabledStep, parent: _Node, need: _Need) -> None:
+        rule = disabled.rule
+        wording = disabled.text.removeprefix(disabled.who)  # It is often the same for all processes of a set.
+        if (
+            (rule.name, disabled.who) in self._result.explained
+            or wording in self._seen
+            or self._lines >= _MAX_OBSTACLES
+        ):
+            return
+        self._seen.add(wording)
+        self._result.explained.add((rule.name, disabled.who))
+        note = f" (it last ran at {number})" if (number := self._last_run(disabled)) else ""
+        node = self._add(f"{self._place(rule.span)} {disabled.text}{note}", parent, need)
+        if disabled.condition is not None and disabled.scope is not None:
+            self._require(disabled.condition, disabled.scope, node, wanted=True)
+        is_waiting = disabled.condition is None or (disabled.condition.span is None and disabled.nearness >= 0)
+        if rule.kind in {"arrival", "quorum"} and is_waiting and rule.subject not in self._seen:
+            self._seen.add(rule.subject)
+            self._waiting.append((_Message(rule.subject), node))
+
+    def _last_run(self, disabled: DisabledStep) -> int:
+        """Return the 1-based number of the last step in which this process ran this handler, or 0."""
+        return self._latest.get((disabled.rule.span, disabled.who), 0)
+
+    def _indices(self, rule: Rule, need: _Need) -> range:
+        """Return the processes of a rule that can meet a need. A process assigns only its own variables."""
+        assert rule.process is not None
+        if isinstance(need, _Change) and (indices := need.scope.layout.slots[need.slot][1]):
+            return range(indices[0], indices[0] + 1)
+        return range(self._system.processes[rule.process])
+
+    def _closest(self, rule: Rule, need: _Need) -> DisabledStep | None:
+        """Return the disabled step of a rule that is closest to being enabled, among all variants of its handler."""
+        variants = [other for other in self._rules if other.span == rule.span]
+        steps = [
+            step
+            for index in self._indices(rule, need)
+            if (rule.span, index) not in self._repeated
+            for variant in variants
+            for state in self._endings
+            for step in disabled_at(self._system, variant, index, state)
+        ]
+        return min(steps, key=lambda step: (step.scope is None, step.remoteness), default=None)
+
+    def _omissions(self, need: _Need) -> Iterator[Omission]:
+        """Yield the latest decision of each `if` that skipped a statement that may meet the need."""
+        reported = {omission.decision.statement.branch for omission in self._result.omissions}
+        for number in self._traced_steps(need):
+            flow = self._flow(number)
+            if isinstance(need, _Message):
+                is_met = any(message[0] == need.kind for message in flow.sends)
+            else:
+                is_met = self._states[number][need.slot] != self._states[number + 1][need.slot]
+            for decision in reversed(flow.decisions):
+                is_new = decision.statement.branch not in reported and len(reported) < _MAX_OMISSIONS
+                if is_new and not is_met and _provides(decision.skipped, need):
+                    reported.add(decision.statement.branch)
+                    yield Omission(number, decision, need.text)
+                    break

@@ -1,0 +1,7 @@
+"""The error raised when the runtime is unavailable."""
+
+from dscheck.diagnostics import Refused
+
+
+class CompilerProblem(Refused):
+    """The native runtime could not be built or loaded."""

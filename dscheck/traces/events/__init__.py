@@ -1,0 +1,1 @@
+"""The events of a trace, stored as columns, with the values that they record and the operations that they form."""

@@ -1,0 +1,722 @@
+"""Columnar storage for the events of a trace. Readers produce it, and all checks read it, at every length.
+
+An `Event` with an eight-entry vector clock takes over a thousand bytes, of which the causality check needs
+eighty. Here, numeric fields are stored in arrays, and repetitive fields such as the node and the action are
+dictionary-encoded. An `Event` is rebuilt on each access.
+"""
+
+import re
+from array import array
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
+from copy import copy
+from dataclasses import MISSING, fields
+from functools import cache
+from itertools import chain, count, filterfalse
+from operator import attrgetter
+from typing import Any, NamedTuple, overload
+
+from dscheck.record import record
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Place, draft, finished
+from dscheck.traces.events.recorded_values import SCALAR_TYPES, exact_number
+
+MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
+# Variables that the checks read even without a spec, and the event attributes that they stand for.
+CHECKED_VARIABLES = {"lock": "lock", "hold": "holds", "role": "role", "term": "term"}
+RESULT_FIELDS = ("result", "ret", "output", "response")  # where a log may put a result that belongs in `value`
+REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in which a store numbers its updates
+CHECKED_OTHER_FIELDS = (
+    *RESULT_FIELDS,
+    *GROUP_SYNONYMS,
+    *REVISION_FIELDS,
+    REPORTED_LEADER,
+    "observes",
+)  # what checks without a spec read of `other`
+_CHECKED_ENTRIES = {"variables": tuple(CHECKED_VARIABLES), "other": CHECKED_OTHER_FIELDS}
+_GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
+_BATCH_SIZE = 4096
+_CHUNK_SIZE = 1 << 16  # events; bounds the size of temporary arrays
+ABSENT = -(1 << 63)  # in a column of integers. Readers only accept magnitudes below 2**63.
+_CLAMP = (1 << 63) - 1
+
+
+class SharedFields(NamedTuple):
+    """The fields of an event that take few values. Each combination is stored once."""
+
+    node: str
+    kind: str
+    peer: str | None
+    action: str | None
+    function: str | None
+    lock: str | None
+    holds: bool | None
+    term: int | None
+    role: str | None
+
+
+_SHARED = SharedFields._fields
+_CODED = ("key", "value", "op")
+_NUMBERED = ("seq", "time", "lamport")
+_REST = tuple(
+    each.name for each in fields(Event) if each.name not in (*_SHARED, *_NUMBERED, *_CODED, "msg", "vector", "place")
+)  # fmt: skip
+_shared = attrgetter(*_SHARED)
+_rest = attrgetter(*_REST)
+_BLANK: tuple[Any, ...] = tuple(
+    each.default if each.default is not MISSING else {} for each in fields(Event) if each.name in _REST
+)
+
+
+@record
+class CodedColumn:
+    """A dictionary-encoded column: each code is an index into the table, or -1 if the field is absent."""
+
+    codes: Numbers
+    table: Sequence[Any]
+
+    def translated(self, numbers: Iterable[int], absent: int) -> Numbers:
+        """Return the column with a number for each entry of the table, and another for absent fields."""
+        if not self.table:
+            return np.full(len(self.codes), absent, np.int32)
+        return np.fromiter(chain(numbers, (absent,)), np.int32, len(self.table) + 1)[self.codes]
+
+
+@record
+class EventColumns:
+    """The events of consecutive lines. The entries of each table are in order of appearance.
+
+    Attributes:
+        templates: events that supply the fields which have no column here.
+        keys: JSON texts, like `values`.
+        operations: the recorded operation ids.
+        clock_names: the names in each vector clock, whose entries are concatenated in `clock_entries`.
+        seq: integers or `ABSENT`, like `time`, `lamport` and `step`. The last is an entry of `Event.other`.
+        generated_ids: N for an event with the operation id NODE#N, and otherwise 0. It replaces `operations`.
+    """
+
+    file: str
+    first_line: int
+    templates: CodedColumn
+    keys: CodedColumn
+    values: CodedColumn
+    operations: CodedColumn
+    messages: CodedColumn
+    clock_names: CodedColumn
+    clock_entries: Numbers
+    seq: Numbers
+    time: Numbers
+    lamport: Numbers
+    step: Numbers
+    generated_ids: Numbers | None = None
+
+    def place(self, offset: int) -> Place:
+        """Return the location of an event."""
+        return Place(self.file, self.first_line + offset)
+
+
+class _Numbering(dict[Any, int]):
+    """Assigns consecutive numbers, starting at 0, to keys in the order of their first lookup."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.known: list[Any] = []
+
+    def __missing__(self, key: Any) -> int:
+        number = self[key] = len(self.known)
+        self.known.append(key)
+        return number
+
+    def numbers(self, keys: Sequence[Any]) -> Iterator[int]:
+        """Look up many keys."""
+        new = list(filterfalse(self.__contains__, dict.fromkeys(keys)))
+        self.update(zip(new, count(len(self.known))))
+        self.known += new
+        return map(self.__getitem__, keys)
+
+
+class _Values:
+    """A table of recorded values, in which 0 stands for null. Equal codes imply equal values, but not conversely.
+
+    An entry is JSON text in bytes, which is decoded on each access, or a string, or a tuple that holds the value.
+    """
+
+    def __init__(self) -> None:
+        self.entries: list[bytes | str | tuple[Any]] = [(None,)]
+        self._codes: dict[Hashable, int] = {None: 0, b"null": 0}
+
+    def __getitem__(self, code: int) -> Any:
+        entry = self.entries[code]
+        if isinstance(entry, bytes):
+            return _json_decoder()(entry)
+        return entry if isinstance(entry, str) else entry[0]
+
+    def code(self, value: Any) -> int:
+        """Return a code for a value. Scalars and short lists of them are stored once."""
+        code = len(self.entries)
+        if value.__class__ in SCALAR_TYPES:
+            code = self._codes.setdefault(value, code)
+        elif value.__class__ is bool:
+            code = self._codes.setdefault((bool, value), code)
+        elif value.__class__ is list and len(value) <= 2 and SCALAR_TYPES.issuperset(map(type, value)):
+            code = self._codes.setdefault(tuple(value), code)
+        if code == len(self.entries):
+            self.entries.append((value,))
+        return code
+
+    def codes_of_texts(self, texts: Sequence[bytes | str]) -> Iterator[int]:
+        """Return a code for each of some strings, or of some valid JSON texts in bytes."""
+        new = list(filterfalse(self._codes.__contains__, dict.fromkeys(texts)))
+        self._codes.update(zip(new, count(len(self.entries))))
+        self.entries += new
+        return map(self._codes.__getitem__, texts)
+
+
+@cache
+def _json_decoder() -> Callable[[bytes], Any]:
+    import msgspec
+
+    return msgspec.json.Decoder(float_hook=exact_number).decode
+
+
+class PackedEvents(Sequence[Event]):
+    """A sequence of events that is stored in columns.
+
+    Args:
+        events: the first events. `extend` may add more until the first event is accessed.
+        unread: fields that no check will read. The events lack them at every length, so that no verdict can depend on
+            whether `restored` still has them.
+    """
+
+    def __init__(self, events: Sequence[Event] = (), unread: frozenset[str] = frozenset()) -> None:
+        self._shared, self._files, self._messages, self._shapes = (_Numbering() for _ in range(4))
+        self._row, self._file, self._message, self._shape = (array("i") for _ in range(4))
+        self._rows: list[SharedFields] = []
+        self._line = array("q")
+        self._values = _Values()
+        self._codes = {name: array("i") for name in _CODED}  # A negative code -N of `op` stands for the id NODE#N.
+        self._numbers = {name: array("q") for name in _NUMBERED}
+        self._counts = array("q")
+        self._first_count = array("q")
+        self._more: dict[int, dict[str, Any]] = {}
+        self._unread = unread
+        self._set_aside: dict[int, dict[str, Any]] | None = {}  # the unread fields; None once any was dropped
+        self.extend(events)
+
+    def extend(self, events: Sequence[Event]) -> None:
+        """Append events. Large batches are faster."""
+        shared = self._shared
+        files = self._files
+        messages = self._messages
+        shapes = self._shapes
+        start = len(self._row)
+        oversized = []
+        self._row.extend([shared[row] for row in map(_shared, events)])
+        self._file.extend([files[event.place.file] for event in events])
+        self._line.extend([event.place.line for event in events])
+        for name, column in self._numbers.items():
+            values = [ABSENT if value is None else value for value in map(attrgetter(name), events)]
+            if not _extend_clamped(column, values):
+                oversized.append(name)
+        self._message.extend([-1 if event.msg is None else messages[event.msg] for event in events])
+        for name in ("key", "value"):
+            recorded = map(attrgetter(name), events)
+            self._codes[name].extend([0 if value is None else self._values.code(value) for value in recorded])
+        self._codes["op"].extend([0 if event.op is None else self._id_code(event.op, event.node) for event in events])
+        clocks = [event.vector for event in events]
+        self._shape.extend([-1 if clock is None else shapes[tuple(clock)] for clock in clocks])
+        if not _extend_clamped(self._counts, [*chain.from_iterable([clock.values() for clock in clocks if clock])]):
+            oversized.append("vector")
+        if self._unread and len(self) > MAX_RESTORABLE_EVENTS:
+            self._set_aside = None
+        for at, rest in enumerate(map(_rest, events), start):
+            if rest == _BLANK:
+                continue
+            if more := self._kept_fields(rest):
+                self._more[at] = more
+            if self._unread and self._set_aside is not None:
+                self._set_aside[at] = {name: getattr(events[at - start], name) for name in self._unread}
+        for name in oversized:  # Only events that a program built can be that large. They keep their exact values.
+            for at, event in enumerate(events, start):
+                self._more.setdefault(at, {})[name] = getattr(event, name)
+
+    def _kept_fields(self, rest: tuple[Any, ...]) -> dict[str, Any]:
+        """Return the fields that have no column, are set, and may be read."""
+        more = {}
+        for name, value, blank in zip(_REST, rest, _BLANK, strict=True):
+            kept = _checked_entries(name, value) if name in self._unread else value
+            if kept != blank:
+                more[name] = kept
+        return more
+
+    def extend_columns(self, columns: EventColumns) -> None:
+        """Append events that are in columns already."""
+        start = len(self)
+        templates = columns.templates
+        size = len(templates.codes)
+        if self._unread:
+            self._set_aside = None
+        _append(self._row, templates.translated(self._shared.numbers(list(map(_shared, templates.table))), -1))
+        _append(self._file, np.full(size, self._files[columns.file], np.int32))
+        _append(self._line, np.arange(columns.first_line, columns.first_line + size))
+        for name, numbers in self._numbers.items():
+            _append(numbers, getattr(columns, name))
+        _append(self._message, columns.messages.translated(self._messages.numbers(columns.messages.table), -1))
+        for name, coded in (("key", columns.keys), ("value", columns.values), ("op", columns.operations)):
+            if name == "op" and columns.generated_ids is not None:
+                _append(self._codes[name], -columns.generated_ids)
+            else:
+                _append(self._codes[name], coded.translated(self._values.codes_of_texts(coded.table), 0))
+        _append(self._shape, columns.clock_names.translated(self._shapes.numbers(columns.clock_names.table), -1))
+        _append(self._counts, columns.clock_entries)
+        more = [self._kept_fields(_rest(template)) for template in templates.table]
+        if any(more):
+            offsets = np.flatnonzero(templates.translated(map(bool, more), 0))
+            kept = map(more.__getitem__, templates.codes[offsets].tolist())
+            self._more.update(zip((start + offsets).tolist(), kept, strict=True))
+        offsets = np.flatnonzero(columns.step != ABSENT)
+        for at, step in zip((start + offsets).tolist(), columns.step[offsets].tolist(), strict=True):
+            shared = self._more[at]
+            self._more[at] = {**shared, "other": {**shared["other"], "step": step}}
+
+    def set_keys_and_values(self, keys: CodedColumn, values: CodedColumn) -> None:
+        """Replace `key` and `value` of the events whose codes are not -1. The tables hold the values themselves."""
+        for name, coded in (("key", keys), ("value", values)):
+            codes = coded.translated(map(self._values.code, coded.table), -1)
+            np.copyto(self.codes(name), codes, where=codes >= 0)
+
+    def _id_code(self, operation: str, node: str) -> int:
+        generated = _GENERATED_ID.fullmatch(operation)
+        return -int(generated[2]) if generated and generated[1] == node else self._values.code(operation)
+
+    def absorb(self, other: "PackedEvents") -> None:
+        """Move all events of another instance to the end of this one, without unpacking them."""
+        start = len(self)
+        for name, table in (("_row", "_shared"), ("_file", "_files"), ("_message", "_messages"), ("_shape", "_shapes")):
+            mine = getattr(self, table)
+            theirs = getattr(other, table)
+            number = [*(mine[row] for row in theirs.known), -1]  # The last entry maps -1 (absent) to itself.
+            getattr(self, name).extend(map(number.__getitem__, getattr(other, name)))
+            setattr(other, name, array("q"))
+            theirs.known.clear()
+            theirs.clear()
+        for name, column in self._numbers.items():
+            column.extend(other._numbers.pop(name))
+        for name, column in self._codes.items():
+            codes = other.codes(name)
+            column.frombytes(np.where(codes > 0, codes + len(self._values.entries), codes).tobytes())
+        self._values.entries += other._values.entries
+        self._counts.extend(other._counts)
+        other._counts = array("q")
+        self._line.extend(other._line)
+        self._more.update({start + at: more for at, more in other._more.items()})
+        self._unread |= other._unread
+        if self._set_aside is not None and other._set_aside is not None:
+            self._set_aside.update({start + at: unread for at, unread in other._set_aside.items()})
+        else:
+            self._set_aside = None
+        other.__init__()  # type: ignore[misc]  # frees the remaining columns
+
+    def arrange(self, order: Numbers) -> None:
+        """Reorder the events.
+
+        Args:
+            order: for each new position, the current index of the event that moves there.
+        """
+        counts = array("q")
+        for start in range(0, len(order), _CHUNK_SIZE):
+            _append(counts, self._clock_entries(order[start : start + _CHUNK_SIZE])[2])
+        self._counts = counts
+        self._first_count = array("q")
+        for column in (
+            self._row,
+            self._file,
+            self._line,
+            self._message,
+            self._shape,
+            *self._numbers.values(),
+            *self._codes.values(),
+        ):
+            values = self._numbers_of(column)
+            values[:] = values[order]
+        place = np.empty(len(order), np.int64)
+        place[order] = np.arange(len(order))
+        self._more = {int(place[at]): more for at, more in self._more.items()}
+        if self._set_aside:
+            self._set_aside = {int(place[at]): unread for at, unread in self._set_aside.items()}
+
+    def reordered(self, order: Numbers) -> "PackedEvents":
+        """Return a copy in another order, which is given as for `arrange`. The copy must not be extended."""
+        other = copy(self)
+        for name in ("_row", "_file", "_line", "_message", "_shape"):
+            setattr(other, name, getattr(self, name)[:])
+        other._numbers = {name: column[:] for name, column in self._numbers.items()}
+        other._codes = {name: column[:] for name, column in self._codes.items()}
+        other.arrange(order)
+        return other
+
+    def mapped(self, change: Callable[[Event], Event]) -> "PackedEvents":
+        """Return a copy in which each event is changed."""
+        other = PackedEvents()
+        for start in range(0, len(self), _BATCH_SIZE):
+            other.extend(list(map(change, self[start : start + _BATCH_SIZE])))
+        other._unread = self._unread
+        other._set_aside = self._set_aside
+        return other
+
+    def restored(self) -> "PackedEvents | None":
+        """Return the events with their unread fields, or None if those were dropped to save memory."""
+        if self._set_aside is None:
+            return None
+        if not self._set_aside:
+            return self
+        other = copy(self)
+        other._more = dict(self._more)
+        for at, unread in self._set_aside.items():
+            other._more[at] = self._more.get(at, {}) | {name: value for name, value in unread.items() if value}
+        other._unread = frozenset()
+        other._set_aside = {}
+        return other
+
+    def __len__(self) -> int:
+        return len(self._row)
+
+    @overload
+    def __getitem__(self, at: int) -> Event: ...
+    @overload
+    def __getitem__(self, at: slice) -> tuple[Event, ...]: ...
+    def __getitem__(self, at: int | slice) -> Event | tuple[Event, ...]:
+        if isinstance(at, slice):
+            return tuple(self._event(index) for index in range(*at.indices(len(self))))
+        place = range(len(self))[at]  # Negative and invalid indices behave as they do for a tuple.
+        return self._event(place)
+
+    def __iter__(self) -> Iterator[Event]:
+        return map(self._event, range(len(self)))
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, tuple | PackedEvents):
+            return NotImplemented
+        return len(self) == len(other) and all(one == two for one, two in zip(self, other, strict=True))
+
+    __hash__ = None  # type: ignore[assignment]  # unhashable, like a tuple of events
+
+    def _event(self, at: int) -> Event:
+        event = draft(Place(self._files.known[self._file[at]], self._line[at]))
+        (
+            event.node, event.kind, event.peer, event.action,
+            event.function, event.lock, event.holds, event.term, event.role,
+        ) = self._shared.known[self._row[at]]  # fmt: skip
+        event.seq = self._numbers["seq"][at]
+        time = self._numbers["time"][at]
+        lamport = self._numbers["lamport"][at]
+        event.time = None if time == ABSENT else time
+        event.lamport = None if lamport == ABSENT else lamport
+        message = self._message[at]
+        event.msg = None if message < 0 else self._messages.known[message]
+        if key := self._codes["key"][at]:
+            event.key = self._values[key]
+        if value := self._codes["value"][at]:
+            event.value = self._values[value]
+        if operation := self._codes["op"][at]:
+            event.op = self._values[operation] if operation > 0 else f"{event.node}#{-operation}"
+        shape = self._shape[at]
+        if shape >= 0:
+            names = self._shapes.known[shape]
+            first = self._starts()[at]
+            event.vector = dict(zip(names, self._counts[first : first + len(names)], strict=True))
+        if (more := self._more.get(at)) is not None:
+            for name, value in more.items():
+                setattr(event, name, value)
+        return finished(event)
+
+    def _starts(self) -> "array[int]":
+        """Return the offset of each event's vector clock in the array of all entries."""
+        if len(self._first_count) <= len(self):
+            lengths = [*(len(names) for names in self._shapes.known), 0]  # The last entry serves -1 (no clock).
+            self._first_count = array("q", [0])
+            self._first_count.frombytes(np.array(lengths, np.int64)[self._numbers_of(self._shape)].cumsum().tobytes())
+        return self._first_count
+
+    # The following methods return columns, with one value per event in file order.
+
+    def rows(self) -> Sequence[SharedFields]:
+        """Return the distinct combinations of the shared fields, in order of appearance."""
+        self._rows += map(SharedFields._make, self._shared.known[len(self._rows) :])
+        return self._rows
+
+    def map_rows(self, function: Callable[[SharedFields], int], dtype: Any) -> Any:
+        """Return a function of each event's shared fields. It is evaluated once per combination."""
+        return self._spread(list(map(function, self.rows())), dtype)
+
+    def _spread(self, by_row: Sequence[int], dtype: Any) -> Any:
+        if len(set(by_row)) == 1:
+            return np.full(len(self), by_row[0], dtype)
+        return np.array(by_row, dtype)[self._numbers_of(self._row)]
+
+    def row_codes(self, function: Callable[[SharedFields], Hashable]) -> Numbers:
+        """Number the values of a function of the shared fields, in the narrowest integer type."""
+        numbering = _Numbering()
+        by_row = [numbering[function(row)] for row in self.rows()]
+        codes: Numbers = self._spread(by_row, np.min_scalar_type(len(numbering)))
+        return codes
+
+    def codes(self, attribute: str) -> Numbers:
+        """Return the codes of `key`, `value` or `op`. 0 means null, and equal codes imply equal values."""
+        return self._numbers_of(self._codes[attribute])
+
+    def decoded(self, code: int) -> Any:
+        """Return the key or value that a code stands for."""
+        return self._values[code]
+
+    def values_at(self, positions: Numbers) -> Iterator[Any]:
+        """Yield `value` of some events."""
+        return map(self._values.__getitem__, self.codes("value")[positions].data)
+
+    def column(self, attribute: str) -> list[Any]:
+        """Return a field of each event. This is fast for the fields that conformance reads."""
+        if attribute in _SHARED:
+            return list(map([getattr(row, attribute) for row in self.rows()].__getitem__, self._row))
+        if attribute == "msg":
+            return list(map([*self._messages.known, None].__getitem__, self._message))
+        if attribute not in _REST:
+            return list(map(attrgetter(attribute), self))
+        blank = _BLANK[_REST.index(attribute)]
+        values = [blank] * len(self)
+        for at, more in self._more.items():
+            values[at] = more.get(attribute, blank)
+        return values
+
+    def with_other_fields(self, names: Sequence[str]) -> Marks:
+        """Return a mask of the events that have one of the names in `other`."""
+        wanted = frozenset(names)
+        mask = np.zeros(len(self), bool)
+        mask[[at for at, more in self._more.items() if not wanted.isdisjoint(more.get("other", ()))]] = True
+        return mask
+
+    def lines(self) -> Numbers:
+        """Return the line number of each event."""
+        return self._numbers_of(self._line)
+
+    def nodes(self) -> tuple[tuple[str, ...], Numbers]:
+        """Return the nodes in order of appearance, and each event's index into them."""
+        return self._coded(0)
+
+    def marks(self, attribute: str) -> Marks:
+        """Return a mask of the events that have a field."""
+        column = {"vector": self._shape, "msg": self._message, **self._numbers}.get(attribute)
+        if column is not None:
+            absent = ABSENT if attribute in self._numbers else -1
+            there: Marks = self._numbers_of(column) != absent
+            return there
+        if attribute in _CODED:
+            return self.codes(attribute).astype(bool)
+        if attribute in _SHARED:
+            at = _SHARED.index(attribute)
+            mask: Marks = self._spread([row[at] is not None for row in self._shared.known], bool)
+            return mask
+        mask = np.zeros(len(self), bool)
+        mask[[at for at, more in self._more.items() if attribute in more]] = True
+        return mask
+
+    def kinds(self) -> tuple[tuple[str, ...], Numbers]:
+        """Return the kinds that occur, and each event's index into them."""
+        return self._coded(1)
+
+    def numbers(self, attribute: str) -> Numbers:
+        """Return the column `seq`, `time` or `lamport`. Absent values are `ABSENT`, and oversized ones are clamped."""
+        return self._numbers_of(self._numbers[attribute])
+
+    def are_numbered_consecutively(self) -> bool:
+        """Return whether the events of each node have the sequence numbers 1, 2, 3, … in file order."""
+        nodes = self.row_codes(attrgetter("node"))
+        last = np.zeros(int(nodes.max(initial=0)) + 1, np.int64)
+        for start in range(0, len(self), _CHUNK_SIZE):
+            node = nodes[start : start + _CHUNK_SIZE]
+            sizes = np.bincount(node, minlength=len(last))
+            expected = np.arange(1, len(node) + 1) + np.repeat(last + sizes - sizes.cumsum(), sizes)
+            if (self.numbers("seq")[start:][np.argsort(node, kind="stable")] != expected).any():
+                return False
+            last += sizes
+        return True
+
+    def own_entries(self) -> Numbers:
+        """Return each event's vector clock entry for its own node, or 0 if there is none."""
+        names, node = self.nodes()
+        number = {name: at for at, name in enumerate(names)}
+        own = np.zeros(len(self), np.int64)
+        for indices, rows, columns, counts in self._entries_by_column(np.arange(len(self)), number):
+            is_own = columns == node[indices][rows]
+            own[indices[rows[is_own]]] = counts[is_own]
+        return own
+
+    def _clock_entries(self, indices: Numbers) -> tuple[Numbers, Numbers, Numbers]:
+        """Return the vector clock entries of some events: the index into `indices`, the offset, and the count."""
+        starts = self._numbers_of(self._starts())
+        first = starts[indices]
+        lengths = starts[indices + 1] - first
+        rows = np.repeat(np.arange(len(indices)), lengths)
+        offsets = np.arange(len(rows)) - (lengths.cumsum() - lengths)[rows]
+        return rows, offsets, self._numbers_of(self._counts)[first[rows] + offsets]
+
+    def _entries_by_column(
+        self, indices: Numbers, column: Mapping[str, int]
+    ) -> Iterator[tuple[Numbers, Numbers, Numbers, Numbers]]:
+        """Yield chunks of `indices` with their entries as in `_clock_entries`, but with a column or -1 as offset."""
+        shapes = self._shapes.known
+        columns = np.array([column.get(name, -1) for names in shapes for name in names], np.int64)
+        first_column = np.array([0, *map(len, shapes)]).cumsum()
+        for start in range(0, len(indices), _CHUNK_SIZE):
+            chunk = indices[start : start + _CHUNK_SIZE]
+            rows, offsets, counts = self._clock_entries(chunk)
+            yield chunk, rows, columns[first_column[self._numbers_of(self._shape)[chunk]][rows] + offsets], counts
+
+    def forget_clocks(self) -> None:
+        """Drop all vector clocks."""
+        self._shape = array("i", [-1]) * len(self)
+        self._counts = array("q")
+        self._first_count = array("q")
+
+    def messages(self) -> tuple[Numbers, tuple[str | None, ...], Numbers]:
+        """Return each event's message number (or -1), the peers that occur, and each event's index into them."""
+        peers, peer = self._coded(2)
+        return self._numbers_of(self._message).astype(np.int64), peers, peer
+
+    def messages_among(self, names: Container[str | None]) -> Marks:
+        """Return a mask of the events that belong to one of the given messages."""
+        return np.array([*(name in names for name in self._messages.known), False], bool)[
+            self._numbers_of(self._message)
+        ]
+
+    def clock_names(self) -> tuple[str, ...]:
+        """Return the names of all vector clock entries, in order of appearance."""
+        return tuple(dict.fromkeys(name for names in self._shapes.known for name in names))
+
+    def rename_entries(self, names: Mapping[str, str]) -> None:
+        """Rename entries of the vector clocks."""
+        shapes = self._shapes
+        shapes.known = [tuple(names.get(name, name) for name in shape) for shape in shapes.known]
+        shapes.clear()
+        shapes.update({shape: number for number, shape in enumerate(shapes.known)})
+
+    def vectors(self, indices: Numbers, column: dict[str, int]) -> Numbers:
+        """Return the vector clocks of some events as matrix rows. `column` lists the names to include."""
+        shape = self._numbers_of(self._shape)[indices]
+        first = self._numbers_of(self._starts())[indices]
+        counts = self._numbers_of(self._counts)
+        if len(indices) and not shape.any() and sorted(self._shapes.known[0]) == sorted(column):
+            offsets = np.argsort([column[name] for name in self._shapes.known[0]])
+            return counts.take(first[:, None] + offsets)
+        matrix = np.zeros((len(indices), len(column)), np.int64)
+        done = 0
+        for chunk, rows, columns, entries in self._entries_by_column(indices, column):
+            listed = columns >= 0
+            matrix[done + rows[listed], columns[listed]] = entries[listed]
+            done += len(chunk)
+        return matrix
+
+    def _coded(self, position: int) -> tuple[tuple[Any, ...], Numbers]:
+        codes: dict[Any, int] = {}
+        code = [codes.setdefault(row[position], len(codes)) for row in self._shared.known]
+        return tuple(codes), np.array(code, np.int64)[self._numbers_of(self._row)]
+
+    @staticmethod
+    def _numbers_of(values: "array[int]") -> Numbers:
+        return np.frombuffer(values, values.typecode) if values else np.zeros(0, values.typecode)
+
+
+def _checked_entries(field: str, entries: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the entries that other checks need of a field that only conformance would read."""
+    names = _CHECKED_ENTRIES.get(field, ())
+    if not any(name in entries for name in names):
+        return {}
+    return {name: value for name, value in entries.items() if name in names or field != "other"}
+
+
+def _extend_clamped(column: "array[int]", values: list[int]) -> bool:
+    """Append integers, and return whether all fit into 64 bits. The others are clamped."""
+    try:
+        column.fromlist(values)  # which appends nothing if it fails
+    except OverflowError:
+        column.fromlist([value if value == ABSENT else max(-_CLAMP, min(value, _CLAMP)) for value in values])
+        return False
+    return True
+
+
+def _append(column: "array[int]", values: Numbers) -> None:
+    column.frombytes(np.ascontiguousarray(values, column.typecode).view(np.uint8).data)
+
+
+class EventList:
+    """Collects events while a file is read, and stores them in batches.
+
+    Attributes:
+        unread: as for `PackedEvents`.
+    """
+
+    def __init__(self, unread: frozenset[str] = frozenset()) -> None:
+        self._batch: list[Event] = []
+        self._packed = PackedEvents((), unread)
+        self.unread = unread
+
+    def append(self, event: Event) -> None:
+        """Append one event."""
+        self._batch.append(event)
+        if len(self._batch) >= _BATCH_SIZE:
+            self.events()
+
+    def extend_columns(self, columns: EventColumns) -> None:
+        """Append events that are in columns."""
+        self.events().extend_columns(columns)
+
+    def __len__(self) -> int:
+        return len(self._batch) + len(self._packed)
+
+    def events(self) -> PackedEvents:
+        """Return all events."""
+        if self._batch:
+            self._packed.extend(self._batch)
+            self._batch.clear()
+        return self._packed
+
+
+def packed(events: Sequence[Event]) -> PackedEvents:
+    """Return events as columns. This costs nothing for a trace that a reader or the runner has supplied."""
+    return events if isinstance(events, PackedEvents) else PackedEvents(events)
+
+
+def marks_of(events: Sequence[Event], attribute: str) -> Marks:
+    """Return a mask of the events that have a field."""
+    return packed(events).marks(attribute)
+
+
+def column_of(events: Sequence[Event], attribute: str) -> list[Any]:
+    """Return a field of each event."""
+    return packed(events).column(attribute)
+
+
+def kinds_of(events: Sequence[Event], chosen: tuple[str, ...]) -> Marks:
+    """Return a mask of the events of the given kinds."""
+    mask: Marks = packed(events).map_rows(lambda row: row.kind in chosen, bool)
+    return mask
+
+
+def at_nodes(events: Sequence[Event], nodes: Container[str]) -> Marks:
+    """Return a mask of the events that happen at one of the given nodes."""
+    mask: Marks = packed(events).map_rows(lambda row: row.node in nodes, bool)
+    return mask
+
+
+def sequence_numbers(events: Sequence[Event]) -> Numbers:
+    """Return `seq` of each event, as Python integers if one exceeds 64 bits."""
+    numbers = packed(events).numbers("seq")
+    return np.array([event.seq for event in events], object) if (numbers == _CLAMP).any() else numbers
+
+
+def times_of(events: Sequence[Event]) -> Numbers:
+    """Return the timestamp of each event. Absent values are unspecified."""
+    return packed(events).numbers("time")
+
+
+def nodes_in(events: Sequence[Event]) -> tuple[str, ...]:
+    """Return the nodes that occur, in order of appearance."""
+    return tuple(dict.fromkeys(row.node for row in packed(events).rows()))

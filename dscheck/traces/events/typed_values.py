@@ -1,0 +1,279 @@
+"""Matches recorded values against the typed values of a spec.
+
+A log has fewer types than a spec, so the type in the spec decides how a recorded value is read:
+
+    none        null; the variant `None`; `none`, `None`, `nil`, `null` or "", unless that is an enum value
+    T?          a `T`, or the variant `Some` of a `T`
+    bool        true or false, also as strings; never a number
+    integer     a number or a string of digits; never a Boolean
+    enum        the name of the value, or a variant of that name without a payload
+    process     its name in the log or in the spec, or its index
+    set, bag    its elements in any order
+    list        its elements in order
+    map         an object, a map, or key-value pairs in any order
+    record      an object with some of its fields, or a list of all of them
+    message     an object with some of its fields
+    vector      its entries in order, or by process
+
+A collection may also be recorded as its length, and any value as the text that dscheck prints for it. A variant
+is a tagged value as ITF or Rust writes it: `{"tag": "Some", "value": 1}`, `{"Some": 1}` or `Some(1)`.
+"""
+
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from itertools import islice, product
+from math import prod
+from typing import Any, Protocol, assert_never
+
+from dscheck.model import domains
+from dscheck.model.domains import Domain, Value, contains, members, order_key
+from dscheck.model.values import show
+from dscheck.record import record
+from dscheck.traces.events.recorded_values import plain
+
+MAX_VALUES = 1_000  # the largest number of matches that are enumerated for one recorded value
+
+_NOTHING = frozenset({"none", "None", "null", "nil", ""})
+_VARIANT = re.compile(r"([A-Za-z_]\w*)\((.*)\)", re.DOTALL)
+_Fields = tuple[tuple[str, Domain], ...]
+
+
+class Names(Protocol):
+    """Maps the node names of a log to the processes of a spec."""
+
+    def is_process(self, recorded: Any, process: str, index: int) -> bool:
+        """Whether a recorded value may denote the given process."""
+
+
+@record
+class TypedValues:
+    """Compares the recorded values of one log with the values of a spec.
+
+    Attributes:
+        singletons: the processes that are written without an index.
+    """
+
+    names: Names
+    singletons: frozenset[str] = frozenset()
+
+    def agrees(self, recorded: Any, value: Value, domain: Domain) -> bool:
+        """Whether a recorded value matches a spec value of the given domain."""
+        if recorded.__class__ is int and isinstance(domain, domains.Int):
+            return bool(recorded == value)  # a fast path for the most common case
+        if isinstance(domain, domains.Optional):
+            return self._is_optional(recorded, value, domain.inner)
+        simpler = plain(recorded)
+        if simpler is not recorded:
+            return self.agrees(simpler, value, domain)
+        if isinstance(domain, domains.Id):
+            return not isinstance(recorded, bool) and self.names.is_process(recorded, domain.process, value)
+        if isinstance(recorded, str) and recorded == show(value, domain, self.singletons):
+            return True
+        if recorded.__class__ is int and isinstance(domain, domains.List | domains.Set | domains.Bag | domains.Map):
+            return bool(recorded == len(value))
+        match domain:
+            case domains.Bool():
+                return recorded is value or (isinstance(recorded, str) and recorded.lower() == str(value).lower())
+            case domains.Int() | domains.Stamp():
+                return not isinstance(recorded, bool) and (recorded == value or recorded == str(value))
+            case domains.Enum():
+                return recorded == f":{value}" or _variant(recorded, value) is not None
+            case domains.Set(element) | domains.Bag(element):
+                return _paired(_items(recorded), value, lambda part, item: self.agrees(part, item, element))
+            case domains.List(element, _):
+                return self._each(_in_order(recorded), value, (element,) * len(value))
+            case domains.Tuple(items):
+                return self._each(_in_order(recorded), value, items)
+            case domains.Vector(process, size):
+                return self._is_vector(recorded, value, process, size)
+            case domains.Map(key, inner):
+                pair = domains.Tuple((key, inner))
+                return _paired(_pairs(recorded), value, lambda part, item: self.agrees(part, item, pair))
+            case domains.Record(name, fields):
+                parts = _fields(recorded, name, fields)
+                return parts is not None and self._some_fields(parts, value, fields)
+            case domains.Message():
+                kind = domain.kind(value[0])
+                parts = _fields(recorded, kind.name, kind.fields) if isinstance(recorded, Mapping) else None
+                return parts is not None and self._some_fields(parts, value[1:], kind.fields)
+            case _:
+                assert_never(domain)
+
+    def values(self, recorded: Any, domain: Domain) -> tuple[Value, ...] | None:
+        """Return all values of a domain that match a recorded value, or None if there are too many."""
+        candidates = self._possible(plain(recorded), domain)
+        if candidates is None:
+            try:
+                candidates = list(islice(members(domain), MAX_VALUES + 1))
+            except ValueError:
+                return None
+            if len(candidates) > MAX_VALUES:
+                return None
+        return tuple(
+            value
+            for value in dict.fromkeys(candidates)
+            if contains(domain, value) and self.agrees(recorded, value, domain)
+        )
+
+    # Matching one value
+
+    def _is_optional(self, recorded: Any, value: Value, inner: Domain) -> bool:
+        if value is None:
+            return _is_nothing(recorded, inner)
+        some = _variant(recorded, "Some")
+        return self.agrees(recorded, value, inner) or (some is not None and self.agrees(some[0], value, inner))
+
+    def _each(self, recorded: Sequence[Any] | None, value: Sequence[Value], of: Sequence[Domain]) -> bool:
+        return recorded is not None and len(recorded) == len(value) and all(map(self.agrees, recorded, value, of))
+
+    def _some_fields(self, parts: Mapping[str, Any], value: Sequence[Value], fields: _Fields) -> bool:
+        return all(
+            self.agrees(parts[name], item, of) for (name, of), item in zip(fields, value, strict=True) if name in parts
+        )
+
+    def _is_vector(self, recorded: Any, value: Value, process: str, size: int) -> bool:
+        if not isinstance(recorded, Mapping):
+            parts = _in_order(recorded)
+            return parts is not None and tuple(parts) == value
+        return all(
+            any(self.names.is_process(name, process, index) and value[index] == count for index in range(size))
+            for name, count in recorded.items()
+        )
+
+    # Enumerating matches
+
+    def _possible(self, recorded: Any, domain: Domain) -> Iterable[Value] | None:
+        """Return a superset of the matching values, or None if the whole domain must be enumerated."""
+        match domain:
+            case domains.Int() | domains.Stamp():
+                number = _integer(recorded)
+                return () if number is None else (number,)
+            case domains.Optional(inner):
+                some = _variant(recorded, "Some")
+                candidates = self.values(recorded if some is None else some[0], inner)
+                return None if candidates is None else (None, *candidates)
+            case domains.Set(element):
+                return self._made(_items(recorded), element, frozenset)
+            case domains.Bag(element):
+                by_element = order_key(element)
+                return self._made(_items(recorded), element, lambda items: tuple(sorted(items, key=by_element)))
+            case domains.List(element, _):
+                return self._made(_in_order(recorded), element, tuple)
+            case domains.Map(key, inner):
+                by_key = order_key(key) or (lambda value: value)
+                return self._made(
+                    _pairs(recorded),
+                    domains.Tuple((key, inner)),
+                    lambda pairs: tuple(sorted(dict(pairs).items(), key=lambda pair: by_key(pair[0]))),
+                )
+            case domains.Tuple(items):
+                return self._all_of(_in_order(recorded), items)
+            case domains.Record(name, fields):
+                parts = _fields(recorded, name, fields)
+                if parts is None or len(parts) < len(fields):
+                    return None
+                return self._all_of([parts[field] for field, _ in fields], [of for _, of in fields])
+            case _:
+                return None  # Enums and process sets are small; messages and clocks are never enumerated.
+
+    def _made(
+        self, parts: Sequence[Any] | None, element: Domain, make: Callable[[tuple[Value, ...]], Value]
+    ) -> Iterable[Value] | None:
+        candidates = None if parts is None else self._all_of(parts, (element,) * len(parts))
+        return None if candidates is None else map(make, candidates)
+
+    def _all_of(self, parts: Sequence[Any] | None, of: Sequence[Domain]) -> Iterable[tuple[Value, ...]] | None:
+        """Return the Cartesian product of the matches of each part."""
+        if parts is None or len(parts) != len(of):
+            return None
+        candidates = []
+        for part, domain in zip(parts, of, strict=True):
+            values = self.values(part, domain)
+            if values is None:
+                return None
+            candidates.append(values)
+        return product(*candidates) if prod(map(len, candidates)) <= MAX_VALUES else None
+
+
+def first_unpaired(parts: Sequence[Any], items: Sequence[Any], fit: Callable[[Any, Any], bool]) -> int | None:
+    """Return the index of the first part at which no one-to-one matching with the items exists, or None.
+
+    Uses bipartite matching by augmenting paths, because a part may fit several items.
+    H. W. Kuhn: The Hungarian method for the assignment problem. Naval Research Logistics 2, 1955.
+    """
+    taken_by: dict[int, Any] = {}
+    for number, part in enumerate(parts):
+        if not _place(part, items, fit, taken_by, set()):
+            return number
+    return None
+
+
+def _place(
+    part: Any, items: Sequence[Any], fit: Callable[[Any, Any], bool], taken_by: dict[int, Any], tried: set[int]
+) -> bool:
+    """Give a part an item, moving other parts if necessary. As a closure, this would leave a reference cycle."""
+    for at, item in enumerate(items):
+        if at not in tried and fit(part, item):
+            tried.add(at)
+            if at not in taken_by or _place(taken_by[at], items, fit, taken_by, tried):
+                taken_by[at] = part
+                return True
+    return False
+
+
+def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[Any, Value], bool]) -> bool:
+    """Whether the parts and the elements of the value have a perfect matching."""
+    items = tuple(value)
+    return parts is not None and len(parts) == len(items) and first_unpaired(parts, items, fit) is None
+
+
+def _is_nothing(recorded: Any, inner: Domain) -> bool:
+    if isinstance(recorded, str):
+        return recorded in _NOTHING and not (isinstance(inner, domains.Enum) and recorded in inner.literals)
+    return recorded is None or _variant(recorded, "None") is not None
+
+
+def _variant(recorded: Any, name: str) -> tuple[Any] | None:
+    """Return the payload of a variant with this tag, in a tuple, or None for any other value."""
+    if isinstance(recorded, Mapping):
+        if recorded.get("tag") == name:
+            return (recorded.get("value"),)
+        return (recorded[name],) if len(recorded) == 1 and name in recorded else None
+    match = _VARIANT.fullmatch(recorded) if isinstance(recorded, str) else None
+    return (match[2],) if match is not None and match[1] == name else None
+
+
+def _in_order(recorded: Any) -> Sequence[Any] | None:
+    return recorded if isinstance(recorded, Sequence) and not isinstance(recorded, str) else None
+
+
+def _items(recorded: Any) -> Sequence[Any] | None:
+    """Return the elements of a recorded set or list."""
+    return tuple(recorded) if isinstance(recorded, AbstractSet) else _in_order(recorded)
+
+
+def _pairs(recorded: Any) -> Sequence[Any] | None:
+    return tuple(recorded.items()) if isinstance(recorded, Mapping) else _items(recorded)
+
+
+def _fields(recorded: Any, name: str, fields: _Fields) -> Mapping[str, Any] | None:
+    """Return the recorded fields of a record by name, or None if the value is not such a record."""
+    names = [field for field, _ in fields]
+    if isinstance(recorded, Mapping):
+        if recorded.keys() <= set(names):
+            return recorded
+        inside = _variant(recorded, name)
+        return None if inside is None else _fields(inside[0], name, fields)
+    parts = _in_order(recorded)
+    return dict(zip(names, parts, strict=True)) if parts is not None and len(parts) == len(names) else None
+
+
+def _integer(recorded: Any) -> int | None:
+    """Return the integer that a number or a string denotes, or None."""
+    if isinstance(recorded, float):
+        return int(recorded) if recorded.is_integer() else None
+    try:
+        return int(recorded) if isinstance(recorded, int | str) and not isinstance(recorded, bool) else None
+    except ValueError:
+        return None

@@ -1,0 +1,493 @@
+"""Parser and interpreter for mapping files, which translate logged records to native fields.
+
+A rule such as `node = event.nid` gives a field the value at a path, a constant or a concatenation. Indented lines
+such as `Send* -> send` translate that value. docs/mapping-files.md describes the syntax, and `header_fields`
+handles the `header.` rules.
+
+Rules that never match are reported, because a misspelled path would otherwise disable a check silently.
+"""
+
+import json
+import re
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import field, replace
+from textwrap import dedent
+from typing import Any, Literal
+
+from dscheck.record import mutable, record
+from dscheck.spelling import closest, hint
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, TraceHeader
+from dscheck.traces.formats.fields import FIELDS, KINDS, typed
+from dscheck.traces.formats.header_fields import (
+    HEADER_NAMES,
+    check_setting,
+    constant,
+    header_with,
+    is_header_field,
+    may_be_a_path,
+    setting,
+)
+from dscheck.traces.formats.json_text import DECODER
+from dscheck.traces.formats.mapping.log_pattern import put
+from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_mapping_text
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.timestamps import (
+    NO_DEFAULTS,
+    Seconds,
+    TimeDefaults,
+    date_in_nanoseconds,
+    seconds_in_nanoseconds,
+)
+
+_MAX_NOTES = 12
+
+
+@mutable
+class MappingLine:
+    """A line of a mapping file, and whether it has been used.
+
+    Attributes:
+        path: the first key of its path, or empty.
+        fits: it has matched at least one record.
+        untranslated: for a rule, the first value that none of its translations matched.
+    """
+
+    number: int
+    text: str
+    path: str = ""
+    fits: bool = field(default=False, compare=False)
+    untranslated: str | None = field(default=None, compare=False)
+
+
+def unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], names: Iterable[str]) -> tuple[str, ...]:
+    """Return a note for each line that matched no record.
+
+    Args:
+        rules: for each rule, its own line followed by those of its translations.
+        names: the keys seen in the records, for spelling suggestions.
+    """
+    known = list(names)
+    notes: dict[int, str] = {}
+    for first, *translations in rules:
+        if not first.fits:
+            near = closest(first.path, known) if first.path and first.path not in known else ""
+            hint = f": did you mean `{near}`?" if near else "."
+            also = f" (and lines {translations[0].number} to {translations[-1].number})" if translations else ""
+            notes[first.number] = (
+                f"{file}:{first.number}: no record has a value for `{shortened(first.text)[1:-1]}`{also}{hint}"
+            )
+            continue
+        for translation in translations:
+            if not translation.fits:
+                hint = "" if first.untranslated is None else f"; no translation matches {shortened(first.untranslated)}"
+                notes[translation.number] = (
+                    f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`{hint}."
+                )
+    ordered_notes = [notes[number] for number in sorted(notes)]
+    if len(ordered_notes) > _MAX_NOTES:
+        more = ", ".join(map(str, sorted(notes)[_MAX_NOTES:]))
+        ordered_notes[_MAX_NOTES:] = [f"No record matches these lines of {file} either: {more}."]
+    return tuple(ordered_notes)
+
+
+ABSENT: Any = object()
+_MAX_CACHED = 10_000
+_SETTINGS = {
+    "format": ("log", "ndjson", "text", "shiviz", "csv"),
+    "pattern": (),
+    "delimiter": (),
+    "unmatched": ("skip", "refuse"),
+    "sort": ("time",),
+    "messages": ("in-order",),
+    "detect": (),
+    "carry": ("node",),
+    "time_zone": (),
+    "year": (),
+    "time_unit": (),
+}
+_TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
+_TIME_FIELDS = ("ts", "call", "return")
+_FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
+_ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
+_PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
+_LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
+_FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
+_NAME = re.compile(r"[\w-]+")
+_HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
+_SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
+
+Term = Callable[[Mapping[str, Any], str], Any]
+
+
+@record
+class Rule:
+    """The rule for one field.
+
+    Attributes:
+        name: the field, such as `node` or `vars.term`.
+        kind: restricts the rule to events of this kind.
+        source: computes the value before translation.
+        table: the translations, tried in order. Each returns a value or ABSENT.
+        known: a cache of translated strings; most logs have few distinct ones.
+    """
+
+    name: str
+    kind: str | None
+    source: Term
+    table: tuple[Callable[[str, Any], Any], ...]
+    lines: tuple[MappingLine, ...]
+    known: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
+
+    @property
+    def line(self) -> int:
+        """The line number in the mapping file."""
+        return self.lines[0].number
+
+    def value(self, of: Mapping[str, Any], node: str) -> Any:
+        """Return the value of the field for a record, or ABSENT."""
+        value = self.source(of, node)
+        if value is ABSENT:
+            return value
+        self.lines[0].fits = True
+        if not self.table:
+            return value
+        if value.__class__ is not str:
+            return self._translated(as_text(value), value)
+        result = self.known.get(value, self)
+        if result is self:
+            result = self._translated(value, value)
+            if len(self.known) < _MAX_CACHED:
+                self.known[value] = result
+        return result
+
+    def _translated(self, text: str, value: Any) -> Any:
+        for at, translated in enumerate(self.table, 1):
+            if (result := translated(text, value)) is not ABSENT:
+                self.lines[at].fits = True
+                return result
+        if self.lines[0].untranslated is None:
+            self.lines[0].untranslated = text
+        return ABSENT
+
+
+@record
+class FieldMapping:
+    """A parsed mapping file. `fields` holds the names that have a rule for all kinds of event."""
+
+    rules: tuple[Rule, ...] = ()
+    keep: tuple[Rule, ...] = ()
+    header_rules: tuple[Rule, ...] = ()
+    format: Literal["log", "ndjson", "text", "shiviz", "csv"] | None = None
+    pattern: str | None = None
+    delimiter: str | None = None
+    unmatched: Literal["skip", "refuse"] | None = None
+    sort: str | None = None
+    messages: str | None = None
+    detect: str | None = None
+    carry: str | None = None
+    file: str = "mapping"
+    fields: frozenset[str] = frozenset()
+    times: TimeDefaults = NO_DEFAULTS
+
+    @property
+    def source_keys(self) -> frozenset[str]:
+        """The keys of a record at which the paths of the rules begin."""
+        rules = (*self.rules, *self.keep)
+        return frozenset(rule.lines[0].path for rule in rules)
+
+    def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
+        """Return the mapping with a rule such as `lock = lock` for each such group of a pattern that it never uses."""
+        used = {word for rule in self.rules for word in re.findall(r"\w+", rule.lines[0].text)} | self.source_keys
+        names = [name for name in groups if name in _FIELDS_OF_GROUPS and name not in used and not self.is_partial]
+        rules = [_rule(name, name, Place(self.file, 0)) for name in names]
+        for rule in rules:
+            rule.lines[0].fits = True  # it is on no line that could be reported
+        return replace(self, rules=(*self.rules, *rules), fields=self.fields.union(names))
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether the rules cannot describe an event by themselves, and so only amend the default interpretation."""
+        return "node" not in self.fields or self.fields <= {"node", "ts"}
+
+    def keeps(self, of: Mapping[str, Any]) -> bool:
+        """Return whether the `keep` rules accept a record."""
+        return not self.keep or self._keep_value(of) is True
+
+    def _keep_value(self, of: Mapping[str, Any]) -> bool | None:
+        """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
+        for rule in reversed(self.keep):
+            value = rule.value(of, "")
+            if value is not ABSENT and value is not None:
+                return value != 0 if rule.table else value is not False
+        return None
+
+    def knows(self, of: Mapping[str, Any]) -> bool:
+        """Return whether the mapping gives a record a role or a reported leader, or skips it with `false`."""
+        if not self.keeps(of):
+            return self._keep_value(of) is False
+        return any(rule.name in _ELECTION_FIELDS and rule.value(of, "") is not ABSENT for rule in self.rules)
+
+    def record(
+        self, of: Mapping[str, Any], place: Place, *, of_texts: bool, defaults: dict[str, Any]
+    ) -> dict[str, Any]:
+        """Translate a logged record to a native one.
+
+        Args:
+            of_texts: the record comes from a format without types, so that strings may denote other values.
+            defaults: the values of fields that have no rule.
+        """
+        if not self.rules:
+            return defaults
+        native = {name: value for name, value in defaults.items() if name not in self.fields}
+        node = str(native.get("node", ""))
+        for rule in self.rules:
+            if rule.kind is not None and rule.kind != native.get("kind", "internal"):
+                continue
+            try:
+                value = rule.value(of, node)
+            except ValueError as error:
+                raise TraceError(
+                    place, f"`{rule.name}` cannot be computed: {error}", f"{self.file}:{rule.line}"
+                ) from None
+            if value is ABSENT or value is None:
+                continue
+            if value.__class__ is str:
+                value = typed(rule.name, value, written_as_text=of_texts)
+            if "." in rule.name:
+                put(native, rule.name, value)
+            else:
+                native[rule.name] = value
+                if rule.name == "node":
+                    node = str(value)
+        return native
+
+    def header(self, known: TraceHeader, of: Mapping[str, Any] | None = None) -> TraceHeader:
+        """Apply the `header.` rules to a header. Their paths refer to `of`, a record that is not an event."""
+        found: dict[str, Any] = {}
+        for rule in self.header_rules:
+            value = rule.value(of or {}, "")
+            if value is not ABSENT:
+                check_setting(rule.name, value, Place(self.file, rule.line))
+                found[rule.name] = value
+        return header_with(known, found, self.file)
+
+    def unfitted(self, names: Collection[str]) -> tuple[str, ...]:
+        """Return notes on unused rules and fields. `names` are the keys seen in the records."""
+        if self.detect is not None:  # no log has every message of a system
+            return ()
+        rules = (*self.rules, *self.header_rules, *self.keep)
+        notes = unused_line_notes(self.file, [rule.lines for rule in rules], names)
+        for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
+            key = next((key for key in keys if key in names), None)
+            if not self.is_partial and "role" in self.fields and key and name not in self.fields:
+                notes = (*notes, f"{self.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
+        return notes
+
+    @property
+    def names_a_spec(self) -> bool:
+        """Whether the mapping names a spec, in which case every field of the events may be needed."""
+        return any(rule.name == "spec" for rule in self.header_rules)
+
+
+def as_text(value: Any) -> str:
+    """Return a string unchanged, and any other value as JSON with sorted keys."""
+    return value if isinstance(value, str) else json.dumps(value, sort_keys=True, separators=(",", ":"))
+
+
+def mapping_of(options: ReadOptions) -> FieldMapping:
+    """Parse the mapping file in the options, which may give the name of a shipped one, or return an empty mapping."""
+    if options.mapping is not None and _NAME.fullmatch(options.mapping):
+        if options.mapping not in mapping_names():
+            known = hint(options.mapping, mapping_names(), f"the named mappings are {', '.join(mapping_names())}")
+            raise TraceError(Place(options.mapping_file, 0), f"no mapping is called `{options.mapping}`", known)
+        return parse_mapping(named_mapping_text(options.mapping), f"the mapping `{options.mapping}`")
+    return parse_mapping(options.mapping, options.mapping_file) if options.mapping is not None else FieldMapping()
+
+
+def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
+    """Parse a mapping file."""
+    rules: list[Rule] = []
+    settings: dict[str, Any] = {"file": file}
+    for number, line in enumerate(_dedented(text), 1):
+        place = Place(file, number)
+        if not line.strip() or line.lstrip().startswith("#"):
+            continue
+        if line[0].isspace():
+            if not rules:
+                raise TraceError(place, "this translation does not follow a rule", "a rule must not be indented")
+            table = (*rules[-1].table, _translation(line.strip(), place))
+            rules[-1] = replace(rules[-1], table=table, lines=(*rules[-1].lines, MappingLine(number, line.strip())))
+            continue
+        match = _LINE.fullmatch(line)
+        if match is None:
+            raise TraceError(place, f"expected `field = path`, found {shortened(line)}")
+        name = match["name"]
+        value = match["value"]
+        if name in _TIME_SETTINGS:
+            setting_value = constant(value) if name == "year" else value
+            settings["times"] = replace(settings.get("times", NO_DEFAULTS), **{_TIME_SETTINGS[name]: setting_value})
+            if problem := settings["times"].problem():
+                raise TraceError(place, problem)
+        elif name in _SETTINGS:
+            if _SETTINGS[name] and value not in _SETTINGS[name]:
+                raise TraceError(place, f"`{name}` is {shortened(value)}, not one of {', '.join(_SETTINGS[name])}")
+            settings[name] = value
+        else:
+            rules.append(_rule(name, value, place))
+    groups: dict[str, list[Rule]] = {"": [], "keep": [], "header": []}
+    for rule in rules:
+        if rule.name.startswith("header."):
+            groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
+        else:
+            groups["keep" if rule.name == "keep" else ""].append(rule)
+    # Evaluate `node` and `kind` first, because `own(…)` and rules such as `send.peer` depend on them.
+    ordered = sorted(groups[""], key=lambda rule: {"node": 0, "kind": 1}.get(rule.name, 2))
+    settings["fields"] = frozenset(rule.name for rule in ordered if rule.kind is None or rule.name == "node")
+    return FieldMapping(tuple(ordered), tuple(groups["keep"]), tuple(groups["header"]), **settings)
+
+
+def _dedented(text: str) -> list[str]:
+    """Split a mapping file into lines without their common indentation, which a draft copied from a report has."""
+    lines = text.removeprefix("\ufeff").splitlines()
+    return dedent("\n".join(lines)).split("\n") if "=" in text else lines
+
+
+def _rule(name: str, value: str, place: Place) -> Rule:
+    first, _, rest = name.partition(".")
+    kind, target = (first, rest) if first in KINDS and rest else (None, name)
+    known = target in FIELDS or target in FIELDS_OF_OPERATIONS or target == "keep"
+    part = target.removeprefix("header.") if target.startswith("header.") else ""
+    if part:
+        known = is_header_field(part)
+    elif "." in target:
+        known = target.partition(".")[0] in _PARTS and bool(target.partition(".")[2])
+    if not known:
+        parts = [*(f"header.{word}" for word in HEADER_NAMES), *(f"{word}.NAME" for word in _PARTS)]
+        names = [*FIELDS, *_SETTINGS, *parts]
+        help_text = hint(target, names, f"the fields are {', '.join(FIELDS)}; other.NAME for the rest")
+        raise TraceError(place, f"there is no field `{target}`", help_text)
+    if not value:
+        raise TraceError(place, f"`{name}` has no value")
+    path = _SEGMENT.match(value.partition("(")[2] or value)
+    lines = (MappingLine(place.line, f"{name} = {value}", path[0].strip(" )") if path else ""),)
+    if part and not may_be_a_path(part):
+        held = setting(part, value, place)
+        return Rule(target, None, lambda _, __: held, (), lines)
+    function = _FUNCTION.fullmatch(value)
+    if target in _TIME_FIELDS and function and function[1] != "own" and " + " not in value:
+        return Rule(target, kind, _timestamp(function[1], _path(function[2], place)), (), lines)
+    return Rule(target, kind, _joined([_term(word.strip(), place) for word in value.split(" + ")]), (), lines)
+
+
+def _timestamp(function: str, look_up: Term) -> Term:
+    """Validate the argument of `date` or `seconds`, but leave it to the reader, which keeps its resolution and zone."""
+
+    def written(of: Mapping[str, Any], node: str) -> Any:
+        found = look_up(of, node)
+        if found is ABSENT:
+            return found
+        if function == "date":
+            date_in_nanoseconds(found)
+            return found
+        seconds_in_nanoseconds(found)
+        return Seconds(found)
+
+    return written
+
+
+def _joined(terms: list[Term]) -> Term:
+    """Concatenate terms as a string. A single term keeps its type."""
+    if len(terms) == 1:
+        return terms[0]
+
+    def joined(of: Mapping[str, Any], node: str) -> Any:
+        values = [term(of, node) for term in terms]
+        return ABSENT if ABSENT in values else "".join(map(as_text, values))
+
+    return joined
+
+
+def _term(text: str, place: Place) -> Term:
+    function = _FUNCTION.fullmatch(text)
+    if function:
+        look_up = _path(function[2], place)
+        if function[1] == "own":
+            return lambda of, node: _own(look_up(of, node), node)
+        convert = date_in_nanoseconds if function[1] == "date" else seconds_in_nanoseconds
+        return lambda of, node: ABSENT if (found := look_up(of, node)) is ABSENT else convert(found)
+    try:
+        value = DECODER.decode(text)
+    except (ValueError, RecursionError):
+        return _path(text, place)
+    return lambda _, __: value
+
+
+def _own(vector: Any, node: str) -> Any:
+    return vector.get(node, ABSENT) if isinstance(vector, dict) else ABSENT
+
+
+def _path(text: str, place: Place) -> Term:
+    segments = _SEGMENT.findall(text)
+    if not segments or ".".join(segments) != text:
+        raise TraceError(place, f"invalid path: {shortened(text)}", "write keys joined by dots, such as event.msg.from")
+    try:
+        names = [json.loads(segment) if segment.startswith('"') else segment for segment in segments]
+    except ValueError as error:
+        raise TraceError(place, f"invalid path: {shortened(text)} ({error})") from None
+
+    if len(names) == 1:
+        only = names[0]
+        return lambda of, _: ABSENT if (found := of.get(only)) is None else found
+
+    def look_up(of: Mapping[str, Any], _: str) -> Any:
+        found: Any = of
+        for name in names:
+            if found.__class__ is str and found[:1] in ("[", "{"):  # JSON inside a string, such as a regex group
+                found = constant(found)
+            if isinstance(found, dict) and name in found:
+                found = found[name]
+            elif isinstance(found, list) and name.isdecimal() and name.isascii() and int(name[:9]) < len(found):
+                found = found[int(name[:9])]
+            else:
+                found = of.get(text)  # logfmt has flat keys with dots in them
+                break
+        return ABSENT if found is None else found
+
+    return look_up
+
+
+def _substituted(found: re.Match[str], written: str) -> Any:
+    """Return the value of a translation with the groups of its match. `hex(…)` reads a hexadecimal number."""
+    text = found.expand(written)
+    number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
+    return constant(text) if number is None else int(number[1], 16)
+
+
+def _translation(text: str, place: Place) -> Callable[[str, Any], Any]:
+    """Parse a line of the form `PATTERN -> VALUE`."""
+    pattern, arrow, written = text.rpartition("->")
+    pattern = pattern.strip()
+    written = written.strip()
+    if not arrow or not pattern:
+        raise TraceError(place, f"expected `pattern -> value`, found {shortened(text)}")
+    regular = len(pattern) > 1 and pattern.startswith("/") and pattern.endswith("/")
+    source = pattern[1:-1] if regular else ".*".join(map(re.escape, pattern.split("*")))
+    try:
+        expression = re.compile(source, re.DOTALL)
+        if regular:
+            re.sub(expression, written, "")  # raises if the replacement refers to a missing group
+    except (re.error, RecursionError, OverflowError, IndexError) as error:
+        raise TraceError(place, f"the pattern {shortened(pattern)} is invalid: {error}") from None
+    value = constant(written)
+
+    def translated(of: str, original: Any) -> Any:
+        if regular:
+            found = expression.search(of)
+            return ABSENT if found is None else original if written == "=" else _substituted(found, written)
+        if expression.fullmatch(of) is None:
+            return ABSENT
+        return original if written == "=" else value
+
+    return translated

@@ -1,0 +1,18 @@
+"""The mapping files that ship with dscheck, one per system, in the directory `systems`."""
+
+from functools import cache
+from pathlib import Path
+
+_DIRECTORY = Path(__file__).with_name("systems")
+
+
+@cache
+def mapping_names() -> tuple[str, ...]:
+    """Return the names that `--mapping` accepts in place of a file."""
+    return tuple(sorted(path.stem for path in _DIRECTORY.glob("*.map")))
+
+
+@cache
+def named_mapping_text(name: str) -> str:
+    """Return the text of the mapping file with one of `mapping_names`."""
+    return (_DIRECTORY / f"{name}.map").read_text("utf-8")

@@ -1,0 +1,109 @@
+"""Expansion of records that hold a whole operation into an invocation and a completion.
+
+`call` and `return` are the timestamps, `value` the argument and `result` the result. An operation without
+`return` is indeterminate.
+"""
+
+from collections.abc import Iterable, Mapping
+from itertools import groupby, pairwise
+from typing import Any
+
+from dscheck.record import record
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Place
+
+FIELDS_OF_OPERATIONS = ("call", "return", "result")
+_OUTCOMES = ("ok", "fail", "info")
+
+
+@record
+class Endpoint:
+    """An invocation or a completion, as a native record with its timestamp and location."""
+
+    time: int
+    record: dict[str, Any]
+    place: Place
+
+
+def is_operation(native: Mapping[str, Any]) -> bool:
+    """Return whether a record holds a whole operation."""
+    return ("call" in native or "return" in native) and "f" in native
+
+
+def split_operation(native: dict[str, Any], place: Place) -> tuple[Endpoint, Endpoint]:
+    """Split a record whose timestamps have been parsed into its invocation and completion.
+
+    Raises:
+        TraceError: the start is missing or after the end, or the outcome is invalid.
+    """
+    call, returned_at, result = (native.pop(name, None) for name in FIELDS_OF_OPERATIONS)
+    if call is None:
+        raise TraceError(place, "the operation has an end and no beginning", "its `call` is the time when it began")
+    if returned_at is not None and returned_at < call:
+        raise TraceError(place, f"the operation ends at {returned_at}, before it begins at {call}")
+    outcome = native.pop("kind", "ok")
+    if outcome not in _OUTCOMES:
+        raise TraceError(
+            place, f"the operation ended as {outcome!r}", "expected ok, fail (no effect) or info (indeterminate)"
+        )
+    native.setdefault("op", str(place.line))
+    given = native.pop("value", None)
+    returned_at, outcome = (
+        (call, "fail" if outcome == "fail" else "info") if returned_at is None else (returned_at, outcome)
+    )
+    return (
+        Endpoint(call, {**native, "kind": "invoke", "value": given, "ts": call}, place),
+        Endpoint(returned_at, {**native, "kind": outcome, "value": result, "ts": returned_at}, place),
+    )
+
+
+def in_real_time(operations: Iterable[tuple[Endpoint, Endpoint]]) -> tuple[list[Endpoint], tuple[str, ...]]:
+    """Sort invocations and completions by time, and return them with notes.
+
+    At equal timestamps, invocations precede the completions of other processes, so the operations count as
+    concurrent. Overlapping operations of one process are assigned to separately named threads.
+    """
+    threads: dict[Any, list[list[Endpoint]]] = {}
+    for begin, end in sorted(operations, key=lambda pair: (pair[0].time, pair[1].time)):
+        of_node = threads.setdefault(begin.record.get("node"), [])
+        thread = next((sequence for sequence in of_node if sequence[-1].time <= begin.time), None)
+        if thread is None:
+            of_node.append(thread := [])
+        if thread is not of_node[0]:
+            begin.record["node"] = end.record["node"] = f"{begin.record.get('node')} ({of_node.index(thread) + 1})"
+        thread += (begin, end)
+    notes = ["The operations are ordered by timestamp, assuming that all come from one clock."]
+    returned = [
+        end.time > begin.time
+        for of_node in threads.values()
+        for thread in of_node
+        for begin, end in pairwise(thread)
+        if begin.record["kind"] == "invoke" and end.record["kind"] == "ok"
+    ]
+    if len(returned) > 1 and sum(returned) * 2 < len(returned):
+        notes.append(
+            f"{len(returned) - sum(returned):,} of {len(returned):,} operations end at the time at which they begin: "
+            "rounded timestamps do not show which operation came first."
+        )
+    several = next((of_node[1][0] for of_node in threads.values() if len(of_node) > 1), None)
+    if several is not None:
+        notes.append(f"{several.place}: its process has another operation open, so they are treated as two threads.")
+    ordered: list[Endpoint] = []
+    unclear: Place | None = None
+    every = sorted(
+        (end for sequence in threads.values() for thread in sequence for end in thread), key=lambda end: end.time
+    )
+    for _, simultaneous in groupby(every, key=lambda end: end.time):
+        later: dict[Any, list[Endpoint]] = {}
+        for end in simultaneous:
+            of_process = later.setdefault(end.record.get("node"), [])
+            (of_process if of_process or end.record["kind"] != "invoke" else ordered).append(end)
+        turns = [sequence for sequence in later.values() if len(sequence) > 1]
+        if len(turns) > 1 and unclear is None:
+            unclear = turns[1][0].place
+        ordered += (end for sequence in later.values() for end in sequence)
+    if unclear is not None:
+        notes.append(
+            f"{unclear}: two processes end an operation and begin another at the same time; the file's order decides."
+        )
+    return ordered, tuple(notes)

@@ -1,0 +1,80 @@
+"""Finds the events of a service log that have a second reading, in which a violation could be hidden."""
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.service_logs.log_fields import is_interpreted, is_role, is_term, message_text, normalized
+from dscheck.traces.formats.service_logs.log_lines import LogRecord
+from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
+
+_TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
+_TERM_IN_TEXT = re.compile(r"""(?:term|epoch|ballot|(?<![a-z])view)["']?[ :=#(]{0,3}["']?\d+""", re.IGNORECASE)
+_TERM_WON = re.compile(r"\b(?:elected|election|leader) (?:for|in|at|of) term (\d{1,18})\b", re.IGNORECASE)
+_LEADER = re.compile("lead|master|primary", re.IGNORECASE)
+_NUMBER = re.compile(r"#?\d+(?!\S)")
+_NAMES = ("node", "client", "key", "lock")
+
+
+class Ambiguities:
+    """Examines the events of one log, in order."""
+
+    def __init__(self, mapping: FieldMapping) -> None:
+        self._is_partial = mapping.is_partial
+        self._mapped_keys = mapping.source_keys
+        self._value_keys = {"value", "result"} | {
+            rule.lines[0].path for rule in mapping.rules if rule.name in ("value", "result")
+        }
+        self._reads_terms = mapping.is_partial and "term" not in mapping.fields
+        self._words_after: dict[tuple[str, str], str] = {}
+
+    def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+        """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
+        if isinstance(logged, LogRecord):
+            for key, (one, other) in logged.conflicts.items():
+                if self._is_read(key):
+                    return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
+            if problem := self._cut_value(logged):
+                return problem
+        if self._reads_terms and _LEADER.search(role := str(native.get("role", ""))) and is_role(role):
+            return _other_term(logged, native.get("term"))
+        return ""
+
+    def _is_read(self, key: str) -> bool:
+        return key in self._mapped_keys or (
+            self._is_partial and (is_interpreted(key) or normalized(key) in IDENTIFYING_KEYS)
+        )
+
+    def _cut_value(self, logged: LogRecord) -> str:
+        """Find two unquoted values that are equal only if they end at the first space.
+
+        Prose often follows a name, so only a number counts as its continuation, as in `node=worker 2`.
+        """
+        for key, following in logged.following.items():
+            if key in self._value_keys:
+                words = following
+            elif following and key in _NAMES and (number := _NUMBER.match(following)):
+                words = number[0]
+            else:
+                continue
+            value = str(logged[key])
+            earlier = self._words_after.setdefault((key if key in _NAMES else "value", value), words)
+            if earlier != words and self._is_read(key):
+                readings = (shortened(f"{value} {rest}".strip()) for rest in (words, earlier))
+                return "has an unquoted `{}` that may be {}, and differ from the earlier {}".format(key, *readings)
+        return ""
+
+
+def _other_term(logged: Mapping[str, Any], term: Any) -> str:
+    """Describe a term of a leader's record that is not the one that was read."""
+    if term is None:
+        mentions = (_TERM_IN_TEXT.search(f"{key}={value}") for key, value in logged.items())
+        mention = next(filter(None, mentions), None)
+        return f"has no field `term`, but says {shortened(mention[0])}" if mention else ""
+    for key, value in logged.items():
+        if key != "term" and normalized(key) in _TERM_KEYS and is_term(value) and int(value) != term:
+            return f"has the term {term}, but `{key}` is {value}"
+    won = _TERM_WON.search(message_text(logged))
+    return f"has the term {term}, but says {shortened(won[0])}" if won and int(won[1]) != term else ""

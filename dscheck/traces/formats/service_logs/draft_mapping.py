@@ -1,0 +1,297 @@
+"""Generation of a draft mapping file from a sample of a log's records.
+
+The draft is a heuristic proposal for the user to review. It never takes part in a verdict until it is passed back with
+`--mapping`.
+"""
+
+import json
+import re
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
+from dscheck.traces.formats.service_logs.log_fields import (
+    EVENT_FIELDS,
+    LEVEL_KEYS,
+    ROLE_WORDS,
+    TEXT_KEYS,
+    is_role,
+    is_term,
+    message_text,
+    normalized,
+)
+from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TIME
+from dscheck.traces.formats.service_logs.node_detection import LOGGER_KEYS, node_candidates, node_key
+from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
+
+ADVICE = "review this draft mapping file, save it as log.map, and pass --mapping log.map"
+
+_MAX_RECORDS = 1000
+_MAX_PER_SHAPE = 20
+_MAX_DEPTH = 4
+_MAX_TEXT = 400
+_MAX_LISTED_FIELDS = 12
+_RELEVANT = re.compile(rf"{ROLE_WORDS}|acquir|releas")
+_PLAIN_KEY = re.compile(r"[A-Za-z_@][\w@-]*")
+
+_TRANSITIONS = (
+    *("became", "becomes", "becoming", "entering", "is now", "is", "am", "now", "as", "elected", "role", "state"),
+    *("changed", "changed to", "promoted to", "demoted to", "down to", "switched to", "transition(?:ed|ing)? to"),
+)
+# "elected leader n2" is about another node, and in "is_leader=false" the role is part of a key.
+_ROLE_AFTER = rf"[ _:=]+(?:the )?({ROLE_WORDS})\b(?! \w*\d|=)"
+_IMPLIED_ROLES = {
+    r"(?i)\b(?:down|resign\w*) as (?:the )?(?:leader|master|primary)\b": "follower",
+    r"(?i)(?<!not )\b(?:won (?:the )?election|election won)\b": "leader",
+}
+_ROLE_CHANGE = rf"(?i)(?:{ROLE_WORDS}) (?:to|-+>|=>) ({ROLE_WORDS})\b"
+_ROLE_IN_CAPITALS = r"\b(LEADING|FOLLOWING|LOOKING)\b"
+_TERM_WORDS = ("term", "epoch", "view", "ballot", "generation", "gen", "round")
+_TERMS_IN_TEXT = (*(rf"(?i)\b{word}[ :=#]*(\d+)" for word in _TERM_WORDS), rf"(?i)(?:{ROLE_WORDS}) (?:of|in|for) (\d+)")
+_NODES_IN_TEXT = (
+    r"(?i)\b(?:node|server|member|replica|myid)[ =:#]+(\w*\d\w*|[a-z])\b",
+    r"(?i)\b((?:n|s|c|node|server|member|replica|client|worker)[-_]?\d+)\b",
+    r"([\w.-]+):? (?:became|becomes|is|acquired|released)\b",
+)
+_ACQUIRED = r"(?i)(?<!not )(?<![a-z])(?:acquired|acquires|granted|locked)\b|^(?:acquire|lock)$"
+_RELEASED = r"(?i)(?<!not )(?<![a-z])(?:released|releases|unlocked)\b|^(?:release|unlock)$"
+_LOCKS_IN_TEXT = (
+    r"(?i)(?:acquire|release)[ds] (?:the )?lock:? (?:on )?(?!(?:at|in|after|with|for)\b)([^\s=,()]+)(?![^\s,])",
+    r"(?i)\block (\S+) (?:acquired|released)",
+)
+_OPERATION_KEYS = {
+    "f": ("f", "function", "operation", "op", "method", "cmd", "command"),
+    "key": ("key", "k"),
+    "value": ("value", "val", "v", "arg", "argument", "input"),
+    "ok.value": ("result", "output", "ret"),
+}
+
+
+class RecordSample:
+    """A bounded sample of the records of a log that favours unusual records over routine ones."""
+
+    def __init__(self) -> None:
+        self.records: list[Mapping[str, Any]] = []
+        self._shapes: dict[tuple[str, ...], int] = {}
+
+    def add(self, record: Mapping[str, Any]) -> None:
+        """Offer a record to the sample."""
+        if len(self.records) < _MAX_RECORDS:
+            shape = (*record, *_RELEVANT.findall(message_text(record)[:_MAX_TEXT].lower()))
+            count = self._shapes.get(shape, 0)
+            if count < _MAX_PER_SHAPE:
+                self._shapes[shape] = count + 1
+                self.records.append(record)
+
+
+def mapping_advice(sample: RecordSample, *, among_others: bool) -> str:
+    """Return a sentence of advice, followed by the lines of a draft mapping file."""
+    lines = _Draft(sample, among_others=among_others).lines()
+    return "\n".join([ADVICE, *lines])
+
+
+def with_node_from_file(advice: str) -> str:
+    """Return a draft in which the node is the name of the file."""
+    return re.sub(r"(?m)^node = .*(?:\n .*)*", f"node = {FILE}", advice)
+
+
+def rule_length(advice: str) -> int:
+    """Return the size of a draft without its comments, to choose the most detailed one among several files."""
+    return len(advice.partition("\n#")[0])
+
+
+def _flattened(record: Mapping[str, Any], prefix: str = "", depth: int = 1) -> Iterator[tuple[str, Any]]:
+    """Yield the values of a record with their paths in the syntax of mapping files."""
+    for key, value in record.items():
+        path = prefix + (key if _PLAIN_KEY.fullmatch(key) else json.dumps(key))
+        if type(value) is dict and depth < _MAX_DEPTH and (key not in FIELDS or key in ("node", "msg")):
+            yield from _flattened(value, f"{path}.", depth + 1)
+        elif value is not None and value != "":
+            yield path, value[:_MAX_TEXT] if isinstance(value, str) else value
+
+
+def _is_time(value: Any) -> bool:
+    try:
+        TimestampParser(".").whole(value)
+    except TimestampError:
+        return False
+    return True
+
+
+class _Draft:
+    """Proposes a rule for each field. Every rule marks the records that it applies to as events."""
+
+    def __init__(self, sample: RecordSample, *, among_others: bool) -> None:
+        self._among_others = among_others
+        self._records = [dict(_flattened(record)) for record in sample.records]
+        self._values: dict[str, list[Any]] = {}
+        for record in self._records:
+            for path, value in record.items():
+                self._values.setdefault(path, []).append(value)
+        self._texts = self._named(*map(normalized, TEXT_KEYS), "action", "what", "text")
+        self._rules: dict[str, list[str]] = {}
+        self._used: set[str] = set()
+        self._events: list[dict[str, Any]] = []
+
+    def lines(self) -> list[str]:
+        """Return the lines of the mapping file."""
+        self._add_roles()
+        self._add_locks()
+        self._add_kinds()
+        for field in sorted(EVENT_FIELDS - {"kind", "term"} - self._rules.keys()):
+            self._add(field, [path for path in self._named(normalized(field)) if path not in self._used])
+        if not self._rules:
+            self._add("action", self._texts)
+        events = list(self._events or self._records)
+        if "role" in self._rules:
+            self._add_terms()
+        self._add_node(events)
+        times = self._named("ts", "timestamp", "time", "asctime", "@timestamp", "t", "at", "when", "$date", TIME)
+        self._add("ts", [path for path in times if all(_is_time(event.get(path)) for event in events)])
+        lines = self._rules.pop("node")
+        for rule in self._rules.values():
+            lines += rule
+        unused = [
+            path for path in self._values if path not in {*self._used, FILE} and any(path in event for event in events)
+        ]
+        lines += [f"# unused: {path}, such as {self._example(path)}" for path in unused[:_MAX_LISTED_FIELDS]]
+        return lines
+
+    def _example(self, path: str) -> str:
+        return shortened(str(self._values[path][0]), 50)
+
+    def _named(self, *names: str) -> list[str]:
+        """Return the paths whose last key is one of `names`, in the order of `names`."""
+        last_keys = {path: normalized(path.rpartition(".")[2].strip('"')) for path in self._values}
+        return [path for name in names for path, key in last_keys.items() if key == name]
+
+    def _holding(self, predicate: Callable[[Any], bool]) -> list[str]:
+        return [path for path, values in self._values.items() if any(map(predicate, values))]
+
+    def _add(self, field: str, paths: list[str], *translations: str) -> bool:
+        """Add a rule for the first of `paths`, and return whether there is one."""
+        if paths:
+            self._rules[field] = [f"{field} = {paths[0]}", *(f"  {row}" for row in translations)]
+            self._used.add(paths[0])
+            self._events += [record for record in self._records if paths[0] in record]
+        return bool(paths)
+
+    def _add_alternatives(self, field: str, paths: list[str], records: list[dict[str, Any]]) -> None:
+        """Add a rule for each path that is the best one in some record. The best goes last, since the last wins."""
+        needed = {next((path for path in paths if path in record), None) for record in records}
+        for path in reversed(dict.fromkeys(paths)):
+            if path in needed:
+                earlier = self._rules.get(field, [])
+                self._add(field, [path])
+                self._rules[field][:0] = earlier
+
+    def _matching(self, path: str, pattern: str) -> list[dict[str, Any]]:
+        return [record for record in self._records if re.search(pattern, str(record.get(path, "")))]
+
+    def _extract(self, field: str, paths: list[str], results: Mapping[str, str]) -> bool:
+        """Add a rule with those regular expressions that match, for the first path where any does."""
+        for path in paths:
+            matches = {pattern: self._matching(path, pattern) for pattern in results}
+            rows = [f"  /{pattern}/ -> {result}" for pattern, result in results.items() if matches[pattern]]
+            if rows:
+                self._rules.setdefault(field, []).extend([f"{field} = {path}", *rows])
+                self._used.add(path)
+                self._events += [record for records in matches.values() for record in records]
+                return True
+        return False
+
+    def _add_roles(self) -> None:
+        keys = [path for path in self._holding(is_role) if not re.search("^@|old|prev|from|peer", path.lower())]
+        keys = [*self._named("newrole", "role"), *keys]
+        verbs = [
+            verb
+            for verb in _TRANSITIONS
+            if any(self._matching(path, rf"(?i)\b{verb}{_ROLE_AFTER}") for path in self._texts)
+        ]
+        patterns = [_ROLE_CHANGE, _ROLE_IN_CAPITALS]
+        if verbs:
+            patterns.insert(1, rf"(?i)\b(?:{'|'.join(verbs)}){_ROLE_AFTER}")
+        results = _IMPLIED_ROLES | dict.fromkeys(patterns, r"\1")
+        texts = [
+            path
+            for path in self._texts
+            for pattern in results
+            if any(record.keys().isdisjoint(keys) for record in self._matching(path, pattern))
+        ]
+        self._extract("role", texts, results)
+        self._add_alternatives("role", keys, self._records)
+        if "role" not in self._rules:
+            flags = self._named("isleader", "ismaster", "isprimary", "leader")
+            flags = [path for path in flags if str(self._values[path][0]).lower() in ("true", "false")]
+            self._add("role", flags, "true -> leader", "false -> follower")
+
+    def _add_terms(self) -> None:
+        keys = [path for word in _TERM_WORDS for path in self._holding(is_term) if path.lower().endswith(word)]
+        keys.sort(key=lambda path: (-sum(path in event for event in self._events), len(path)))
+        if not keys or not all(keys[0] in event for event in self._events):
+            for pattern in _TERMS_IN_TEXT:
+                if self._extract("term", self._texts, {pattern: r"\1"}):
+                    break
+        self._add_alternatives("term", keys, self._events)
+        if "term" not in self._rules:
+            self._add("term", keys)  # the term may be logged in lines of its own
+
+    def _add_locks(self) -> None:
+        paths = [*self._texts, *(path for path in self._values if not path.startswith("@"))]
+        if not self._add("hold", self._named("hold", "held")) and self._kind_path() is None:
+            self._extract("hold", paths, {_RELEASED: "false", _ACQUIRED: "true"})
+        if "hold" not in self._rules:
+            return
+        if self._add("lock", self._named("lock", "lockname", "lockid", "resource", "mutex", "key")):
+            return
+        if not self._extract("lock", self._texts, dict.fromkeys(_LOCKS_IN_TEXT, r"\1")):
+            self._extract("lock", paths, {_RELEASED: "lock", _ACQUIRED: "lock"})
+
+    def _kind_path(self) -> str | None:
+        for path, values in self._values.items():
+            kinds = {KIND_SYNONYMS.get(str(value).lower()) for value in values}
+            if kinds >= {"invoke", "ok"} or kinds >= {"send", "recv"}:
+                return path
+        return None
+
+    def _add_kinds(self) -> None:
+        path = self._kind_path()
+        if path is None:
+            return
+        kinds = {
+            word: KIND_SYNONYMS[word.lower()] for word in map(str, self._values[path]) if word.lower() in KIND_SYNONYMS
+        }
+        rows = [f"{word} -> {kind}" for word, kind in kinds.items() if word != kind]
+        # A kind that is not in the sample must be an error, not an event that is dropped.
+        self._add("kind", [path], *([*rows, "* -> ="] if rows else []))
+        if "invoke" in kinds.values():
+            for field, names in _OPERATION_KEYS.items():
+                self._add(field, self._named(*names))
+        if "send" in kinds.values():
+            self._add("msg", self._named("msgid", "messageid", "mid", "id", "msg"))
+            self._add("send.peer", self._named("peer", "to", "dst", "dest"))
+            self._add("recv.peer", self._named("peer", "from", "src"))
+
+    def _add_node(self, events: list[dict[str, Any]]) -> None:
+        key = node_key(events, among_others=self._among_others)
+        names = self._named("node", "nodeid", "client", "process", "member", "server", "replica", "who", "host")
+        paths = [*([key] if key else []), *names, *node_candidates(events)]
+        paths = [path for path in paths if path not in self._used and all(path in event for event in events)]
+        if key != FILE and self._add("node", paths):
+            return
+        for pattern in _NODES_IN_TEXT:
+            for path in [LOGGER, *self._texts]:
+                matches = [re.search(pattern, str(event.get(path, ""))) for event in events]
+                if all(matches) and (key != FILE or len({match[1] for match in matches if match}) > 1):
+                    self._add("node", [path], rf"/{pattern}/ -> \1")
+                    return
+        # Among several files, a logger name that is no series of node names is a component, which every node has.
+        varying = [
+            path
+            for path in self._values
+            if path not in self._used | {*self._texts, *LEVEL_KEYS, *(LOGGER_KEYS if self._among_others else ())}
+            and all(isinstance(event.get(path), str) and event[path][0].isalpha() for event in events)
+            and len({event[path] for event in events}) > 1
+        ]
+        self._add("node", [FILE] if key == FILE else [*varying, FILE])

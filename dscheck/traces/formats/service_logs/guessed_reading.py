@@ -1,0 +1,75 @@
+"""Describes how a service log was interpreted, so that the user can see a wrong guess."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from dscheck.traces.events.event import GROUP_SYNONYMS
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, TEXT_KEYS, aliases_in
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TIME
+
+_SHOWN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
+PARTS_OF_LINE = {
+    FILE: "the file name",
+    CONTAINER: "the container prefix",
+    LOGGER: "the logger name",
+    TIME: "the start of the line",
+}
+_MAX_SHAPES = 1000
+_MAX_LISTED = 10
+
+
+class GuessedReading:
+    """Keeps one event for each set of keys that a log uses."""
+
+    def __init__(self, mapping: FieldMapping) -> None:
+        self._mapping = mapping
+        self._examples: dict[tuple[str, ...], tuple[Mapping[str, Any], Mapping[str, Any]]] = {}
+
+    def add(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
+        """Take note of an event, as it was logged and in native fields."""
+        if len(self._examples) < _MAX_SHAPES:
+            self._examples.setdefault((*logged, *native), (logged, native))
+
+    def notes(self, node_key: str) -> tuple[str, ...]:
+        """Return a note on the source of each field, and one on the keys that were not read."""
+        sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
+        unread: dict[str, None] = {}
+        for logged, native in self._examples.values():
+            keys = {"node": node_key, **aliases_in(logged)}
+            keys["ts"] = keys.pop("timestamp", "ts")
+            keys |= {rule.name: rule.lines[0].path for rule in self._mapping.rules}
+            keys = {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in native}
+            for field, key in keys.items():
+                sources[field][key] = None
+            read = {*keys.values(), *self._mapping.source_keys, *LEVEL_KEYS, *TEXT_KEYS, *NESTED_FIELDS}
+            if "role" in native or "term" in native:
+                read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
+            other = native.get("other", ())
+            unread |= {key: None for key in logged if key in other and read.isdisjoint((key, key.lower()))}
+        notes = [_describe_sources(sources)] if self._examples else []
+        if unread:
+            notes.append(f"Fields not read: {_listed(f'`{key}`' for key in unread)}.")
+        return tuple(notes)
+
+
+def nodes_note(nodes: Sequence[str]) -> str:
+    """Return the note that names the nodes of a trace whose reading was guessed."""
+    return f"Nodes found: {_listed(nodes)}."
+
+
+def _describe_sources(sources: Mapping[str, Mapping[str, None]]) -> str:
+    by_name = [f"`{field}`" for field, keys in sources.items() if list(keys) == [field]]
+    parts = [
+        f"the {'time' if field == 'ts' else field} from "
+        + " or ".join(PARTS_OF_LINE.get(key, f"`{key}`") for key in keys)
+        for field, keys in sources.items()
+        if keys and list(keys) != [field]
+    ]
+    return f"Read {'; '.join([*([', '.join(by_name)] if by_name else []), *parts])}."
+
+
+def _listed(names: Iterable[str]) -> str:
+    every = list(names)
+    more = f" and {len(every) - _MAX_LISTED:,} more" if len(every) > _MAX_LISTED else ""
+    return ", ".join(every[:_MAX_LISTED]) + more

@@ -1,0 +1,76 @@
+"""Finds log lines that announce a leader in a form that is not read as a role, such as `msg="won election"`.
+
+Such a line is harmless if the log also has a proper event for that node and term. Otherwise it may be the second leader
+of a term, so the trace must not be accepted.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS
+
+_LEADER = r"(?:leader|leading|master|primary)"
+_MENTIONS_LEADER = re.compile(_LEADER, re.IGNORECASE)
+_KEYWORD = re.compile(f"{_LEADER}|won")  # a cheap filter for the expression below
+_ASSIGNED = r"""["']?\s?[=:]\s?["']?"""
+_CLAIM = re.compile(
+    rf"""(?<![\w.-])(?<!not[ ])(?:
+        (?:(?:new|next|to|raft|current)[_.]?)?(?:role|state|status|mode){_ASSIGNED}(?:some\()?{ROLE_PREFIX}{_LEADER}\b
+        | (?:is_?)?{_LEADER}{_ASSIGNED}true\b
+        | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){_LEADER}\b
+        | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{_LEADER}\b(?![ ]\w*\d|:)
+        | won[ ](?:the[ ])?election | election[ ]won
+    )""",
+    re.VERBOSE,
+)
+
+_Leadership = tuple[str | None, str | None]  # a node and a term; None matches any
+
+
+def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+    """Return the words by which a record announces a leader although its role does not, or an empty string."""
+    if _has_leader_role(native):
+        return ""
+    text = " ".join([f"{key}={value}" for key, value in logged.items()]).lower()
+    match = _KEYWORD.search(text) and _CLAIM.search(text)
+    return match[0] if match else ""
+
+
+def mentions_leader(role: str) -> bool:
+    """Return whether the name of a role may denote a leader."""
+    return _MENTIONS_LEADER.search(role) is not None
+
+
+def _has_leader_role(native: Mapping[str, Any]) -> bool:
+    return mentions_leader(str(native.get("role", "")))
+
+
+def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:
+    term = native.get("term")
+    return None if node is None else str(node), None if term is None else str(term)
+
+
+class LeaderClaims:
+    """The claims in one file, and the events that confirm them."""
+
+    def __init__(self) -> None:
+        self._claims: dict[_Leadership, tuple[int, str]] = {}
+        self._confirmed: set[_Leadership] = set()
+        self._records_elections = False
+
+    def add_claim(self, line: int, words: str, node: Any, native: Mapping[str, Any]) -> None:
+        """Remember the first claim for each node and term."""
+        self._claims.setdefault(_leadership(node, native), (line, words))
+
+    def add_event(self, native: Mapping[str, Any]) -> None:
+        """Take note of an event that has a node."""
+        self._records_elections |= "role" in native or "term" in native
+        if _has_leader_role(native):
+            node, term = _leadership(native["node"], native)
+            self._confirmed.update([(node, term), (node, None), (None, term), (None, None)])
+
+    def unconfirmed(self) -> Iterator[tuple[int, str]]:
+        """Yield the line and the words of each claim without a matching event."""
+        if self._records_elections:
+            yield from (claim for leadership, claim in self._claims.items() if leadership not in self._confirmed)

@@ -1,0 +1,233 @@
+"""Interpretation of the records of a service log without a mapping file.
+
+Keys named like native fields keep their meaning, except where loggers commonly use the name for something else: `msg`
+is usually the text of the line, and `src` a source location. Common aliases of role, term and timestamp are recognized.
+"""
+
+import re
+from collections.abc import Mapping
+from contextlib import suppress
+from functools import lru_cache
+from typing import Any
+
+from dscheck.spelling import closest
+from dscheck.traces.formats.fields import FIELDS, KINDS, is_valid, typed
+from dscheck.traces.formats.mapping.log_pattern import put
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
+from dscheck.traces.formats.service_logs.log_lines import TEXT, TIME, LogRecord, TextRecord
+from dscheck.traces.formats.timestamps import parse_date
+
+# A record with one of these fields gives some check something to examine.
+EVENT_FIELDS = frozenset(
+    {"role", "term", "lock", "hold", "kind", "f", "action", "vars", "vars_before", "seq"}
+    | {"vc", "lc", "hlc", "vv", "dot", "vv_context", "siblings"}
+)
+ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking|replica|secondary|slave|standby|backup"
+# How enumerations are printed: <Mode.LEADER: 2>, raft::State::Leader, RAFT_STATE_LEADER
+ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"
+TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
+
+_ROLE = re.compile(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
+LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
+NESTED_FIELDS = ("fields", "extra", "attributes")
+_TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
+_ALIASES = {
+    "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
+    "term": ("term", "newterm", "currentterm", "raftterm", "leaderepoch", *_TERM_ONLY_WITH_ROLE),
+    "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", TIME),
+    "msg": ("msgid", "messageid"),
+    "value": ("result",),
+}
+_DOTTED_FIELDS = ("vars.", "vars_before.", "args.", "vc.", "vv.")
+_ZONE_KEYS = frozenset({"tz", "timezone", "time_zone"})
+_MAX_TERM = 10**9  # a larger `epoch` is a Unix time
+_COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
+# Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
+_ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
+_INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time"})
+_DATE_OR_UNIX_TIME = re.compile(r"\d:\d\d|\d{10}|\de\+?\d")
+
+
+@lru_cache(maxsize=4096)
+def normalized(key: str) -> str:
+    """Return a key without case and separators, so that `nodeId`, `node_id` and `node.id` are equal."""
+    return key.lower().replace("_", "").replace("-", "").replace(".", "")
+
+
+def is_role(value: Any) -> bool:
+    """Return whether a value is a common name of a replication role."""
+    return isinstance(value, str) and _ROLE.fullmatch(value) is not None
+
+
+def is_term(value: Any) -> bool:
+    """Return whether a value can be the number of a term."""
+    digits = str(value).strip()
+    return digits.isdecimal() and len(digits) < len(str(_MAX_TERM))
+
+
+def message_text(record: Mapping[str, Any]) -> str:
+    """Return the human-readable message of a record, or an empty string."""
+    return next((text for key in TEXT_KEYS if isinstance(text := record.get(key), str)), "")
+
+
+def uninterpreted_text(record: Mapping[str, Any]) -> str:
+    """Return the parts of a record that may describe an event without using its fields: message and nested objects."""
+    nested = [
+        str(value)
+        for key, value in record.items()
+        if isinstance(value, dict) or (isinstance(value, str) and "=" in value and key != TEXT)
+    ]
+    return " ".join([message_text(record), *nested])
+
+
+def is_interpreted(key: str) -> bool:
+    """Return whether a key may give an event one of its fields."""
+    return key in _INTERPRETED or normalized(key) in _INTERPRETED or key.startswith(_DOTTED_FIELDS)
+
+
+def lift_nested_fields(record: LogRecord) -> bool:
+    """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
+    if isinstance(record, TextRecord):
+        return False
+    size = len(record)
+    for key in NESTED_FIELDS:
+        if isinstance(nested := record.get(key), dict):
+            for name, value in nested.items():
+                record.add_default(name, value)
+    spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
+    for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
+        if isinstance(span, dict) and "name" in span:
+            for name, value in span.items():
+                if name != "name":
+                    record.add_context(name, value)
+    return len(record) > size
+
+
+def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
+    """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
+    for key, known in _other_spellings(tuple(record), mapped_keys):
+        record.add_default(known, record[key])
+        if key in record.following:
+            record.following = {known: record.following[key], **record.following}
+
+
+@lru_cache(maxsize=1024)
+def _other_spellings(keys: tuple[str, ...], mapped_keys: frozenset[str]) -> list[tuple[str, str]]:
+    known = {key.lower(): key for key in (*_ANY_CASE, *sorted(mapped_keys))}
+    return [(key, known[key.lower()]) for key in keys if key not in mapped_keys and known.get(key.lower(), key) != key]
+
+
+def is_from_logger(record: Mapping[str, Any]) -> bool:
+    """Return whether a JSON record follows the conventions of a logging library rather than the native format."""
+    if _other_spellings(tuple(record), frozenset()):
+        return True
+    if "node" not in record:
+        return EVENT_FIELDS.isdisjoint(record)
+    if not aliases_in(record).keys().isdisjoint(("role", "term")):
+        return True
+    if _has_level(record):
+        return True
+    text = message_text(record)
+    if not text or record.get("kind") in ("send", "recv"):
+        return False
+    return " " in text or "event" in record or "role" in record or "hold" in record
+
+
+def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
+    """Return, for each field that the record has under another name, that name."""
+    aliases: dict[str, str] = {}
+    for field, key in _alias_candidates(tuple(record)):
+        value = record[key]
+        if field not in aliases and value is not None and _holds_field(record, key, field, aliases):
+            aliases[field] = key
+    return aliases
+
+
+def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mapping[str, str]) -> bool:
+    """Return whether the value and the context of an alias fit its field."""
+    match field:
+        case "role":
+            return is_role(record[key]) or normalized(key) == "role"
+        case "term":
+            has_role = "role" in record or "role" in aliases
+            return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
+        case "timestamp":  # next to the timestamp of the line, `time=12` is a duration
+            return key == TIME or TIME not in record or _DATE_OR_UNIX_TIME.search(str(record[key])) is not None
+        case "msg":
+            return record.get("kind") in ("send", "recv")
+        case "value":
+            is_status = "value" in record and str(record[key]).lower() in ("ok", "success")
+            return str(record.get("kind")).lower() == "ok" and "call" not in record and not is_status
+    return True
+
+
+@lru_cache(maxsize=1024)
+def _alias_candidates(keys: tuple[str, ...]) -> list[tuple[str, str]]:
+    """Return pairs of a field and a key that may hold it, best first. A log has few distinct sets of keys."""
+    spelling = {normalized(key): key for key in keys}
+    present = {"timestamp" if key == "ts" else key for key in keys if key in ("role", "term", "ts")}
+    return [
+        (field, spelling[alias])
+        for field, aliases in _ALIASES.items()
+        for alias in aliases
+        if field not in present and alias in spelling
+    ]
+
+
+def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the native fields of a record. All other keys are kept under `other`."""
+    untyped = isinstance(record, TextRecord)
+    aliases = aliases_in(record)
+    renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
+    native: dict[str, Any] = {}
+    other: dict[str, Any] = {}
+    for key, written in renamed.items():
+        if written is None or key.startswith("@"):
+            continue
+        if key == "group" or not _is_native(key, renamed):  # a group is typed like any other key
+            fields = native if key == "group" else other
+            fields[key] = typed("value", written) if untyped and written.isdecimal() else written
+            continue
+        value = typed(key, written, written_as_text=untyped) if isinstance(written, str) else written
+        if key in _COMMON_WORDS and not is_valid(key, value):
+            other[key] = written
+        else:
+            put(native, key, value)
+    if isinstance(other.get("other"), dict):
+        other.update(other.pop("other"))
+    if not _ZONE_KEYS.isdisjoint(other):
+        _move_zone_to_timestamp(native, other)
+    native["other"] = other
+    return native
+
+
+def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> None:
+    """Complete a date without a zone from a field such as `tz=CEST`."""
+    field = "ts" if "ts" in native else "timestamp"
+    key = min(_ZONE_KEYS.intersection(other))
+    completed = f"{native.get(field)} {other[key]}"
+    with suppress(ValueError):  # an invalid date is reported when it is parsed again
+        if parse_date(completed) is not None:
+            native[field] = completed
+            del other[key]
+
+
+def _is_native(key: str, record: Mapping[str, Any]) -> bool:
+    """Return whether a key of this record has the meaning of the native field of that name."""
+    if key == "msg":
+        return str(record.get("kind")).lower() in ("send", "recv") or ("peer" in record and not _has_level(record))
+    if key == "kind":
+        return "f" in record or _resembles_kind(str(record[key]).lower())
+    if "." in key:
+        return key.startswith(_DOTTED_FIELDS)
+    return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in record)
+
+
+def _has_level(record: Mapping[str, Any]) -> bool:
+    return any(key in record for key in LEVEL_KEYS)
+
+
+@lru_cache(maxsize=256)
+def _resembles_kind(value: str) -> bool:
+    """Tell a misspelled kind (`receive`), which is an error, from an unrelated one (`Deployment`)."""
+    return value in KINDS or value.startswith("receiv") or bool(closest(value, KINDS, 0.7))

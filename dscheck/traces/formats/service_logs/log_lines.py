@@ -1,0 +1,217 @@
+"""Parser for the lines of service logs.
+
+A line has up to three parts: a prefix added by a container runtime; a preamble with timestamp, level and logger name;
+and a body, which is a JSON object, logfmt (https://brandur.org/logfmt), or text that may contain either. Each line
+becomes a record. Parts that have no key in the line get one that starts with `@`.
+"""
+
+import ast
+import re
+import warnings
+from collections.abc import Mapping
+from typing import Any
+
+from dscheck.traces.events.event import NOTHING
+from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.service_logs.key_values import DamagedLine, pairs_in
+from dscheck.traces.formats.tagged_values import encode
+from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
+
+FILE = "@file"
+CONTAINER = "@container"
+PID = "@pid"
+INVOCATION = "@invocation"  # identifies one run of a systemd unit, from its start to its stop
+TIME = "@time"
+LOGGER = "@logger"
+TEXT = "@text"
+
+_COMPOSE_PREFIX = re.compile(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
+_KUBECTL_PREFIX = re.compile(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
+# Written by `--timestamps`, and with the stream by CRI runtimes.
+_RUNTIME_TIME = re.compile(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7,9}(?:Z|[+-]\d\d:\d\d)) (?:std(?:out|err) [FP] )?")
+_TIMESTAMP = re.compile(rf"\[?({DATE_PATTERN}|\d{{10}}(?:\d{{3}}){{0,3}}(?:\.\d+)?)(?:\][,:]?\s*|[,:]?\s+)", re.ASCII)
+_TIME_KEYS = ("ts", "time", "timestamp", "datetime", "asctime")
+_LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|panic"
+_LEVEL = re.compile(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
+_SEPARATOR = re.compile(r"[-|>:]++\s+")
+_NAME = re.compile(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
+_OBJECT_START = re.compile(r"""(?<![^\s:])\{\s*+["']""")
+_OBJECT_MEMBER = re.compile(r'[{,] ?"\w+" ?:')
+_TRACEBACK_START = "Traceback (most recent call last):"
+_EXCEPTION = re.compile(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
+_STACK_LINE = re.compile(
+    r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
+    r"|During handling of the above exception|The above exception was the direct cause"
+)
+_MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
+
+
+class LogRecord(dict[str, Any]):
+    """A record that remembers where its line could be read in another way.
+
+    Attributes:
+        conflicts: two of the values of each key that has several.
+        following: for each key of a `key=value` pair, the words that may be the rest of its value.
+    """
+
+    conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
+    following: Mapping[str, str] = NOTHING
+
+    def add(self, key: str, value: Any) -> None:
+        """Set a key that the line may have set before. The later value wins, unless it is null."""
+        earlier = self.get(key)
+        if earlier is not None and value is not None and str(earlier).lower() != str(value).lower():
+            self.conflicts = self.conflicts or {}
+            self.conflicts[key] = (earlier, value)
+        self[key] = earlier if value is None else value
+
+    def add_default(self, key: str, value: Any) -> None:
+        """Like `add`, but the earlier value wins."""
+        own = self.get(key)
+        self[key] = value
+        self.add(key, own)
+
+    def add_context(self, key: str, value: Any) -> None:
+        """Set a key from a span around the event, after the event's own fields and those of inner spans.
+
+        The innermost value is the current one. An inner `node` may be a peer, though, so it stays a conflict.
+        """
+        if self.get(key) is None:
+            self[key] = value
+        elif key.lower().startswith("node"):
+            self.add_default(key, value)
+
+
+class TextRecord(LogRecord):
+    """A record from a format without types: `term=2` has the string value "2"."""
+
+
+class StackTraces:
+    """Recognizes the lines of Python tracebacks and JVM stack traces, whose source code may look like fields."""
+
+    def __init__(self) -> None:
+        self._in_traceback: set[str | None] = set()
+
+    def includes(self, line: str, container: str | None = None) -> bool:
+        """Return whether the next line of a container is part of a stack trace."""
+        if line.lstrip(" +|").removeprefix("Exception Group ").startswith(_TRACEBACK_START):
+            self._in_traceback.add(container)
+            return True
+        if container in self._in_traceback:
+            if line.startswith(("  ", "\t")):
+                return True
+            self._in_traceback.remove(container)
+            if _EXCEPTION.match(line[:200]):
+                return True
+        return _STACK_LINE.match(line) is not None
+
+
+def split_prefix(line: str) -> tuple[dict[str, Any], str]:
+    """Split a line into the fields that a container runtime added and the text that the service wrote."""
+    fields: dict[str, Any] = {}
+    line = line.strip("\0")  # left by a crash, or by logrotate's copytruncate
+    if line.startswith('{"log":'):  # Docker's json-file driver
+        envelope = object_or_none(line)
+        if envelope is not None and isinstance(envelope["log"], str) and "stream" in envelope:
+            return {TIME: envelope.get("time")}, envelope["log"].rstrip("\r\n")
+    if line.startswith("{"):
+        return fields, line
+    prefix = _KUBECTL_PREFIX.match(line) or _COMPOSE_PREFIX.match(line)
+    if prefix and not _LEVEL.fullmatch(prefix[1]):
+        fields[CONTAINER] = prefix[1]
+        line = line[prefix.end() :]
+    if timestamp := _RUNTIME_TIME.match(line):
+        fields[TIME] = timestamp[1]
+        line = line[timestamp.end() :]
+    return fields, line
+
+
+def parse_line(line: str) -> LogRecord:
+    """Parse a line without its container prefix.
+
+    >>> parse_line('10:00:01 INFO raft: elected term=2 by="a b"')
+    {'@time': '10:00:01', '@logger': 'raft', '@text': 'elected term=2 by="a b"', 'term': '2', 'by': 'a b'}
+
+    Raises:
+        DamagedLine: the line is incomplete.
+    """
+    line = line.strip()
+    if line.startswith("{"):
+        record = _object(line)
+        if record is not None:
+            return record
+        if _OBJECT_START.match(line):
+            raise DamagedLine
+    preamble, text = _split_preamble(line)
+    start = _OBJECT_START.search(text) if "{" in text else None
+    if start and (record := _object(text[start.start() :])) is not None:
+        before = _text_record(preamble, text[: start.start()].rstrip())
+        record.conflicts = {**before.conflicts, **record.conflicts}
+        record.following = before.following
+        for key, value in before.items():
+            record.add_default(key, value)
+        return record
+    if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
+        raise DamagedLine
+    return _text_record(preamble, text)
+
+
+def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
+    record = TextRecord(preamble)
+    record[TEXT] = text
+    if "=" not in text:
+        return record
+    record.following = following = {}
+    spans = []
+    for key, value, in_span, words in pairs_in(text):
+        if in_span:
+            spans.append((key, value))
+        elif key in record:
+            record.add(key, value)
+        else:
+            record[key] = value
+            following[key] = words
+            if words and key.lower() in _TIME_KEYS and (date := _TIMESTAMP.match(f"{value} {words} ")):
+                record[key] = date[1]  # an unquoted date has spaces before its time or its zone
+    for key, value in reversed(spans):
+        record.add_context(key, value)
+    return record
+
+
+def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
+    """Split timestamp, level and logger name, in any order, from the message."""
+    fields: dict[str, Any] = {}
+    position = 0
+    message_start = 0
+    has_level = False
+    spaced = with_plain_spaces(line)
+    while True:
+        if TIME not in fields and (match := _TIMESTAMP.match(spaced, position)):
+            fields[TIME] = match[1]
+        elif not has_level and (match := _LEVEL.match(line, position)):
+            has_level = True
+        elif LOGGER not in fields and (match := _NAME.match(line, position)):
+            fields[LOGGER] = match[1] or match[2]
+            if match[0].strip() == fields[LOGGER]:  # a bare word may also be the first word of the message
+                position = match.end()
+                continue
+        elif not (match := _SEPARATOR.match(line, position)):
+            return fields, line[message_start:]
+        position = match.end()
+        message_start = position
+
+
+def _object(text: str) -> LogRecord | None:
+    """Parse a JSON object or the `repr` of a Python dict."""
+    if not text.startswith("{'") or len(text) > _MAX_PYTHON_LITERAL:
+        if (members := object_or_none(text)) is None:
+            return None
+        record = LogRecord(members)
+        record.conflicts = repeated_keys(text, members)
+        return record
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            value = ast.literal_eval(text)
+    except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
+        return None
+    return LogRecord({str(key): encode(item) for key, item in value.items()}) if isinstance(value, dict) else None

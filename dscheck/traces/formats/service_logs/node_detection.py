@@ -1,0 +1,77 @@
+"""Choice of the key that names the node in a log without a `node` rule.
+
+One key is chosen for the whole file. Choosing per line could give one node two names, or two nodes the same name.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from dscheck.traces.formats.service_logs.log_fields import normalized
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER
+
+Records = Sequence[Mapping[str, Any]]
+
+_NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "serverid", "replicaid", "myid")
+_CLIENT_KEYS = ("client", "clientid", "process")
+# Nodes may share these, as when they run on one host.
+HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", "host")
+IDENTIFYING_KEYS = frozenset({*_NODE_KEYS, *_CLIENT_KEYS})
+LOGGER_KEYS = ("logger", "name", LOGGER)
+_NEVER_THE_NODE = re.compile(
+    r"peer|leader|vote|remote|target|\A(?:to|from|key|value|lock|msg|op|ts|caller|@text|@file)\Z|term|time|epoch"
+    r"|(?i:thread|request|req_?id|trace|span|duration|latency|took|elapsed|\Apid\Z|message|event)"
+)
+_SERIAL = re.compile(r"\d+|(?<![A-Za-z\d])[A-Za-z]\Z")
+_NOT_A_NAME = re.compile(r" |\d:\d\d:\d\d|\A[\d.]+[nµum]?s\Z|\.(?:go|py|rs|java):\d")  # prose, times, source lines
+_MAX_NAME_LENGTH = 80
+
+
+def node_key(events: Records, *, among_others: bool) -> str | None:
+    """Return the key that names the node, or None if the user has to choose.
+
+    Args:
+        events: the first records of the log that are events.
+        among_others: the log is one of several files, each of which may belong to one node.
+    """
+    spelling = {normalized(key): key for record in events for key in record}
+    explicit = [spelling[key] for key in (*_NODE_KEYS, CONTAINER) if key in spelling]
+    if "node" not in spelling and all("f" in record or "lock" in record for record in events):
+        explicit = [spelling[key] for key in _CLIENT_KEYS if key in spelling] + explicit
+    for key in explicit:
+        if all(record.get(key) is not None for record in events):
+            return key
+    if explicit:
+        return explicit[0]
+    for key in HOST_KEYS:
+        if key in spelling and len(_names(events, spelling[key])) > 1:
+            return spelling[key]
+    candidates = node_candidates(events)
+    for key in LOGGER_KEYS:
+        if key in candidates:
+            return key
+    # A file may mix nodes and name them in an unknown way. Taking it for one node would hide conflicts among them.
+    return FILE if among_others and not candidates else None
+
+
+def node_candidates(events: Records) -> list[str]:
+    """Return the keys whose values look like a series of node names: n1 and n2, or db-a and db-b."""
+    candidates = []
+    for key in events[0] if events else ():
+        names = _names(events, key)
+        stems = {_SERIAL.sub("", name) for name in names}
+        is_numeric = not any(character.isalpha() for name in names for character in name)
+        if len(names) < 2 or len(stems) > 1 or _NEVER_THE_NODE.search(key):
+            continue
+        if not is_numeric or normalized(key).endswith(("id", "port", "addr", "server", "member", "replica")):
+            candidates.append(key)
+    return candidates
+
+
+def _names(events: Records, key: str) -> set[str]:
+    """Return the values of a key, or nothing unless every event has one that can be a name."""
+    values = [record.get(key) for record in events]
+    if not all(isinstance(value, str | int) for value in values):
+        return set()
+    names = set(map(str, values))
+    return set() if any(len(name) > _MAX_NAME_LENGTH or _NOT_A_NAME.search(name) for name in names) else names

@@ -1,0 +1,72 @@
+"""Finds nodes whose roles or locks come from several processes. A node cannot conflict with itself, so that matters.
+
+Another process is assumed to be a restart, and a note says so. Where the node is only the name of a host, container,
+logger or file, signs that the processes run together prevent acceptance.
+"""
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from dscheck.traces.events.event import GROUP_SYNONYMS
+from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TEXT
+from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS
+
+_WRITER_KEYS = (CONTAINER, *HOST_KEYS, PID, "pid", "process_id", "process")
+_SYSLOG_TAG = re.compile(r"(?:\S++ )?[\w./-]++\[(\d++)\]:")  # after the time: host app[12]:
+
+
+class NodeWriters:
+    """Examines the role and lock events of one log, in order."""
+
+    def __init__(self) -> None:
+        self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
+        self._leaders: dict[tuple[str, ...], Any] = {}
+        self._first_values: dict[tuple[str, str], Any] = {}
+        self.notes: tuple[str, ...] = ()
+
+    def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], *, is_named: bool) -> str:
+        """Describe why the node of an event may be several, as the predicate of a sentence; empty if it is not.
+
+        Args:
+            is_named: the log or the mapping names the node, so it may well consist of several processes.
+        """
+        node = str(native["node"])
+        writer = {key: str(logged[key]) for key in _WRITER_KEYS if logged.get(key) is not None}
+        if tag := _SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
+            writer.setdefault("pid", tag[1])
+        for key, value in writer.items():
+            first = self._first_values.setdefault((node, key), value)
+            if first != value and not self.notes:
+                difference = f"The events of {node} differ in `{key.lstrip('@')}` ({first}, {value})."
+                self.notes = (f"{difference} They are assumed to come from one node, as after a restart.",)
+        pid = writer.get(PID) or (None if is_named else writer.get("pid"))
+        other = None if pid is None else self._concurrent_process(node, pid, logged.get(INVOCATION))
+        if other is None and pid is not None and not is_named and not logged.get(INVOCATION):
+            other = self._other_leader(node, pid, native)
+        if other is None:
+            return ""
+        remedy = f'map `node = {CONTAINER} + "/" + {PID}`' if PID in writer else "log a `node` for each"
+        return (
+            f"is from process {pid}, but process {other} also writes as the node {node}; if they are different "
+            f"nodes, {remedy}"
+        )
+
+    def _concurrent_process(self, node: str, pid: str, invocation: Any) -> str | None:
+        """Return the previous process, if this one has appeared before or belongs to the same run of a systemd unit."""
+        process = (pid, invocation)
+        processes = self._processes.setdefault(node, {process: None})
+        last_pid, last_invocation = next(reversed(processes))
+        is_known = process in processes or (invocation and invocation == last_invocation)
+        processes[process] = None
+        return last_pid if pid != last_pid and is_known else None
+
+    def _other_leader(self, node: str, pid: str, native: Mapping[str, Any]) -> str | None:
+        """Return another process of the node that has led the same term."""
+        if "term" not in native or not mentions_leader(str(native.get("role", ""))):
+            return None
+        other = native.get("other", {})
+        election = (native["term"], native.get("group"), *map(other.get, GROUP_SYNONYMS))
+        first = self._leaders.setdefault((node, *map(str, election)), pid)
+        return None if first == pid else first

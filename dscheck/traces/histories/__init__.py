@@ -1,0 +1,1 @@
+"""Consistency of histories of operations: sequential models, linearizability and transaction isolation."""

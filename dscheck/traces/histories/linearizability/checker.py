@@ -1,0 +1,176 @@
+"""Decides the linearizability of each partition of a history, within a budget.
+
+All but the shortest histories first get a native search of linear cost, which decides most partitions. The polynomial
+special cases come next. The remaining partitions are searched in turns with growing budgets, so that a hard partition
+cannot hide an easy refutation of another. The Python search takes the first turns of a very short history, and all
+turns if the runtime is missing or cannot express the model.
+"""
+
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+from math import inf
+
+from dscheck.traces.histories.linearizability.budget import WorkBudget
+from dscheck.traces.histories.linearizability.distinct_values import distinct_queue, growing_set
+from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.linearizability.problem import Problem, Prunings
+from dscheck.traces.histories.linearizability.refutations import refute_by_values
+from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.revisions import by_revision
+from dscheck.traces.histories.linearizability.search import Search
+from dscheck.traces.histories.linearizability.zones import unique_writes
+from dscheck.traces.long_runs import report_progress
+
+MAX_NODES = 5_000_000
+NODES_BEFORE_NATIVE = 1_600
+NODES_IN_FIRST_TURN = 200
+GROWTH_PER_TURN = 8
+NODES_BETWEEN_CLOCK_READS = 500
+_OPERATIONS_BETWEEN_REPORTS = 20_000
+_NODES_BETWEEN_REPORTS = 10_000
+
+# Each returns a replayed linearization, a set of conflicting operations, or None if it cannot decide.
+SHORTCUTS = (refute_by_values, unique_writes, growing_set, distinct_queue, by_revision)
+
+
+def decide(
+    parts: Sequence[Partition],
+    *,
+    nodes: int = MAX_NODES,
+    seconds: float | None = None,
+    prunings: Prunings = Prunings(),  # noqa: B008  (it is frozen)
+    shortcuts: bool = True,
+    budget: WorkBudget | None = None,
+    native: bool = True,
+) -> list[PartitionResult]:
+    """Return a result for each partition. Once one is refuted, others may be left undecided.
+
+    Args:
+        parts: the independent objects of a history.
+        nodes: the maximum number of search nodes per partition.
+        seconds: the time limit for all partitions together.
+        prunings: the pruning rules of the search.
+        shortcuts: try the polynomial special cases before searching.
+        budget: is charged for the work of the searches.
+        native: use the runtime where it applies, unless `prunings` differ from the default.
+
+    Raises:
+        BudgetExhausted: the work budget ran out.
+    """
+    deadline = inf if seconds is None else time.monotonic() + seconds
+    results = [PartitionResult(part, None, "search") for part in parts]
+    native = native and prunings == Prunings() and any(part.object.transition for part in parts)
+    is_long = sum(len(part.items) for part in parts) >= NATIVE_FROM
+    if native and is_long and shortcuts:
+        first_turn = search_natively(parts, nodes, deadline=deadline, budget=budget, first_turn_only=True)
+        native = first_turn is not None
+        results = first_turn or results
+    if shortcuts:
+        _try_shortcuts(results)
+    searches = _PythonSearches(results, prunings, budget, deadline)
+    if native and not is_long:
+        searches.run(min(NODES_BEFORE_NATIVE, nodes))
+    if native and (undecided := _undecided(results)):
+        searched = search_natively([parts[number] for number in undecided], nodes, deadline=deadline, budget=budget)
+        if searched is not None:
+            for number, result in zip(undecided, searched, strict=True):
+                results[number] = result
+            return results
+    searches.run(nodes)
+    return results
+
+
+def shortcut_for(part: Partition) -> PartitionResult | None:
+    """Return the result of the first special case that applies, or None if a search is needed."""
+    built = replace(part, items=tuple(part.items))
+    result = next((result for shortcut in SHORTCUTS if (result := shortcut(built)) is not None), None)
+    return None if result is None else replace(result, part=part)
+
+
+def _undecided(results: Sequence[PartitionResult]) -> list[int]:
+    """Return the indices of the partitions that still matter: the undecided ones, unless one is refuted."""
+    if any(result.linearizable is False for result in results):
+        return []
+    return [number for number, result in enumerate(results) if result.linearizable is None]
+
+
+def _try_shortcuts(results: list[PartitionResult]) -> None:
+    undecided = _undecided(results)
+    total = sum(len(results[number].part.items) for number in undecided)
+    done = reported = 0
+    for number in undecided:
+        results[number] = shortcut_for(results[number].part) or results[number]
+        if results[number].linearizable is False:
+            return
+        done += len(results[number].part.items)
+        if done - reported >= _OPERATIONS_BETWEEN_REPORTS:
+            report_progress("operations tested without a search", done, total)
+            reported = done
+
+
+class _PythonSearches:
+    """Resumable searches of the undecided partitions, which update a list of results."""
+
+    def __init__(
+        self, results: list[PartitionResult], prunings: Prunings, budget: WorkBudget | None, deadline: float
+    ) -> None:
+        self._results = results
+        self._prunings = prunings
+        self._budget = budget
+        self._deadline = deadline
+        self._searches: dict[int, Search] = {}
+        self._nodes = 0
+
+    def run(self, max_nodes: int) -> None:
+        """Search in turns, until each partition is decided or has this many nodes, or until one is refuted."""
+        limit = NODES_IN_FIRST_TURN
+        while all(self._advance(number, min(limit, max_nodes)) for number in _undecided(self._results)):
+            if limit >= max_nodes or not _undecided(self._results):
+                return
+            limit *= GROWTH_PER_TURN
+
+    def _advance(self, number: int, limit: int) -> bool:
+        """Search one partition up to a number of nodes, and return whether to continue with the others."""
+        part = self._results[number].part
+        search = self._searches.pop(number, None)
+        search = search or Search(Problem(part.object, part.initial, part.items, self._prunings, self._budget))
+        while search.verdict is None and search.nodes < limit and time.monotonic() < self._deadline:
+            before = search.nodes
+            search.run(min(NODES_BETWEEN_CLOCK_READS, limit - search.nodes))
+            self._count(search.nodes - before)
+        self._results[number] = _search_result(part, search)
+        if search.verdict is None:
+            self._searches[number] = search
+        return search.verdict is not False and time.monotonic() < self._deadline
+
+    def _count(self, nodes: int) -> None:
+        if (self._nodes + nodes) // _NODES_BETWEEN_REPORTS > self._nodes // _NODES_BETWEEN_REPORTS:
+            report_progress("search nodes", self._nodes + nodes)
+        self._nodes += nodes
+
+
+def _search_result(part: Partition, search: Search) -> PartitionResult:
+    windows = search.problem.windows
+    last = _last_return_examined(search) if search.verdict is False else None
+    return PartitionResult(
+        part,
+        search.verdict,
+        "search",
+        order=tuple(step.item for step in search.witness()),
+        failing=None if last is None else windows[last].item,
+        states=tuple(search.problem.states[state] for passed, state, _ in search.stuck if passed == last),
+        nodes=search.nodes,
+        explained=len(windows) if search.verdict else max(search.deepest, 0),
+    )
+
+
+def _last_return_examined(search: Search) -> int:
+    """Return the last window that a failed search depended on. Pruning may look beyond the deepest one reached."""
+    problem = search.problem
+    if not problem.foresees:
+        return search.deepest
+    if problem.object.reachable is None:
+        return len(problem.windows) - 1
+    return max([search.deepest, *(target for target, _ in problem.targets(search.deepest))])

@@ -1,0 +1,219 @@
+"""Explains in a few lines why a history is not linearizable."""
+
+from collections.abc import Hashable, Iterator, Sequence
+from itertools import groupby, islice
+
+from dscheck.record import record
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.history import Operation
+from dscheck.traces.events.operation_list import OperationList
+from dscheck.traces.finding import Witness
+from dscheck.traces.histories.linearizability.budget import WorkBudget
+from dscheck.traces.histories.linearizability.expectations import call_of, expected_results
+from dscheck.traces.histories.linearizability.formatting import (
+    CONTAINER_NOUNS,
+    describe_operation,
+    describe_state,
+    describe_with_location,
+    format_value,
+    key_prefix,
+    location,
+    witness,
+)
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.shrinking import Attempt, Contradiction
+from dscheck.traces.histories.models.object_type import Call
+
+MAX_ORDERS = 3
+MAX_ORDER_LENGTH = 6
+MAX_OPERATIONS = 8
+_MAX_FAILED = 3
+_IMPOSSIBLE = "illegal in every order"
+
+
+@record
+class Explanation:
+    """The explanation of a rejection.
+
+    Attributes:
+        events: the impossible operation, followed by the other operations involved.
+        orders: the legal sequences that get furthest, each with its final state.
+        core: the contradictory operations in return order. Of many, only the last ones and the deciding one.
+        minimal: shrinking ran to completion.
+        alternatives: some results that the impossible operation could have returned.
+    """
+
+    reason: str
+    events: tuple[Witness, ...]
+    orders: tuple[str, ...]
+    core: tuple[Witness, ...]
+    minimal: bool = False
+    alternatives: tuple[str, ...] = ()
+
+
+def explain_briefly(refuted: PartitionResult) -> Explanation:
+    """Explain a refutation without any further search."""
+    part = refuted.part
+    last = refuted.culprit
+    reason = refuted.reason or "no order explains the operations up to this return"
+    if refuted.states:
+        reason += f". After one legal order of the earlier operations, {_state_before(refuted)}"
+    indices = sorted(set(refuted.conflicting) - {last}, key=lambda index: part.items[index].end)[-MAX_OPERATIONS:]
+    others = [witness(part.operations[index], _role(part, index, None, last)) for index in indices]
+    culprit = witness(part.operations[last], _IMPOSSIBLE)
+    text = f"{key_prefix(part.name)}{describe_with_location(part.operations[last])} is impossible: {reason}."
+    return Explanation(text, (culprit, *others), (), (*others, culprit))
+
+
+def explain(
+    refuted: PartitionResult, contradiction: Contradiction, failed: Sequence[Operation], budget: WorkBudget
+) -> Explanation:
+    """Explain a refutation in detail.
+
+    Args:
+        refuted: the result to explain.
+        contradiction: the few operations to which it was shrunk.
+        failed: the operations of the history that had no effect.
+        budget: limits the search for results that would have been valid.
+    """
+    part = refuted.part
+    last = contradiction.operations[-1]
+    operation = part.operations[last]
+    expected = expected_results(part, contradiction, budget)
+    # The shortest order relies on the fewest indeterminate operations.
+    results = sorted(expected, key=lambda result: len(expected[result].order))
+    attempts = [expected[results[0]]] if results else contradiction.attempts[:MAX_ORDERS]
+    orders = tuple(_attempt(part, attempt, contradiction) for attempt in attempts)
+    instead = f"expected {' or '.join(map(format_value, results))}" if results else "which is impossible"
+    heading = f"{key_prefix(part.name)}{describe_with_location(operation)}, {instead}: {_summary(part, contradiction)}"
+    details = list(_ruled_out(part, last, OperationList.of(failed)))
+    if refuted.reason and not details and last == refuted.culprit:
+        details.append(refuted.reason)
+    if refuted.states and not orders and last == refuted.culprit:
+        details.append(f"after one legal order of the earlier operations, {_state_before(refuted)}")
+    deciding = _deciding(part, contradiction)
+    shown = sorted(contradiction.operations, key=lambda index: index in (deciding, last))[-MAX_OPERATIONS:]
+    others = [
+        witness(part.operations[index], _role(part, index, deciding, last))
+        for index in contradiction.operations[:-1]
+        if index in shown
+    ]
+    culprit = witness(operation, _IMPOSSIBLE)
+    events = (culprit, *[*others, *_writers(part, contradiction)][:MAX_OPERATIONS])
+    core = (*others, witness(operation, instead) if results else culprit)
+    reason = "\n".join([heading, *orders, *details])
+    return Explanation(reason, events, orders, core, contradiction.minimal, tuple(map(format_value, results)))
+
+
+def _state_before(refuted: PartitionResult) -> str:
+    return describe_state(refuted.part.object, refuted.states[0], refuted.part.items[refuted.culprit].call)
+
+
+def _summary(part: Partition, contradiction: Contradiction) -> str:
+    count = len(contradiction.operations)
+    end = part.items[contradiction.operations[-1]].end
+    others = int((part.columns.called < end).sum()) - count
+    text = "no order explains " + ("this operation" if count == 1 else f"these {count} operations")
+    if others:
+        text += f", whatever the other {'one' if others == 1 else others} did"
+    return text + ("." if contradiction.minimal else " (fewer may suffice).")
+
+
+def _attempt(part: Partition, tried: Attempt, contradiction: Contradiction) -> str:
+    """Describe a legal sequence, folding repetitions. Name the illegal operation unless it is the blamed one."""
+    backwards = groupby((part.operations[index] for index in reversed(tried.order)), describe_operation)
+    names: list[str] = []
+    for text, same in islice(backwards, MAX_ORDER_LENGTH + 1):
+        lines = [f":{location(operation).line}" for operation in islice(same, MAX_OPERATIONS)]
+        names.insert(0, f"{text} ({' '.join(reversed(lines))})")
+    skipped = "… " if len(names) > MAX_ORDER_LENGTH else ""
+    before = f"after {skipped}{', '.join(names[-MAX_ORDER_LENGTH:])}" if names else "at the beginning"
+    refused = (
+        ""
+        if tried.refused == contradiction.operations[-1]
+        else f"; illegal next: {describe_with_location(part.operations[tried.refused])}"
+    )
+    return f"{before}, {describe_state(part.object, tried.state, part.items[tried.refused].call)}{refused}"
+
+
+def _deciding(part: Partition, contradiction: Contradiction) -> int | None:
+    """Return the latest operation that wrote or saw a different value and returned before the impossible one began."""
+    refused = part.items[contradiction.operations[-1]]
+    needed = _value(refused.call, written=False)
+    if needed is None or not _is_overwritten(part):
+        return None
+    before = [index for index in contradiction.operations if part.items[index].end < refused.called]
+    other = [index for index in before if _left(part.items[index].call) not in (None, needed)]
+    return max(other, key=lambda index: part.items[index].called, default=None)
+
+
+def _is_overwritten(part: Partition) -> bool:
+    """Whether the object is a register that always holds the last value written."""
+    is_cell = part.object.describe is None and part.object.name not in CONTAINER_NOUNS
+    return is_cell and bool(part.columns.where(lambda call: call.function in {"read", "write", "cas"}).all())
+
+
+def _left(call: Call) -> Hashable:
+    return _value(call, written=True) or _value(call, written=False)
+
+
+def _role(part: Partition, index: int, deciding: int | None, last: int) -> str:
+    """Describe how an operation relates to the impossible one."""
+    item = part.items[index]
+    refused = part.items[last]
+    if deciding is not None and item.call.function != "read" and item.end < part.items[deciding].called:
+        verb = "overwritten before" if part.items[deciding].call.function == "read" else "overwritten by"
+        if _left(item.call) == _value(refused.call, written=False):
+            return f"ruled out: {verb} :{location(part.operations[deciding]).line}"
+    where = f":{location(part.operations[last]).line}"
+    if index == deciding:
+        return f"decisive: ended before {where} began"
+    return f"ended before {where} began" if item.end < refused.called else f"overlaps {where}"
+
+
+def _ruled_out(part: Partition, last: int, failed: OperationList) -> Iterator[str]:
+    """Describe the operations that could have supplied the impossible value, and why they did not."""
+    refused = part.items[last]
+    needed = _value(refused.call, written=False)
+    if not isinstance(needed, tuple) or part.object.describe is not None:
+        return
+    key = part.operations[last].key
+    failed = failed.select(failed.calls < refused.end)
+    failed = failed.select(failed.grouped_by("key").where(lambda operation: operation.key == key))
+
+    def writes_needed(call: Call | None) -> bool:
+        return call is not None and _value(call, written=True) == needed
+
+    failed = failed.select(failed.distinct.where(lambda operation: writes_needed(call_of(part, operation))))
+    failed_writes = [
+        f"{describe_operation(operation)} ({operation.completed})" for operation in failed[-_MAX_FAILED - 1 :]
+    ]
+    if failed_writes:
+        skipped = "… " if len(failed_writes) > _MAX_FAILED else ""
+        yield f"ruled out, recorded as failed: {skipped}{', '.join(failed_writes[-_MAX_FAILED:])}"
+    writers = part.columns.where(writes_needed)
+    late_writers = np.flatnonzero(writers & (part.columns.called > refused.end))
+    if len(late_writers):
+        late = part.operations[late_writers.item(0)]
+        yield f"ruled out, invoked only after that return: {describe_operation(late)} ({late.invoked})"
+    if not writers.any() and not failed_writes and _is_overwritten(part):
+        origin = ", which is the initial value" if needed[0] == part.initial else ""
+        yield f"no operation writes {format_value(needed[0])}{origin}"
+
+
+def _writers(part: Partition, contradiction: Contradiction) -> Iterator[Witness]:
+    """Yield the relaxed operations that write a value that the contradiction reads."""
+    needed = {_value(part.items[index].call, written=False) for index in contradiction.operations} - {None}
+    for index in contradiction.helpers:
+        if _value(part.items[index].call, written=True) in needed:
+            yield witness(part.operations[index], "may take effect at any time from its invocation")
+
+
+def _value(call: Call, *, written: bool) -> Hashable:
+    """Return the value that a call writes or reads, in a tuple because it may be null. Return None if there is none."""
+    if call.function == "cas" and isinstance(call.argument, tuple):
+        return None if call.result is False else (call.argument[written],)
+    if written:
+        return (call.argument,) if call.function in ("write", "put") else None
+    return (call.result,) if call.function in ("read", "take") and call.result is not None else None

@@ -1,0 +1,239 @@
+"""Uses a plain Python class as the sequential specification of a history.
+
+Its public methods are the operations. A state is the pickled instance, so the search can branch without the class
+defining equality or copying, and two states are merged only if they cannot behave differently.
+"""
+
+import inspect
+import io
+import pickle
+import traceback
+from collections.abc import Callable, Hashable, Mapping, MutableMapping, MutableSequence, MutableSet
+from types import FunctionType
+from typing import Any
+
+from dscheck.record import record
+from dscheck.traces.events.history import Operation
+from dscheck.traces.events.recorded_values import Map, Truth, frozen, text_of
+from dscheck.traces.histories.models.object_type import (
+    Assumptions,
+    Call,
+    ModelError,
+    ObjectType,
+    State,
+    Unknown,
+    by_key,
+    is_acknowledgement,
+    require_success,
+    result_of,
+    spellings,
+)
+
+_REFUSALS = (AssertionError, LookupError, ValueError)  # Raising one means that a call is impossible in this state.
+_MAX_DESCRIPTION_LENGTH = 200
+
+
+@record
+class _Method:
+    """An operation of the class.
+
+    Attributes:
+        signature: its parameters, without `self`.
+        is_void: it is annotated as returning None, so that an acknowledgement is its only valid result.
+    """
+
+    name: str
+    signature: inspect.Signature
+    is_void: bool
+
+
+def python_object(model: type, words: Mapping[str, str]) -> ObjectType:
+    """Build the specification for one history. `words` maps recorded operation names to methods, in lower case.
+
+    Its functions raise `ModelError` if the class raises an unexpected exception, or has state that cannot be copied.
+    """
+    methods = _methods_of(model)
+    by_lower_name = {name.lower(): name for name in methods}
+    named = spellings(methods, {word: by_lower_name.get(name, name) for word, name in words.items()})
+    instances = _Instances(model)
+    is_keyed = any("key" in method.signature.parameters for method in methods.values())
+
+    def checks_result(operation: Operation, _: Assumptions) -> bool:
+        return not named[operation.function.lower()].is_void or is_acknowledgement(operation)
+
+    return ObjectType(
+        name=model.__name__,
+        functions=frozenset(named),
+        updates=frozenset(name for name, method in named.items() if method.is_void),
+        initial=instances.initial,
+        step=lambda state, call: instances.step(state, methods[call.function], call),
+        keeps_state=lambda _: False,
+        call=lambda operation, _: _call(named[operation.function.lower()], operation),
+        checks_result=checks_result,
+        part=(lambda _: None) if is_keyed else by_key,
+        describe=instances.describe,
+    )
+
+
+def _methods_of(model: type) -> dict[str, _Method]:
+    methods = {}
+    for name in dir(model):
+        function = inspect.getattr_static(model, name)
+        if isinstance(function, FunctionType) and not name.startswith("_"):
+            signature = inspect.signature(function)
+            without_self = signature.replace(parameters=list(signature.parameters.values())[1:])
+            methods[name] = _Method(name, without_self, signature.return_annotation in (None, "None"))
+    return methods
+
+
+def _call(method: _Method, operation: Operation) -> Call:
+    """Return a call whose argument is the name and value of each parameter that is given."""
+    parameters = method.signature.parameters
+    context = {"key": operation.key, "caller": operation.process}
+    arguments = {name: value for name, value in context.items() if name in parameters and value is not None}
+    others = [name for name in parameters if name not in arguments]
+    recorded: Any = operation.argument
+    if len(others) == 1 and (recorded is not None or parameters[others[0]].default is inspect.Parameter.empty):
+        arguments[others[0]] = recorded
+    elif isinstance(recorded, Map) and set(recorded) <= set(others):
+        arguments |= recorded
+    elif isinstance(recorded, tuple) and len(recorded) <= len(others):
+        arguments |= zip(others, recorded, strict=False)
+    elif recorded is not None and others and not isinstance(recorded, tuple | Map):
+        arguments[others[0]] = recorded
+    elif recorded is not None:
+        raise _wrong_arguments(method, operation)
+    try:
+        method.signature.bind(**arguments)
+    except TypeError:
+        raise _wrong_arguments(method, operation) from None
+    if method.is_void:
+        require_success(operation)
+    return Call(method.name, tuple(arguments.items()), Unknown.RESULT if method.is_void else result_of(operation))
+
+
+def _wrong_arguments(method: _Method, operation: Operation) -> ValueError:
+    return ValueError(
+        f"{operation.invoked}: {text_of(operation.argument)} does not fit the method {method.name}{method.signature}. "
+        "Record several arguments as a list or an object, and give each a named parameter"
+    )
+
+
+def _thawed(value: Any) -> Any:
+    """Return a fresh value of the types that a JSON parser would produce."""
+    if isinstance(value, Truth):
+        return value.value
+    if isinstance(value, tuple):
+        return list(map(_thawed, value))
+    if isinstance(value, Map):
+        return {key: _thawed(entry) for key, entry in value.items()}
+    return set(value) if isinstance(value, frozenset) else value
+
+
+def _matches(returned: Any, recorded: Hashable) -> bool:
+    """Compare a returned value with a recorded one. A set may be recorded as a list in any order."""
+    value = frozen(returned)
+    if isinstance(value, frozenset) and isinstance(recorded, tuple):
+        return len(recorded) == len(value) and frozenset(recorded) == value
+    return value == recorded
+
+
+class _Instances:
+    """Converts between instances and states, and runs their methods."""
+
+    def __init__(self, model: type) -> None:
+        self._model = model
+        self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
+        self._shared = {
+            name: value
+            for base in model.__mro__
+            for name, value in vars(base).items()
+            if isinstance(value, MutableSequence | MutableMapping | MutableSet) and not name.endswith("__")
+        }
+        self._class_state = self._pickled_class_state()
+
+    def initial(self, assumed: Assumptions) -> State:
+        arguments = [_thawed(frozen(assumed.value))] if assumed.given else []
+        try:
+            instance = self._model(*arguments)
+        except Exception as error:
+            remedy = "Its constructor must take the initial value if one is given, and otherwise no argument."
+            raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
+        self._class_state = self._pickled_class_state()
+        return self._pickled(instance)
+
+    def step(self, state: State, method: _Method, call: Call) -> tuple[State, ...]:
+        instance = self._unpickled(state)
+        arguments: Any = call.argument
+        name = f"{self._model.__name__}.{method.name}"
+        try:
+            returned = getattr(instance, method.name)(**{name: _thawed(value) for name, value in arguments})
+        except _REFUSALS:
+            return ()
+        except MemoryError:
+            raise
+        except Exception as error:
+            remedy = "Correct the class. To refuse an operation, raise ValueError, LookupError or AssertionError."
+            raise ModelError(f"{name} raised {_described(error)}. {remedy}") from error
+        if inspect.iscoroutine(returned) or inspect.isgenerator(returned):
+            returned.close()
+            raise ModelError(f"{name} does not run when it is called. Write it without `async` and `yield`.")
+        if method.is_void and returned is not None:
+            raise ModelError(f"{name} is annotated with `-> None` but returned a value. Correct the annotation.")
+        if self._pickled_class_state() != self._class_state:
+            raise ModelError(f"{name} changed a class attribute. Keep all state in attributes that `__init__` creates.")
+        is_legal = call.result is Unknown.RESULT or _matches(returned, call.result)
+        return (self._pickled(instance),) if is_legal else ()
+
+    def describe(self, state: State) -> str:
+        instance = self._unpickled(state)
+        attributes = getattr(instance, "__dict__", None)
+        text = ", ".join(f"{name} = {value!r}" for name, value in attributes.items()) if attributes else repr(instance)
+        return text if len(text) <= _MAX_DESCRIPTION_LENGTH else f"{text[: _MAX_DESCRIPTION_LENGTH - 1]}…"
+
+    def _pickled_class_state(self) -> tuple[Any, ...]:
+        bases = self._model.__mro__[:-1]
+        attributes = [value for base in bases for name, value in vars(base).items() if not name.endswith("__")]
+        return (self._pickled(self._shared) if self._shared else b"", *attributes)
+
+    def _pickled(self, value: Any) -> bytes:
+        output = io.BytesIO()
+        try:
+            _Pickler(output, self._definition_id).dump(value)
+        except (pickle.PicklingError, TypeError, AttributeError, RecursionError) as error:
+            remedy = "Keep only plain data in its attributes."
+            raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}. {remedy}") from error
+        return output.getvalue()
+
+    def _definition_id(self, value: Any) -> int | None:
+        if not isinstance(value, type | FunctionType):
+            return None
+        self._definitions[id(value)] = value
+        return id(value)
+
+    def _unpickled(self, state: bytes) -> Any:
+        return _Unpickler(io.BytesIO(state), self._definitions).load()
+
+
+class _Pickler(pickle.Pickler):
+    def __init__(self, output: io.BytesIO, identify: Callable[[Any], int | None]) -> None:
+        super().__init__(output)
+        self._identify = identify
+
+    def persistent_id(self, value: Any) -> int | None:
+        return self._identify(value)
+
+
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, state: io.BytesIO, definitions: Mapping[int, Any]) -> None:
+        super().__init__(state)
+        self._definitions = definitions
+
+    def persistent_load(self, identity: int) -> Any:
+        return self._definitions[identity]
+
+
+def _described(error: Exception) -> str:
+    frame = traceback.extract_tb(error.__traceback__)[-1]
+    location = "" if frame.filename == __file__ else f" at {frame.filename}:{frame.lineno}"
+    return f"{type(error).__name__}{location}: {error}"

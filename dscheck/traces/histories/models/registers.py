@@ -1,0 +1,256 @@
+"""Sequential specifications of a register, a compare-and-set register and a key-value store.
+
+All three describe one cell per key, and differ only in the operations that they offer.
+"""
+
+from collections.abc import Hashable, Iterable, Sequence
+from dataclasses import replace
+from enum import Enum
+from typing import Any
+
+from dscheck.traces.events.history import Operation
+from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.histories.models.object_type import (
+    Access,
+    Assumptions,
+    Call,
+    ObjectType,
+    State,
+    Transition,
+    boolean_result,
+    by_key,
+    invalid_result,
+    is_acknowledgement,
+    require_success,
+)
+
+READ = frozenset({"read", "get", "r", "load"})
+WRITE = frozenset({"write", "put", "set", "w", "store"})
+COMPARE = frozenset({"cas", "compare-and-set", "compare-and-swap", "compareandset", "compare_and_set"})
+APPEND = frozenset({"append"})
+DELETE = frozenset({"delete", "del"})
+
+# The state of an unwritten cell is None. A read of it may return any of these values.
+EMPTY: tuple[Hashable, ...] = (None, "", (), frozenset())
+
+
+class Written(Enum):
+    """The state of a cell to which null was written, which differs from an unwritten cell."""
+
+    NIL = "nil"
+
+    def __str__(self) -> str:
+        return self.value
+
+
+def initial_cell(value: Hashable) -> State:
+    """Return the state of a cell with the given initial value."""
+    return None if value in EMPTY else value
+
+
+def written_cell(value: Hashable) -> State:
+    """Return the state of a cell after a write."""
+    return Written.NIL if value is None else value
+
+
+def reads_as(state: State, value: Hashable) -> bool:
+    """Whether a read of a cell in this state may return the value."""
+    if state is None:
+        return value in EMPTY
+    return value is None if state is Written.NIL else bool(state == value)
+
+
+def append_function(key: Hashable, value: Hashable, assumed: Assumptions) -> str:
+    """Return the canonical name of an append: `concat` extends a string, and `append` adds an element to a list."""
+    return "concat" if isinstance(value, str) and key not in assumed.list_keys else "append"
+
+
+def appended(state: State, function: str, value: Any) -> State:
+    """Return the state of a cell after `append` or `concat`."""
+    if function == "concat" and (state is None or isinstance(state, str)):
+        return (state or "") + value if value else state
+    if isinstance(state, tuple):
+        return (*state, value)
+    return (value,) if reads_as(state, None) else (state, value)
+
+
+def is_wildcard_read(operation: Operation, assumed: Assumptions) -> bool:
+    """Whether the operation is a read whose null result matches any value."""
+    return assumed.null_is_wildcard and operation.result is None and operation.function.lower() in READ
+
+
+def _step(state: State, call: Call) -> tuple[State, ...]:
+    function = call.function
+    if function == "read":
+        return (state,) if reads_as(state, call.result) else ()
+    if function == "write":
+        return (call.argument,)
+    if function == "cas":
+        argument: Any = call.argument
+        old, new = argument
+        if call.result is False:
+            return () if reads_as(state, old) else (state,)
+        return (new,) if reads_as(state, old) else ()
+    if function == "delete":
+        existed = state is not None
+        return (None,) if existed == call.result else ()
+    return (appended(state, function, call.argument),)
+
+
+def _states_reading_as(value: Hashable) -> tuple[State, ...]:
+    return (written_cell(value), None) if value in EMPTY else (value,)
+
+
+def _transition(call: Call, _: State) -> Transition | None:
+    argument: Any = call.argument
+    match call.function:
+        case "read":
+            return Transition(True, _states_reading_as(call.result))
+        case "write":
+            return Transition(effect="set", operand=argument)
+        case "cas" if _keeps_state(call):
+            return Transition(call.result is not False, _states_reading_as(argument[0]))
+        case "cas":
+            return Transition(True, _states_reading_as(argument[0]), "set", argument[1])
+        case "delete":
+            return Transition(not call.result, (None,), "set", None)
+        case _:
+            return None
+
+
+def _keeps_state(call: Call) -> bool:
+    if call.function == "cas":
+        argument: Any = call.argument
+        old, new = argument
+        return bool(call.result is False or (old == new and old not in EMPTY))  # An empty value would mark it written.
+    return call.function == "read"
+
+
+def _call(operation: Operation, assumed: Assumptions) -> Call | None:
+    function = operation.function.lower()
+    if function in READ:
+        if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
+            return None
+        return Call("read", None, operation.result)
+    if function in COMPARE:
+        return _compare_and_set(operation)
+    if function in DELETE:
+        existed = None if operation.result == operation.argument else boolean_result(operation)
+        return Call("write", None, None) if existed is None else Call("delete", None, existed)
+    require_success(operation)
+    if function in WRITE:
+        return Call("write", written_cell(operation.argument), None)
+    if operation.argument is None:
+        raise ValueError(f"{operation.invoked}: {operation.function} needs the appended value in `value`")
+    return Call(append_function(operation.key, operation.argument, assumed), operation.argument, None)
+
+
+def _compare_and_set(operation: Operation) -> Call:
+    if not isinstance(operation.argument, tuple) or len(operation.argument) != 2:
+        raise ValueError(f"{operation.invoked}: {operation.function} takes the expected and the new value, as a list")
+    # An indeterminate call counts as successful, because a failed comparison is the same as not taking effect.
+    succeeded = is_acknowledgement(operation) or boolean_result(operation)
+    if succeeded is None:
+        raise invalid_result(operation, "its result must be true, false, 1 or 0")
+    old, new = operation.argument
+    return Call("cas", (old, written_cell(new)), succeeded)
+
+
+def _checks_result(operation: Operation, _: Assumptions) -> bool:
+    function = operation.function.lower()
+    if function in READ or function in COMPARE or is_acknowledgement(operation):
+        return True
+    return function in DELETE and boolean_result(operation) is not None
+
+
+def _infer_lists(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+    keys = {
+        operation.key
+        for operation in operations
+        if operation.result and isinstance(operation.result, tuple) and operation.function.lower() in READ
+    }
+    return replace(assumed, list_keys=frozenset(keys))
+
+
+def _accesses(call: Call) -> Iterable[Access]:
+    argument: Any = call.argument
+    match call.function:
+        case "read":
+            return (("read", None, call.result),)
+        case "write" | "delete":
+            return (("write", None, argument),)
+        case "cas":
+            return (("read", None, argument[0]), ("write", None, argument[1])) if call.result else ()
+        case "append":
+            return (("add", None, argument),)
+        case _:
+            return (("change", None, argument),)
+
+
+def _reachable(state: State, wanted: Call, available: Sequence[Call]) -> bool:
+    """Whether the value read equals or extends the current value, or a value that an available call writes."""
+    value = wanted.result
+    if wanted.function != "read" or reads_as(state, value):
+        return True
+    for call in available:
+        if call.function in ("append", "concat"):
+            if _may_extend(value, state):
+                return True
+        else:
+            argument: Any = call.argument
+            written = argument[1] if call.function == "cas" else argument
+            if reads_as(written, value) or (isinstance(value, str | tuple) and _may_extend(value, written)):
+                return True
+    return False
+
+
+def _may_extend(value: Hashable, prefix: Hashable) -> bool:
+    """Whether appending to the prefix may produce the value. True if their types are inconclusive."""
+    if isinstance(value, str) and isinstance(prefix, str):
+        return value.startswith(prefix)
+    if isinstance(value, tuple) and isinstance(prefix, tuple):
+        return value[: len(prefix)] == prefix
+    return True
+
+
+def _guess_initial(operations: Sequence[Operation]) -> Any:
+    first_write: dict[Hashable, int] = {}
+    for operation in operations:
+        new = operation.argument
+        if operation.function.lower() in COMPARE:
+            new = new[1] if isinstance(new, tuple) and len(new) == 2 else None
+        if operation.function.lower() not in READ:
+            first_write.setdefault(initial_cell(new), operation.call)
+    for operation in operations:
+        if operation.returned is not None and operation.function.lower() in READ:
+            value = initial_cell(operation.result)
+            if value is not None and first_write.get(value, operation.returned) >= operation.returned:
+                return value
+    return None
+
+
+def _cell(name: str, functions: frozenset[str], *, finite: bool) -> ObjectType:
+    return ObjectType(
+        name=name,
+        functions=functions,
+        updates=functions - READ - COMPARE,
+        initial=lambda assumed: initial_cell(frozen(assumed.value)),
+        step=_step,
+        keeps_state=_keeps_state,
+        call=_call,
+        checks_result=_checks_result,
+        part=by_key,
+        infer=_infer_lists,
+        wildcards=is_wildcard_read,
+        accesses=_accesses,
+        finite=finite,
+        guess_initial=_guess_initial if finite else lambda _: None,
+        reachable=_reachable,
+        context=lambda used: ("key",) if used & APPEND else (),
+        transition=_transition,
+    )
+
+
+REGISTER = _cell("register", READ | WRITE, finite=True)
+CAS_REGISTER = _cell("cas-register", READ | WRITE | COMPARE, finite=True)
+KEY_VALUE_STORE = _cell("kv", READ | WRITE | COMPARE | APPEND | DELETE, finite=False)

@@ -1,0 +1,278 @@
+"""Uses a single-process spec as the sequential specification of a history.
+
+Its actions are the operations. The parameters `result`, `key` and `caller` receive the result, the key and the
+calling process. All other parameters are arguments, matched by name or by position.
+"""
+
+import re
+from collections.abc import Hashable, Mapping
+from typing import Any
+
+from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Optional, Value
+from dscheck.model.layout import layout_of
+from dscheck.model.system import Parameter, System
+from dscheck.model.values import show
+from dscheck.record import record
+from dscheck.search.stepper import StepperFactory
+from dscheck.semantics.evaluate import Failed
+from dscheck.traces.events.history import Operation
+from dscheck.traces.events.recorded_values import Truth, frozen, text_of
+from dscheck.traces.events.typed_values import TypedValues
+from dscheck.traces.histories.models.object_type import (
+    Assumptions,
+    Call,
+    ObjectType,
+    State,
+    Unknown,
+    by_key,
+    invalid_initial_value,
+    is_acknowledgement,
+    spellings,
+)
+from dscheck.traces.histories.models.spec_actions import SpecAction, actions_of, initial_states_of
+
+KEY = "key"
+CALLER = "caller"
+_NUMBER_AT_END = re.compile(r"\D*(\d+)\W*")
+
+
+class _Numbered:
+    """Matches the clients of one history to processes by the number at the end of their names."""
+
+    def __init__(self) -> None:
+        self.typed = TypedValues(self)
+        self._callers: dict[tuple[Domain, Value], str] = {}
+        self._names: dict[int, tuple[str, str]] = {}  # the first name with each number, and the rest of that name
+
+    def is_process(self, recorded: Any, process: str, index: int) -> bool:
+        """Match `Client[2]`, `client-2` and `2` by index, and a singleton process by name.
+
+        Raises:
+            ValueError: another client has the same number.
+        """
+        if recorded == process:
+            return True
+        if _number_of(recorded) != index:
+            return False
+        stem = "".join(filter(str.isalpha, str(recorded))).casefold()
+        if stem and stem != process.casefold():
+            first, its_stem = self._names.setdefault(index, (recorded, stem))
+            if its_stem != stem:
+                raise ValueError(_same_number(first, recorded, index))
+        return True
+
+    def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
+        """Raise `ValueError` if another client has become the same `caller`."""
+        first = self._callers.setdefault((_inner(domain), caller), operation.process)
+        if first != operation.process:
+            raise ValueError(f"{operation.invoked}: {_same_number(first, operation.process, caller)}")
+
+
+def _same_number(first: str, second: str, number: Value) -> str:
+    return (
+        f"{first} and {second} are different clients, but the spec would take both for number {number}. Give each "
+        "client its own number, for example with --mapping"
+    )
+
+
+@record
+class _AnyOf:
+    """The set of initial states of a nondeterministic spec, before the first operation narrows it."""
+
+    states: tuple[State, ...]
+
+
+class SpecObjects:
+    """Builds sequential specifications from one spec, sharing compiled actions between histories."""
+
+    def __init__(self, system: System, make: StepperFactory) -> None:
+        """Prepare the actions of a system for the engine `make`.
+
+        Raises:
+            NotAnObject: the system is not a sequential object.
+        """
+        self._system = system
+        self._actions = actions_of(system, make)
+        self._first = initial_states_of(system)
+        self._slots = [variable.name.rpartition(".")[2] for variable, _ in layout_of(system).slots]
+        self._is_ghost = [variable.ghost for variable, _ in layout_of(system).slots]
+        self._domains = [variable.domain for variable, _ in layout_of(system).slots]
+
+    @property
+    def actions(self) -> tuple[str, ...]:
+        """The names of the operations."""
+        return tuple(self._actions)
+
+    def object(self, words: Mapping[str, str]) -> ObjectType:
+        """Build the specification for one history. `words` maps recorded operation names to actions."""
+        named = spellings(self._actions, words)
+        clients = _Numbered()
+        outside: list[Failed] = []
+        keyed = any(each.name == KEY for action in self._actions.values() for each in action.parameters)
+
+        def step(state: State, call: Call) -> tuple[State, ...]:
+            arguments: Any = call.argument
+            states: dict[State, None] = {}
+            for before in state.states if isinstance(state, _AnyOf) else (state,):
+                for result in _results(call):
+                    after = self._actions[call.function].after(before, arguments, result)
+                    states |= dict.fromkeys(after.states)
+                    outside.extend(after.outside)
+            return tuple(states)
+
+        return ObjectType(
+            name=self._system.protocol,
+            functions=frozenset(named),
+            updates=frozenset(name for name, action in named.items() if action.result is None),
+            initial=self._initial,
+            step=step,
+            keeps_state=self._keeps_state,
+            call=lambda operation, _: _call(named[operation.function.lower()], operation, clients),
+            checks_result=lambda operation, _: _checks_result(named[operation.function.lower()], operation),
+            part=(lambda _: None) if keyed else by_key,
+            finite=all(isinstance(_inner(domain), Bool | Int | Enum | Id) for domain in self._domains),
+            describe=self._describe,
+            exceeded_bounds=lambda: tuple(
+                dict.fromkeys(each.failure.message.replace("{value}", each.value) for each in outside)
+            ),
+        )
+
+    def _keeps_state(self, call: Call) -> bool:
+        if len(self._first) > 1:
+            return False  # Even a read narrows the set of initial states.
+        arguments: Any = call.argument
+        return not any(self._actions[call.function].writes(arguments, result) for result in _results(call))
+
+    def _initial(self, start: Assumptions) -> State:
+        if start.value is None:
+            return self._first[0] if len(self._first) == 1 else _AnyOf(tuple(self._first))
+        given = start.value if isinstance(start.value, Mapping) else None
+        if given is None and len(self._slots) == 1:
+            given = {self._slots[0]: start.value}
+        if given is None or not set(given) <= set(self._slots):
+            raise invalid_initial_value(start, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
+        states: dict[State, None] = {}
+        for first in self._first:
+            values = [self._given(start, given, slot, value) for slot, value in enumerate(first)]
+            states[tuple(values)] = None
+        return next(iter(states)) if len(states) == 1 else _AnyOf(tuple(states))
+
+    def _given(self, start: Assumptions, given: Mapping[str, Any], slot: int, value: Value) -> Value:
+        name = self._slots[slot]
+        if name not in given:
+            return value
+        matches = _Numbered().typed.values(given[name], self._domains[slot])
+        if matches is None or len(matches) != 1:
+            raise invalid_initial_value(start, self._system.protocol, f"a value of the type of `{name}`")
+        return matches[0]
+
+    def _describe(self, state: State) -> str:
+        if isinstance(state, _AnyOf):
+            return " or ".join(self._describe(initial) for initial in state.states[:3])
+        texts = [
+            f"{self._slots[slot]} = {show(value, self._domains[slot], self._system.singletons)}"
+            for slot, value in enumerate(state)
+            if not self._is_ghost[slot]
+        ]
+        return ", ".join(texts) if texts else "the object has no state"
+
+
+def _call(action: SpecAction, operation: Operation, clients: _Numbered) -> Call | None:
+    _require_no_surplus_argument(action, operation)
+    arguments = tuple(_argument(action, parameter, operation, clients) for parameter in action.parameters)
+    return Call(action.name, arguments, _result(action, operation, clients))
+
+
+def _require_no_surplus_argument(action: SpecAction, operation: Operation) -> None:
+    """Raise `ValueError` if no parameter would receive the recorded argument, or one of its named parts."""
+    names = [parameter.name for parameter in action.parameters if parameter.name not in (KEY, CALLER)]
+    recorded = operation.argument
+    if isinstance(recorded, Mapping) and any(name in recorded for name in names):
+        surplus = not set(recorded) <= set(names)
+    else:
+        surplus = not names and recorded is not None and recorded != () and recorded != frozen({})
+    if surplus:
+        raise ValueError(
+            f"{operation.invoked}: {action.name} takes {', '.join(names) or 'no argument'}, not {text_of(recorded)}. "
+            "Add a parameter to the action, or do not record the argument"
+        )
+
+
+def _checks_result(action: SpecAction, operation: Operation) -> bool:
+    """Return False for a null result where the action must return a value."""
+    return action.result is None or operation.result is not None or isinstance(action.result.domain, Bool | Optional)
+
+
+def _argument(action: SpecAction, parameter: Parameter, operation: Operation, clients: _Numbered) -> Value:
+    """Return the value of one parameter.
+
+    Raises:
+        ValueError: the recorded value is missing, ambiguous or outside the parameter's domain.
+    """
+    positional = [other for other in action.parameters if other.name not in (KEY, CALLER)]
+    recorded: Hashable = operation.argument
+    if parameter.name == KEY:
+        recorded = operation.key
+    elif parameter.name == CALLER:
+        number = _number_of(operation.process) if isinstance(_inner(parameter.domain), Int) else None
+        recorded = operation.process if number is None else number
+    elif isinstance(recorded, Mapping):
+        recorded = recorded.get(parameter.name, recorded)
+    elif len(positional) > 1:
+        if not isinstance(recorded, tuple) or len(recorded) != len(positional):
+            names = ", ".join(other.name for other in positional)
+            raise ValueError(f"{operation.invoked}: {action.name} takes {names}, not {text_of(operation.argument)}")
+        recorded = recorded[positional.index(parameter)]
+    matches = clients.typed.values(recorded, parameter.domain)
+    if matches is None or len(matches) != 1:
+        raise ValueError(
+            f"{operation.invoked}: {text_of(recorded)} is not a valid `{parameter.name}` of {action.name} in the spec"
+        )
+    if parameter.name == CALLER:
+        clients.require_one_client(operation, parameter.domain, matches[0])
+    return matches[0]
+
+
+def _result(action: SpecAction, operation: Operation, clients: _Numbered) -> Hashable:
+    """Return the spec values that match the recorded result, or `Unknown.RESULT` if it is unconstrained.
+
+    Raises:
+        ValueError: the action has no result, or too many values match.
+    """
+    recorded = operation.result
+    if action.result is None:
+        if operation.outcome == "ok" and not is_acknowledgement(operation):
+            raise ValueError(
+                f"{operation.completed or operation.invoked}: {action.name} returned {text_of(recorded)}, but in the "
+                "spec it has no parameter `result`. Add one, or pass --ignore-result for this operation"
+            )
+        return Unknown.RESULT
+    if operation.outcome != "ok":
+        return Unknown.RESULT
+    domain = action.result.domain
+    if isinstance(domain, Bool) and recorded is not Truth.FALSE and recorded in (None, operation.argument):
+        return (True,)  # An acknowledgement means success.
+    if recorded is None and not isinstance(domain, Optional):
+        return Unknown.RESULT
+    matches = clients.typed.values(recorded, domain)
+    if matches is None:
+        raise ValueError(f"{operation.completed}: {text_of(recorded)} matches too many results of {action.name}")
+    return matches
+
+
+def _results(call: Call) -> list[tuple[Value, ...]]:
+    """Return each possible result of a call in the form that `SpecAction` takes."""
+    possible: Any = call.result
+    return [()] if possible is Unknown.RESULT else [(value,) for value in possible]
+
+
+def _number_of(name: Hashable) -> int | None:
+    """Return the number at the end of a process name such as `Client[2]`, `client-2` or `2`."""
+    if name.__class__ is int:
+        return name
+    ending = _NUMBER_AT_END.fullmatch(name) if isinstance(name, str) else None
+    return None if ending is None else int(ending[1])
+
+
+def _inner(domain: Domain) -> Domain:
+    return domain.inner if isinstance(domain, Optional) else domain

@@ -1,0 +1,227 @@
+"""The sequential specification of transactions over several registers or lists.
+
+A transaction is a list of micro-operations `[function, key, value]`, as in Jepsen. All keys form one object, so a
+history is linearizable exactly if it is strictly serializable.
+"""
+
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from dscheck.traces.events.event import Place
+from dscheck.traces.events.history import TRANSACTION, Operation
+from dscheck.traces.events.recorded_values import SCALAR_TYPES, frozen
+from dscheck.traces.histories.models.object_type import (
+    Access,
+    Assumptions,
+    Call,
+    ObjectType,
+    State,
+    Unknown,
+    invalid_initial_value,
+    invalid_result,
+    is_acknowledgement,
+)
+from dscheck.traces.histories.models.registers import (
+    APPEND,
+    READ,
+    WRITE,
+    append_function,
+    appended,
+    initial_cell,
+    reads_as,
+    written_cell,
+)
+
+MicroOperation = tuple[str, Hashable, Hashable]  # canonical function, key, value
+
+_CANONICAL = dict.fromkeys(READ, "read") | dict.fromkeys(WRITE, "write") | dict.fromkeys(APPEND, "append")
+_SHAPE = 'a transaction must be a list of [function, key, value], such as [["r", "x", 1], ["w", "y", 2]]'
+
+
+def micro_operations(operation: Operation) -> list[MicroOperation]:
+    """Parse a transaction from its result, which includes the values read, or else from its argument.
+
+    Raises:
+        ValueError: the transaction has an unrecognised shape.
+    """
+    if isinstance(operation.result, tuple):
+        return _parse(operation.result, operation.completed)
+    if not is_acknowledgement(operation):
+        raise invalid_result(operation, _SHAPE)
+    return _parse(operation.argument, operation.invoked)
+
+
+def plain_micro_operations(argument: Any, result: Any) -> list[MicroOperation] | None:
+    """Parse the usual form of a transaction straight from its recorded values, which is several times faster.
+
+    Returns None unless the result repeats the argument apart from the values read, and only scalars are written.
+    """
+    if argument is None:
+        argument = result
+    if argument.__class__ is not list or result.__class__ is not list or len(argument) != len(result):
+        return None
+    steps = []
+    for invoked, completed in zip(argument, result, strict=True):
+        if not (invoked.__class__ is completed.__class__ is list and len(invoked) == len(completed) == 3):
+            return None
+        name, key, value = completed
+        function = _CANONICAL.get(name) if name.__class__ is str else None
+        if function is None or invoked[0] != name or not _is_same_scalar(invoked[1], key):
+            return None
+        if function == "read":
+            value = frozen(value)
+        elif not _is_same_scalar(invoked[2], value):
+            return None
+        steps.append((function, _register(key), value))
+    return steps
+
+
+def _is_same_scalar(first: object, second: object) -> bool:
+    return first.__class__ is second.__class__ and first.__class__ in SCALAR_TYPES and first == second
+
+
+def _parse(recorded: Hashable, place: Place | None) -> list[MicroOperation]:
+    if not isinstance(recorded, tuple) or not all(isinstance(step, tuple) and len(step) == 3 for step in recorded):
+        raise ValueError(f"{place}: {_SHAPE}")
+    steps = []
+    for name, key, value in recorded:
+        function = _CANONICAL.get(str(name).lstrip(":").lower())
+        if function is None:
+            raise ValueError(f"{place}: a transaction cannot `{name}`; its functions are r, w and append")
+        steps.append((function, _register(key), value))
+    return steps
+
+
+def _register(key: Hashable) -> Hashable:
+    return key.lstrip(":") if isinstance(key, str) else key
+
+
+def _initial(assumed: Assumptions) -> State:
+    values = {} if assumed.value is None else assumed.value
+    if not isinstance(values, Mapping):
+        raise invalid_initial_value(assumed, "multi-register", 'a value for each register, such as {"x": 0}')
+    return frozenset((_register(key), initial_cell(frozen(value))) for key, value in values.items())
+
+
+def _steps(call: Call) -> tuple[MicroOperation, ...]:
+    assert isinstance(call.argument, tuple)
+    return call.argument
+
+
+def _step(state: State, call: Call) -> tuple[State, ...]:
+    registers = dict(state)
+    for function, key, value in _steps(call):
+        if function == "write":
+            registers[key] = value
+        elif function != "read":
+            registers[key] = appended(registers.get(key), function, value)
+        elif not reads_as(registers.get(key), value):
+            return ()
+    return (frozenset(registers.items()),)
+
+
+def _call(operation: Operation, assumed: Assumptions) -> Call | None:
+    succeeded = operation.outcome == "ok"
+    recorded = micro_operations(operation)
+    if succeeded and not isinstance(operation.result, tuple) and any(map(_is_null_read, recorded)):
+        raise invalid_result(operation, "its result must repeat the micro-operations with the values that were read")
+    steps: list[MicroOperation] = []
+    for step in recorded:
+        function, key, value = step
+        if function == "write":
+            steps.append((function, key, written_cell(value)))
+        elif function == "append":
+            steps.append((append_function(key, value, assumed), key, value))
+        elif succeeded and not _is_wildcard(step, assumed):
+            steps.append(step)
+    return Call("txn", tuple(steps), None if succeeded else Unknown.RESULT) if steps else None
+
+
+def _is_null_read(step: MicroOperation) -> bool:
+    function, _, value = step
+    return function == "read" and value is None
+
+
+def _is_wildcard(step: MicroOperation, assumed: Assumptions) -> bool:
+    if not (assumed.null_is_wildcard and _is_null_read(step)):
+        return False
+    return dict(_initial(assumed)).get(step[1]) is not None
+
+
+def _checks_result(operation: Operation, _: Assumptions) -> bool:
+    """Whether the result describes the transaction that was invoked. Only the values read may differ."""
+    if operation.argument is None:
+        return True
+    return _without_read_values(_parse(operation.argument, operation.invoked)) == _without_read_values(
+        micro_operations(operation)
+    )
+
+
+def _without_read_values(steps: Sequence[MicroOperation]) -> list[MicroOperation]:
+    return [(function, key, None if function == "read" else value) for function, key, value in steps]
+
+
+def initial_value_of(key: Hashable, initial: Mapping[Hashable, Any]) -> Any:
+    """Look a key up among the initial values. An integer key may be given as a string, as JSON objects require."""
+    return initial.get(str(key) if key.__class__ is int and key not in initial else key)
+
+
+def _infer(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+    """Find the keys that are read as lists, and the integer keys whose initial values are given by strings."""
+    steps = [step for operation in operations for step in micro_operations(operation)]
+    lists = frozenset(
+        key for function, key, value in steps if function == "read" and value and isinstance(value, tuple)
+    )
+    initial = assumed.value
+    if isinstance(initial, Mapping):
+        numbered = {key: initial_value_of(key, initial) for _, key, _ in steps if key.__class__ is int}
+        initial = {**initial, **{key: value for key, value in numbered.items() if value is not None}}
+    return replace(assumed, value=initial, list_keys=lists)
+
+
+def _accesses(call: Call) -> Iterator[Access]:
+    for function, key, value in _steps(call):
+        if function == "read":
+            yield "read", key, value
+        elif function == "write":
+            yield "write", key, value
+        else:
+            yield "add" if function == "append" else "change", key, value
+
+
+def _guess_initial(operations: Sequence[Operation]) -> Any:
+    first_write: dict[tuple[Hashable, Hashable], int] = {}
+    lists: set[Hashable] = set()
+    reads: list[tuple[int, Hashable, Hashable]] = []
+    for operation in operations:
+        for function, key, value in micro_operations(operation):
+            if function == "write":
+                first_write.setdefault((key, value), operation.call)
+            elif function == "append":
+                lists.add(key)
+            elif operation.returned is not None and value is not None:
+                reads.append((operation.returned, key, value))
+    initial: dict[Hashable, Hashable] = {}
+    for returned, key, value in sorted(reads, key=lambda read: read[0]):
+        if key not in lists and first_write.get((key, value), returned) >= returned:
+            initial.setdefault(key, value)
+    return initial or None
+
+
+MULTI_REGISTER = ObjectType(
+    name="multi-register",
+    functions=TRANSACTION,
+    updates=frozenset(),
+    initial=_initial,
+    step=_step,
+    keeps_state=lambda call: all(function == "read" for function, _, _ in _steps(call)),
+    call=_call,
+    checks_result=_checks_result,
+    part=lambda _: None,
+    infer=_infer,
+    wildcards=lambda operation, assumed: sum(_is_wildcard(step, assumed) for step in micro_operations(operation)),
+    accesses=_accesses,
+    contents=lambda state, key: dict(state).get(key),
+    guess_initial=_guess_initial,
+)

@@ -1,0 +1,232 @@
+"""Dead-message elimination preserves results and reduces the state space."""
+
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from dscheck.diagnostics import Refused
+from dscheck.engines import strategy
+from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.engines.reductions.dead_messages import dead_messages, eliminate
+from dscheck.engines.reductions.local_states import LocalAnalysis
+from dscheck.model.layout import layout_of
+from dscheck.options import NativeOptions
+from dscheck.search.stepper import Formulas
+from tests.support.racing import racing_protocol
+from tests.support.reduced import agree, compared, systems
+
+ELECTION = """
+protocol Election
+
+const N = 3
+message Ask(term: 1..2), Vote(term: 1..2)
+
+process Node[N]:
+    var term: 0..2 = 0
+    var vote: Node? = none
+    var votes: set[Node] = {}
+    var leads: bool = false
+
+    action campaign when term < 2 and not leads:
+        term += 1, vote = self, votes = {self}
+        send Ask(term) to others
+
+    on Ask(t) from q:
+        if t > term:
+            term = t, vote = q, votes = {}, leads = false
+            send Vote(t) to q
+
+    on Vote(t) from q:
+        if t == term and not leads:
+            votes += {q}
+            if 2 * len(votes) > N:
+                leads = true, votes = {}
+
+network:
+    order unordered
+
+invariant one: forall p in Node, q in Node: p != q and p.leads and q.leads implies p.term != q.term
+reachable led: exists p in Node: p.leads and p.term == 2
+final: true
+"""
+
+ONE_WAY = """
+protocol One
+message Old, New
+process A:
+    var n: 0..2 = 0
+    action go when n < 2:
+        n += 1
+        send Old to B
+        send New to B
+process B:
+    var got: bool = false
+    on Old:
+        pass
+    on New:
+        got = true
+network:
+    order {order}
+{asked}
+"""
+
+# A property, and the reason why it prevents the reduction; empty if it does not.
+REASONS = {
+    "final: true\ninvariant never: not B.got": "",
+    "final: A.n == 0": "",
+    "final: true\nstep grows: A.n >= old(A.n)": "",
+    "final: true\nstep counts: A.n > old(A.n)": "",
+    "final: true\ninvariant heard: quiet implies A.n == 0 or B.got": "heard reads the network state",
+    "final: true\neventually heard: B.got": "is a liveness property",
+}
+
+
+def test_an_election_is_explored_without_old_votes():
+    (system,) = systems(ELECTION)
+    whole, less = compared(system, "dead")
+    assert (whole.statistics.states, less.statistics.states) == (24_345, 276)
+    assert less.notes == (
+        "dead-message elimination: Ask to Node has no effect when message.term <= term",
+        (
+            "dead-message elimination: Vote to Node has no effect when message.term < term "
+            "or message.term <= term and leads or message.term == term and sender in votes"
+        ),
+    )
+
+
+def graph_of(system):
+    stepper = GeneratedStepper(system, Formulas())
+    waiting, graph = stepper.initial()[0], {}
+    for state in waiting:
+        if state not in graph:
+            graph[state] = [edge[1] for edge in stepper.edges(state)]
+            waiting += graph[state]
+    return graph
+
+
+def test_the_states_are_the_unreduced_ones_without_dead_messages():
+    """By brute force, a message is dead if its delivery has no effect in any reachable state."""
+    (system,) = systems(ELECTION.replace("N = 3", "N = 2"))
+    whole = graph_of(system)
+    channels = [at for at, (of, _) in enumerate(layout_of(system).slots) if of.role == "channel"]
+
+    @cache
+    def is_live(state, slot, message):
+        taken_off = (*state[:slot], tuple(each for each in state[slot] if each != message), *state[slot + 1 :])
+        return any(is_live(to, slot, message) if message in to[slot] else to != taken_off for to in whole[state])
+
+    def cleared(state):
+        live = {slot: tuple(each for each in state[slot] if is_live(state, slot, each)) for slot in channels}
+        return tuple(live.get(slot, value) for slot, value in enumerate(state))
+
+    less = graph_of(eliminate(system, dead_messages(system, None)))
+    assert less.keys() == set(map(cleared, whole)) != whole.keys()
+
+
+@pytest.mark.parametrize(("small", "tries", "states"), [(300, 250_000, 53), (24_345, 250_000, 24_345)])
+def test_only_large_searches_are_reduced_automatically(small, tries, states, monkeypatch):
+    monkeypatch.setattr(strategy, "SMALL", small)
+    monkeypatch.setattr(strategy, "ANALYSES", [("dead", tries)])
+    (system,) = systems(ELECTION)
+    assert strategy.answer(system, "reference").statistics.states == states
+
+
+def test_the_analysis_is_skipped_if_every_sampled_delivery_has_an_effect(monkeypatch):
+    monkeypatch.setattr("dscheck.engines.reductions.dead_messages.LocalAnalysis", None)
+    text = (Path(__file__).parents[3] / "specs" / "quorum_lock.dsc").read_text("utf-8")
+    with pytest.raises(Refused, match="no delivery without effect"):
+        dead_messages(systems(text)[0], 250_000)
+
+
+def test_a_hopeless_analysis_stops_long_before_its_budget_is_spent(monkeypatch):
+    tried, once = [], LocalAnalysis._try
+    monkeypatch.setattr(LocalAnalysis, "_try", lambda *given: tried.append(1) or once(*given))
+    text = (Path(__file__).parents[3] / "specs" / "dotted_version_vectors.dsc").read_text("utf-8")
+    with pytest.raises(Refused, match="take too long"):
+        LocalAnalysis(systems(text)[0], 20_000)
+    assert len(tried) < 10_000
+
+
+WAYS = [
+    ("definition", NativeOptions()),
+    ("reference", NativeOptions()),
+    ("native", NativeOptions(workers=1)),
+    ("native", NativeOptions(workers=2, store="tree")),
+]
+
+
+@pytest.mark.parametrize(("name", "options"), WAYS)
+def test_every_engine_eliminates_the_same_messages(name, options):
+    (system,) = systems(ELECTION)
+    found = strategy.answer(system, name, native=options, reduce="dead")
+    assert (found.statistics.states, found.statistics.transitions, found.statistics.depth) == (276, 972, 6)
+
+
+@pytest.mark.parametrize("order", ["unordered", "fifo"])
+@pytest.mark.parametrize(("asked", "reason"), REASONS.items())
+def test_an_observed_delivery_is_kept(asked, reason, order):
+    (system,) = systems(ONE_WAY.format(order=order, asked=asked))
+    whole, less = compared(system, "dead")
+    if order == "fifo" and "eventually" not in asked:
+        reason = "in a FIFO network, a message delays those behind it"
+    kept = [note for note in less.notes if "was not applied" in note]
+    assert [reason in note for note in kept] == ([True] if reason else [])
+    assert less.statistics.states <= whole.statistics.states
+
+
+# A deadlock, and its length in the whole system.
+DEADLOCKS = {
+    "the dead messages have to arrive first, so another way is shorter": (
+        """
+process S:
+    var n: 0..2 = 0
+    action at_once when n == 0:
+        n = 2
+        send Old to R
+        send Old to R
+    action by_steps when n < 2:
+        n += 1
+process R:
+    on Old:
+        pass
+final: S.n < 2
+""",
+        2,
+    ),
+    "a message that nobody takes is not dead": (
+        """
+process S:
+    var n: 0..1 = 0
+    action go when n == 0:
+        n = 1
+        send Old to R
+process R:
+    var ready: bool = false
+    on Old when ready:
+        pass
+""",
+        1,
+    ),
+}
+
+
+@pytest.mark.parametrize(("text", "length"), DEADLOCKS.values(), ids=DEADLOCKS)
+def test_a_deadlock_has_its_shortest_run(text, length):
+    (system,) = systems(f"protocol Stuck\nmessage Old\n{text}\nnetwork:\n    order unordered\n")
+    _, less = compared(system, "dead")
+    assert less.violations["deadlock"].length == length
+
+
+def test_generated_protocols_agree():
+    assert agree("dead", range(30)) > 5
+
+
+@pytest.mark.slow
+def test_thousands_of_protocols_agree():
+    assert agree("dead", range(1_000, 4_000)) > 600
+
+
+def test_a_branch_that_only_a_dead_message_takes_is_covered():
+    whole, less = compared(systems(racing_protocol(286))[0], "dead")
+    assert less.branches == whole.branches

@@ -1,0 +1,164 @@
+"""Partial-order reduction preserves results, or is not applied."""
+
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from dscheck.diagnostics import Refused
+from dscheck.engines.reductions import partial_order
+from dscheck.engines.reductions.driver import describe_reductions
+from dscheck.engines.strategy import answer
+from dscheck.options import Limits
+from dscheck.semantics.replay import replay
+from tests.support import generator, voting
+from tests.support.partial_order_mutants import MISTAKES, make
+from tests.support.racing import racing_protocol
+from tests.support.reduced import agree, compared, systems
+
+ROOT = Path(__file__).parents[3]
+SPECS = sorted((ROOT / "specs").glob("*.dsc"))
+
+
+def ricart_agrawala(nodes=3, more=""):
+    text = (ROOT / "tests" / "peer_semantics" / "ra.dsc").read_text("utf-8")
+    return systems(text.replace("3 in 2..4", str(nodes)) + more)[0]
+
+
+def two(first, second, rest="", messages=""):
+    """Build a protocol of P and Q. `|` separates the lines of their steps."""
+
+    def process(name, steps):
+        lines = ["var x: 0..2 = 0", "var y: 0..2 = 0", *steps.replace(": ", ":\n        ").split(" | ")]
+        return "\n    ".join([f"process {name}:", *lines])
+
+    return f"protocol Two\n{messages}\n{process('P', first)}\n{process('Q', second)}\n{rest}\nfinal: true\n"
+
+
+RAISE, MARK = "action lift when x == 0: x = 1", "action mark when y == 0: y = 1"
+# The protocol that exposes each mutant: its text, or the seed of a racing protocol.
+SHOWN_BY = {
+    "a witness is not sought": 3,
+    "a violation is not shortened": 5,
+    "results are not compared": 14,
+    "nothing overtakes in a bag": 14,
+    "a cycle puts all others off": 17,
+    "a branch is lost": 23,
+    "what is sent does not count": 52,
+    "properties see nothing": 74,
+    "a negation keeps the slope": 101,
+    "an action ends the silence": 104,
+    "only the next move is asked": 165,
+    "a failure is overtaken": two(f"{RAISE} | action insist: assert x == 1", MARK),
+    "old and new are one": two(RAISE, MARK, "step early: P.x == old(P.x) or Q.y == 0"),
+    "standing still is right": two(RAISE, MARK, "step last: old(Q.y) == 0"),
+    "guards see nothing": two(
+        f"{RAISE} | action again when x == 1: x = 2",
+        f"timer alarm | {MARK} |     start alarm | on timeout alarm: x = 1 | action insist: assert x == 0",
+        "assume alarm waits until P.x == 1",
+    ),
+    "a queue is a bag": two(
+        f"{RAISE} |     send A to Q | {MARK} |     send B to Q",
+        "on A: x = 1 | on B: assert x == 1",
+        "network:\n    order fifo",
+        "message A, B",
+    ),
+    "messages go round": two(f"{RAISE} |     send A to P | on A: send A to P", MARK, messages="message A"),
+}
+
+
+@pytest.mark.parametrize("mistake", MISTAKES)
+def test_each_mutant_is_caught(mistake, monkeypatch):
+    shown = SHOWN_BY[mistake]
+    (system,) = systems(shown if isinstance(shown, str) else racing_protocol(shown))
+    compared(system, "order")
+    make(mistake, monkeypatch)
+    with pytest.raises(AssertionError):
+        compared(system, "order")
+
+
+def test_prioritised_steps_are_reported():
+    system = ricart_agrawala()
+    whole, less = compared(system, "all")
+    assert (whole.statistics.states, less.statistics.states) == (2_357, 664)
+    assert list(describe_reductions(system))[-2:] == ["partial order", f"  {less.notes[0]}"]
+    assert less.notes[0] == "partial-order reduction prioritises steps of Node: enter, on Request, on Ok"
+
+
+@pytest.mark.parametrize(
+    ("more", "options", "reason"),
+    [
+        ("progress entry for p in Node: p.used == 0 ~> p.used == 1", {}, "`entry` is a liveness property"),
+        ("bound cost: sent(Ok) <= 2", {}, "cost is a property of whole executions"),
+        ("invariant busy: silence or (exists p in Node: p.used == 1)", {}, "busy reads the network state"),
+        ("", {"limits": Limits(max_depth=30)}, "beyond the depth limit"),
+    ],
+)
+def test_an_inapplicable_reduction_gives_its_reason(more, options, reason):
+    found = answer(ricart_agrawala(2, more), reduce="order", **options)
+    assert found.statistics.complete
+    assert found.notes[-1].startswith("reduction `order` was not applied")
+    assert found.notes[-1].endswith(reason)
+
+
+@pytest.mark.parametrize("asked", ["invariant late: not", "reachable late:"])
+def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large(asked):
+    system = ricart_agrawala(more=f"{asked} (forall p in Node: p.used == 1 and p.place == idle)")
+    found = answer(system, reduce="values,order", limits=Limits(max_states=900))
+    replay(system, found.witnesses.get("late") or found.violations["late"].schedule)
+    assert "not all interleavings were explored, so shorter runs may exist" in found.notes
+
+
+@pytest.mark.slow
+def test_ricart_agrawala_with_five_nodes():
+    found = answer(ricart_agrawala(5), reduce="all")
+    assert (found.statistics.complete, found.statistics.states, found.violations) == (True, 2_119_869, {})
+
+
+def smaller(candidates, reduce, most=5_000):
+    """Assert that the small systems give the same results when reduced. Return how many have fewer states."""
+    limits = Limits(max_states=most, max_depth=100)
+    small = (each for each in candidates if answer(each, reduce="none", limits=limits).statistics.complete)
+    pairs = (compared(each, reduce) for each in small)
+    return sum(less.statistics.states < whole.statistics.states for whole, less in pairs)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reduce", ["order", "values,order,symmetry"])
+def test_racing_protocols_agree(reduce):
+    assert smaller((systems(racing_protocol(seed))[0] for seed in range(500)), reduce) > 150
+
+
+@pytest.mark.slow
+def test_protocols_with_dead_messages_agree():
+    assert agree("order,dead", range(100)) > 10
+
+
+@pytest.mark.slow
+def test_generated_and_voting_protocols_agree(monkeypatch):
+    monkeypatch.setattr(partial_order, "MAX_LOCAL_STEPS", 60_000)
+    features = generator.Features(timers=True, faults=True, failing=False)
+    texts = [generator.random_spec(seed, features) for seed in range(200)]
+    for network in ("order fifo", "order unordered", "duplicate"):
+        handlers = (voting.handlers_of(seed, quorums=network == "duplicate") for seed in range(50))
+        texts += (voting.text_of(each, network=network) for each in handlers)
+    assert smaller((systems(text)[0] for text in texts), "order") > 10
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reduce", ["order", "all"])
+@pytest.mark.parametrize("spec", SPECS, ids=lambda path: path.stem)
+def test_shipped_specs_agree(spec, reduce, monkeypatch):
+    """The properties that would prevent the reduction are removed."""
+    monkeypatch.setattr(partial_order, "MAX_LOCAL_STEPS", 200_000)
+    for system in systems(spec.read_text("utf-8")):
+        kept = (
+            each
+            for each in system.properties
+            if not each.instances and each.kind not in {"bound", "tight", "chance", "mean"}
+        )
+        safety = replace(system, properties=tuple(kept))
+        with suppress(Refused):
+            partial_order.check_applicable(safety)
+            smaller([safety], reduce, 70_000)

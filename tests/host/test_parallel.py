@@ -1,0 +1,158 @@
+"""Forked workers give the same results as one process, even if they hang or die."""
+
+import os
+import signal
+import subprocess
+import sys
+import time
+from contextlib import suppress
+from pathlib import Path
+from threading import Event
+
+import pytest
+
+import dscheck
+from dscheck.host import parallel as module
+from dscheck.host.parallel import run_in_parallel
+
+HERE = os.getpid()
+
+
+def dies(number):
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+def hangs(number):
+    time.sleep(1000)
+
+
+def works_for_long(number):
+    while True:
+        number += 1
+
+
+AHEAD = {
+    "all": lambda number: (number, "ahead"),
+    "none": lambda number: None,
+    "one fails": lambda number: (number, 1 // (number - 3)),
+    "what cannot be handed back": lambda number: lambda: number,
+    "much": lambda number: (number, "x" * 300_000),
+    "dies": dies,
+    "hangs": hangs,
+    "works for long": works_for_long,
+}
+
+
+PROGRAM = """
+import re, sys
+from dscheck.options import CheckOptions
+from dscheck.report.text.as_text import report_as_text
+from dscheck.pipeline import check_paths
+
+def told(copies):
+    return re.sub(r"[0-9.]+ s\\b", "", report_as_text(check_paths(sys.argv[1:], CheckOptions(), copies=copies)))
+
+print(told(0), told(2), sep="\\0", end="")
+"""
+
+
+@pytest.mark.parametrize("copies", [0, 1, 3])
+@pytest.mark.parametrize("ahead", AHEAD.values(), ids=AHEAD)
+def test_results_are_in_task_order(ahead, copies, monkeypatch):
+    monkeypatch.setattr(module, "_WORKER_CPU_SECONDS", 0.05)
+    monkeypatch.setattr(module, "_WAIT_SECONDS", 0.2)
+
+    def work(number):
+        assert os.getpid() == HERE
+        time.sleep(0.01)
+        return number, "here"
+
+    made = run_in_parallel(7, work, ahead, copies, Event())
+    assert [number for number, _ in made] == list(range(7))
+    with pytest.raises(ChildProcessError):
+        os.waitpid(-1, os.WNOHANG)  # nobody is left
+
+
+def deaf(number):
+    signal.signal(signal.SIGPROF, signal.SIG_IGN)
+    works_for_long(number)
+
+
+def test_the_kernel_kills_a_task_that_ignores_the_alarm(monkeypatch):
+    """Within seconds of CPU time, not with the patience of this process."""
+    monkeypatch.setattr(module, "_WORKER_CPU_SECONDS", 0.1)
+    monkeypatch.setattr(module, "_WAIT_SECONDS", 60)
+    began = time.monotonic()
+    assert run_in_parallel(2, lambda number: time.sleep(0.1) or number, deaf, 1, Event()) == [0, 1]
+    assert time.monotonic() - began < 30
+
+
+def test_an_interrupt_starts_no_task_and_reports_every_task(monkeypatch):
+    monkeypatch.setattr(module, "_WAIT_SECONDS", 60)
+    stopped = Event()
+
+    def work(number):
+        if stopped.is_set():
+            return "told"
+        stopped.set()
+        return "asked"
+
+    assert sorted(run_in_parallel(5, work, hangs, 1, stopped)) == ["asked", *["told"] * 4]
+
+
+def test_an_interrupt_is_handled_while_waiting_for_workers(monkeypatch):
+    monkeypatch.setattr(module, "_WAIT_SECONDS", 60)
+    stopped = Event()
+    begun, begins = os.pipe()
+
+    def ahead(number):
+        os.write(begins, b"!")
+        hangs(number)
+
+    def work(number):
+        if stopped.is_set():
+            return "told"
+        os.read(begun, 1)
+        signal.setitimer(signal.ITIMER_REAL, 0.1)
+        return "asked"
+
+    before = signal.signal(signal.SIGALRM, signal.default_int_handler)
+    try:
+        assert sorted(run_in_parallel(2, work, ahead, 1, stopped)) == ["asked", "told"]
+    finally:
+        signal.signal(signal.SIGALRM, before)
+        os.close(begun)
+        os.close(begins)
+
+
+def test_workers_agree_with_a_single_process(tmp_path):
+    (tmp_path / "wrong.dsc").write_text("protocol Wrong\n\nprocess P[2]:\n    var a: bool = 3\n")
+    specs = [str(tmp_path), *(f"specs/{name}.dsc" for name in ("peterson", "cristian", "lost_update", "mutex"))]
+    done = subprocess.run([sys.executable, "-c", PROGRAM, *specs], capture_output=True, text=True, check=True)
+    alone, beside = done.stdout.split("\0")
+    assert alone == beside
+
+
+def test_a_worker_continues_after_a_slow_file(monkeypatch):
+    def after_an_alarm(_pieces, _work, ahead, _copies, stopped):
+        stopped.set()
+        return [ahead(0)]
+
+    monkeypatch.setattr("dscheck.pipeline.run_in_parallel", after_an_alarm)
+    assert dscheck.check(Path(__file__).parents[2] / "specs" / "lost_update.dsc").ok
+
+
+def test_a_result_cut_short_by_the_cpu_alarm_is_discarded(monkeypatch):
+    monkeypatch.setattr(module, "_WORKER_CPU_SECONDS", 0.05)
+
+    def catch_the_alarm(number):
+        with suppress(KeyboardInterrupt):
+            works_for_long(number)
+        return "partial"
+
+    def wait_for_the_worker(_):
+        with suppress(ChildProcessError):
+            os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)
+        return "complete"
+
+    assert run_in_parallel(2, wait_for_the_worker, catch_the_alarm, 1, Event()) == ["complete"] * 2

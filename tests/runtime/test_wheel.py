@@ -1,0 +1,76 @@
+"""Wheels built from the source distribution, with and without a working compiler."""
+
+import os
+import subprocess
+import sys
+import tarfile
+from importlib.util import find_spec
+from pathlib import Path
+from zipfile import ZipFile
+
+import pytest
+
+pytest.importorskip("hatchling")
+
+WITHOUT_ZIG = pytest.mark.skipif(bool(find_spec("ziglang")), reason="ziglang replaces a broken compiler")
+ROOT = Path(__file__).parents[2]
+REQUIREMENTS = "import hatchling.build; print(hatchling.build.get_requires_for_build_wheel())"
+WHERE = "from dscheck.engines.native.library import runtime_library; print(runtime_library().functions._name)"
+
+
+def python(folder: Path, *arguments: str, **variables: str) -> str:
+    """Run Python in the folder, and return its output."""
+    environment = {name: value for name, value in os.environ.items() if name != "CC"} | variables
+    done = subprocess.run(
+        [sys.executable, *arguments], cwd=folder, env=environment, capture_output=True, text=True, check=False
+    )
+    assert done.returncode == 0, done.stderr
+    return done.stdout + done.stderr
+
+
+@pytest.fixture(scope="module")
+def sources(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The contents of a source distribution."""
+    folder = tmp_path_factory.mktemp("sources")
+    python(ROOT, "-m", "hatchling", "build", "-t", "sdist", "-d", str(folder))
+    (archive,) = folder.iterdir()
+    with tarfile.open(archive) as opened:
+        opened.extractall(folder, filter="data")
+    return folder / archive.name.removesuffix(".tar.gz")
+
+
+def hasty_compiler(folders: pytest.TempPathFactory) -> str:
+    """A compiler that does not optimise, and so takes a fifth of the time."""
+    program = folders.mktemp("compiler") / "hasty"
+    program.write_text('#!/bin/sh\nexec cc "$@" -O0\n')
+    program.chmod(0o755)
+    return str(program)
+
+
+@pytest.mark.slow
+def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, tmp_path_factory) -> None:
+    python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path), CC=hasty_compiler(tmp_path_factory))
+    (wheel,) = tmp_path.iterdir()
+    assert "-py3-none-" in wheel.name
+    assert not wheel.name.endswith("-any.whl")
+    with ZipFile(wheel) as opened:
+        opened.extractall(tmp_path / "site")
+    nothing = {"PATH": "", "DSCHECK_CACHE": str(tmp_path / "cache")}
+    found = python(tmp_path, "-c", WHERE, PYTHONPATH=str(tmp_path / "site"), **nothing)
+    assert found.startswith(f"{tmp_path}/site/dscheck/runtime/c/runtime-")
+    check = ("-m", "dscheck", "check", str(ROOT / "specs" / "centralized_lock.dsc"), "--check", "two")
+    assert "361 states" in python(tmp_path, *check, PYTHONPATH=str(tmp_path / "site"), **nothing)
+    assert not [each for each in (tmp_path / "cache").rglob("*") if each.suffix in {".so", ".json"}]
+
+
+@WITHOUT_ZIG
+def test_without_a_compiler_the_wheel_is_pure_and_warns(sources: Path, tmp_path: Path) -> None:
+    said = python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path), CC="no-such-cc")
+    assert "The native runtime will be compiled on first use instead: $CC is `no-such-cc`, but no" in said
+    assert [path.name.partition("-py3")[2] for path in tmp_path.iterdir()] == ["-none-any.whl"]
+
+
+@WITHOUT_ZIG
+@pytest.mark.parametrize(("variables", "wanted"), [({"PATH": ""}, "ziglang"), ({"CC": "false"}, "ziglang"), ({}, "[]")])
+def test_ziglang_is_required_unless_a_compiler_works(variables: dict[str, str], wanted: str, sources: Path) -> None:
+    assert wanted in python(sources, "-c", REQUIREMENTS, **variables)

@@ -1,0 +1,372 @@
+"""Small traces with known verdicts: message identity, partial orders, and fields that must not go unread."""
+
+import json
+from functools import cache
+
+import pytest
+
+from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.traces.conformance.checker import conforms
+from dscheck.traces.conformance.steps import Steps
+from dscheck.traces.formats.readers import json_lines
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import Source
+from tests.support.recorded import systems_of
+from tests.traces.conformance.test_properties_along_traces import FREE
+
+PIPE = """
+protocol Pipe
+
+message Put(v: 1..2)
+message Stop
+
+process Writer:
+    var n: 0..2 = 0
+
+    action put when n < 2:
+        n += 1
+        send Put(n) to Reader
+
+    action twice when n == 0:
+        n = 2
+        send Put(1) to Reader
+        send Put(1) to Reader
+
+    action stop(code in {0, 1}) when n == 2:
+        send Stop to Reader
+
+process Reader:
+    var last: 0..2 = 0
+
+    on Put(v):
+        last = v
+
+    on Stop:
+        pass
+
+network:
+    order fifo
+
+check all: expect holds
+"""
+RELAY = """
+protocol Relay
+
+message Hello, Ask, Pass
+
+process Source:
+    var phase: 0..3 = 0
+
+    on start:
+        send Hello to Sink
+
+    action think when phase < 2:
+        phase += 1
+
+    action ask when phase == 2:
+        phase = 3
+        send Ask to Middle
+
+process Middle:
+    on Ask:
+        send Pass to Sink
+
+process Sink:
+    on Hello:
+        pass
+
+    on Pass:
+        pass
+
+check all: expect holds
+"""
+POLL = """
+protocol Poll
+
+message Open
+message Vote(round: 1..2) kept
+
+process Chair:
+    var won: 0..2 = 0
+
+    action open:
+        send Open to Voter
+
+    on 2 Vote(round):
+        won = round
+
+process Voter[2]:
+    var last: 0..2 = 0
+
+    on Open:
+        pass
+
+    action vote when last < 2:
+        last += 1
+        send Vote(last) to Chair
+
+check all: expect holds
+"""
+SPECS = {
+    "pipe": PIPE,
+    "bag": PIPE.replace("order fifo", "order unordered"),
+    "relay": RELAY,
+    "poll": POLL,
+    "noisy poll": POLL.replace("message Open", "message Open, Ping")
+    .replace("    on 2 Vote", "    on Ping:\n        pass\n\n    on 2 Vote")
+    .replace("    action vote", "    action ping:\n        send Ping to Chair\n\n    action vote"),
+    "loud pipe": PIPE.replace("send Stop to Reader", "send Stop to Reader\n        send Put(2) to Reader"),
+    "free": FREE,
+    "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
+}
+TOTAL = {"format": "dscheck-trace/1", "order": "total"}
+SKEW = {"format": "dscheck-trace/1", "clock": {"skew": 1}}
+
+
+@cache
+def steps_of(spec):
+    return Steps(systems_of(SPECS[spec])[0], GeneratedStepper)
+
+
+def verdict(spec, records, **options):
+    text = "".join(json.dumps(record) + "\n" for record in records)
+    (trace,) = json_lines.read(Source("run.jsonl", [text.encode()]), ReadOptions(), "")
+    return conforms(trace, steps_of(spec).system, steps=steps_of(spec), **options)
+
+
+def act(action, node="Writer", **fields):
+    return {"node": node, "action": action, **fields}
+
+
+def send(msg, node="Writer", **fields):
+    return {"node": node, "kind": "send", "msg": msg, **fields}
+
+
+def recv(msg, node="Reader", **fields):
+    return {"node": node, "kind": "recv", "msg": msg, **fields}
+
+
+def sections(*steps):
+    """Each step is a node, an action and a timestamp."""
+    return [act(action, f"Node[{node}]", ts=time) for node, action, time in steps]
+
+
+PUTS = [send("m1", action="put"), send("m2", action="put")]
+TWICE = [act("twice", step=1), send("m1", step=1), send("m2", step=1)]
+LONE_TWICE = [act("twice"), send("m1"), send("m2")]
+VOTES = [send(f"v{voter}{number}", f"Voter[{voter}]", action="vote") for voter in (0, 1) for number in (1, 2)]
+OPEN = send("o", "Chair", action="open")
+UNSENT_VOTES = [act("vote", f"Voter[{voter}]") for voter in (0, 1)]
+WON = act("Vote", "Chair", vars={"won": 1})
+STOP = send(None, action="stop", args={"code": 1}, step=1)
+OVERLAP = [(0, "enter", 1000), (1, "enter", 2000), (1, "leave", 3000), (0, "leave", 4000)]
+
+
+def counted(*ids, won):
+    return [*VOTES, *(recv(msg, "Chair", message="Vote") for msg in ids), act("Vote", "Chair", vars={"won": won})]
+
+
+CASES = {
+    "in order": ("pipe", [*PUTS, recv("m1"), recv("m2")], "accepted", "2 deliveries linked by id"),
+    "overtaken": ("pipe", [*PUTS, recv("m2"), recv("m1")], "rejected", "1 message is ahead of it"),
+    "overtaken without FIFO": ("bag", [*PUTS, recv("m2"), recv("m1")], "accepted", ""),
+    "overtaken by an equal message": ("pipe", [*TWICE, recv("m2"), recv("m1")], "rejected", "ahead of it"),
+    "overtaken by an equal lone send": ("pipe", [*LONE_TWICE, recv("m2"), recv("m1")], "rejected", ""),
+    "first of two equal sends unrecorded": ("pipe", [act("twice"), send("m2"), recv(None), recv("m2")], "accepted", ""),
+    "payload of another message": ("bag", [*PUTS, recv("m2", vars={"last": 1})], "rejected", "m2 is Put(2)"),
+    "ends disagree": ("bag", [*PUTS, recv("m2", args={"v": 1})], "rejected", "m2 is Put(2)"),
+    "name of another message": (
+        "bag",
+        [*PUTS, send("m3", message="Stop"), recv("m3", message="Put")],
+        "rejected",
+        "m3 is Stop",
+    ),
+    "delivered twice": ("bag", [*TWICE, recv("m1"), recv("m1")], "rejected", "not in flight"),
+    "retransmitted id": ("pipe", [act("twice"), send("m"), send("m"), recv("m"), recv("m")], "accepted", ""),
+    "id that was never sent": (
+        "pipe",
+        [act("put"), send("m1", args={"v": 1}), recv("m9", args={"v": 1})],
+        "rejected",
+        "",
+    ),
+    "id of an unrecorded send": ("pipe", [act("put"), recv("m9")], "accepted", ""),
+    "delivery before its send": ("pipe", [TOTAL, act("put"), recv("m1"), *PUTS[1:], send("m1")], "rejected", ""),
+    "choice of the sender": (
+        "pipe",
+        [*PUTS, send("m3", action="stop", args={"code": 1}), recv("m1"), recv("m2"), recv("m3")],
+        "accepted",
+        "",
+    ),
+    "one unsent id for two messages": ("bag", [act("put"), act("put"), recv("x"), recv("x")], "rejected", ""),
+    "one unsent id for equal messages": ("bag", [act("twice"), recv("x"), recv("x")], "accepted", ""),
+    "two unsent ids": ("bag", [act("put"), act("put"), recv("x"), recv("y")], "accepted", ""),
+    "one unsent vote counted twice": ("poll", [*UNSENT_VOTES, *[recv("x", "Chair")] * 2, WON], "rejected", ""),
+    "one unsent id for each voter": (
+        "poll",
+        [*UNSENT_VOTES, *(recv("x", "Chair", peer=f"Voter[{voter}]") for voter in (0, 1)), WON],
+        "accepted",
+        "",
+    ),
+    "choice and a message that is not sent": ("pipe", [act("twice"), STOP, send(None, step=1)], "rejected", ""),
+    "choice and a wrong payload": (
+        "loud pipe",
+        [act("twice"), STOP, send(None, step=1, args={"v": 1})],
+        "rejected",
+        "what is sent",
+    ),
+    "choice on every send": ("loud pipe", [act("twice"), STOP, STOP], "accepted", ""),
+    "two choices in a step": ("loud pipe", [act("twice"), STOP, {**STOP, "args": {"code": 0}}], "rejected", ""),
+    "choice on a later send": ("pipe", [act("twice"), act("stop", step=1), STOP], "accepted", ""),
+    "multicast": ("poll", [OPEN, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted", ""),
+    "broadcast": ("poll", [{**OPEN, "peer": "*"}, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted", ""),
+    "broadcast that one node receives": ("poll", [{**OPEN, "peer": "all"}, recv("o", "Voter[0]")], "accepted", ""),
+    "wrong recipient": (
+        "poll",
+        [{**OPEN, "peer": "Voter[0]"}, recv("o", "Voter[1]")],
+        "rejected",
+        "not in flight to Voter[1]",
+    ),
+    "quorum of delivered votes": ("poll", counted("v02", "v12", won=2), "accepted", ""),
+    "quorum of other votes": ("poll", counted("v01", "v12", won=2), "rejected", ""),
+    "too few votes known by id alone": ("noisy poll", [*VOTES, recv("v01", "Chair"), WON], "rejected", "quorum"),
+    "votes known by id alone": (
+        "noisy poll",
+        [*VOTES, recv("v01", "Chair"), recv("v11", "Chair"), WON],
+        "accepted",
+        "",
+    ),
+    "quorum without ids": ("poll", counted(None, None, won=1), "accepted", "any message that matches its fields"),
+    "quorum without deliveries": ("poll", [*VOTES, WON], "accepted", "may be unrecorded: deliveries of Vote"),
+    "quorum beside another delivery": (
+        "noisy poll",
+        [*VOTES, send("p", "Voter[0]", action="ping"), recv("p", "Chair"), WON],
+        "accepted",
+        "may be unrecorded: deliveries of Vote",
+    ),
+    "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
+    # Names and values
+    "unknown message": ("pipe", [send("m1", message="Delete")], "unknown", "no message called `Delete`"),
+    "unknown message beside an action": ("pipe", [send("m1", action="put", message="Putt")], "unknown", "`Put`?"),
+    "action and message disagree": ("pipe", [send("m1", action="Put", message="Stop")], "rejected", ""),
+    "log text as message": ("pipe", [send("m1", action="put", message="sent it")], "accepted", "compared: `message`"),
+    "message without a kind": ("pipe", [act("put", message="Stop")], "accepted", "neither send nor recv"),
+    "earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 0})], "accepted", ""),
+    "wrong earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 2})], "rejected", ""),
+    "wrong earlier value in a step": (
+        "pipe",
+        [act("put", step=1), send("m1", step=1, vars_before={"n": 2})],
+        "rejected",
+        "Writer.n is 0",
+    ),
+    "operation event": (
+        "pipe",
+        [act("explode", kind="invoke", f="write", vars={"n": 7}), act("put")],
+        "accepted",
+        "the action `explode` of an operation event; `n` of",
+    ),
+    "action of an observation": ("pipe", [act("explode", observes=True, vars={"n": 0})], "accepted", "`explode`"),
+    "observes as text": ("pipe", [{"node": "Writer", "observes": "true", "vars": {"n": 1}}], "rejected", ""),
+    "misspelt observes": ("pipe", [{"node": "Writer", "observes": "quite", "vars": {"n": 1}}], "unknown", "`quiet`?"),
+    "right variable as a field": ("pipe", [act("put", n=1)], "accepted", "1 variable value"),
+    "wrong variable as a field": ("pipe", [act("put", n=2)], "unknown", "`n` as `vars.n`"),
+    "wrong argument as a field": ("pipe", [send("m1", action="put", v=2)], "unknown", "`v` as `args.v`"),
+    "wrong step beside a field": ("pipe", [act("stop", n=0)], "rejected", ""),
+    "nothing named": ("pipe", [{"node": "Writer"}, {"node": "Writer"}], "unknown", "No event names"),
+    "only unread variables": ("pipe", [{"node": "Writer", "vars": {"m": 1}}], "unknown", "not compared: `m`"),
+    "reply to an unknown delivery": (
+        "relay",
+        [
+            *(act(action, "Source") for action in ("think", "think", "ask")),
+            recv(None, "Middle", message="Ask"),
+            *[send(None, "Middle", step_of="a")] * 2,
+        ],
+        "unknown",
+        "`step_of`",
+    ),
+    "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted", "`step_of`"),
+    # Order
+    "sequence numbers against a total order": (
+        "free",
+        [TOTAL, *(act(action, "Node[0]", seq=seq) for action, seq in (("enter", 2), ("leave", 1)))],
+        "rejected",
+        "no order",
+    ),
+    "vector clocks against a total order": (
+        "free",
+        [
+            TOTAL,
+            act("enter", "Node[0]", vc={"Node[0]": 1, "Node[1]": 1}),
+            act("leave", "Node[0]", vc={"Node[0]": 2, "Node[1]": 1}),
+            act("enter", "Node[1]", vc={"Node[1]": 1}),
+        ],
+        "rejected",
+        "no order",
+    ),
+    "observation of other nodes": (
+        "pipe",
+        [PUTS[0], recv("m1"), {"node": "network", "observes": True, "vars": {"Reader.last": 1, "Writer.n": 1}}],
+        "accepted",
+        "",
+    ),
+    "one delivery without an id": (
+        "pipe",
+        [PUTS[0], send(None, action="put"), *[act("stop")] * 2, recv("m1"), *[recv(None)] * 3],
+        "accepted",
+        "",
+    ),
+    "overlap": ("free", [SKEW, *sections(*OVERLAP)], "rejected", "alone"),
+    "overlap and a close pair": ("free", [SKEW, *sections(*OVERLAP, (1, "enter", 4001))], "rejected", "alone"),
+    "overlap within the skew": ("free", [{**SKEW, "clock": {"skew": 1000}}, *sections(*OVERLAP)], "accepted", ""),
+    "overlap without a skew": ("free", sections(*OVERLAP), "unknown", "--skew"),
+    "wrong in any order": ("free", sections((0, "leave", 1), (1, "enter", 2)), "rejected", ""),
+    "sequence numbers": (
+        "free",
+        [act(action, "Node[0]", seq=seq) for action, seq in (("enter", 1), ("leave", 3), ("enter", 2))],
+        "rejected",
+        "",
+    ),
+    "timestamps against a message": (
+        "pipe",
+        [SKEW, send("m1", action="put", ts=50), recv("m1", ts=10)],
+        "rejected",
+        "no order",
+    ),
+}
+
+
+@pytest.mark.parametrize(("spec", "records", "outcome", "text"), CASES.values(), ids=CASES)
+def test_verdict(spec, records, outcome, text):
+    found = verdict(spec, records)
+    assert found.outcome == outcome, found.reason
+    assert text in found.reason
+
+
+def test_delivery_from_a_hidden_handler_may_wait_for_a_concurrent_step():
+    source = [send("h", "Source"), *(act(action, "Source") for action in ("think", "think", "ask"))]
+    sink = [recv("h", "Sink"), act("Pass", "Sink")]
+    assert verdict("relay", [*source, *sink], hidden=["on Ask"]).outcome == "accepted"
+    assert verdict("relay", [*source[:-1], *sink], hidden=["on Ask"]).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("action", "outcome"), [("put", "accepted"), ("stop", "rejected"), ("explode", "rejected")])
+def test_sends_only_compares_the_action_of_a_deferred_send(action, outcome):
+    assert verdict("pipe", [act("put"), send("m1", action=action)], sends_only=True).outcome == outcome
+
+
+def test_acceptance_says_what_was_compared_skipped_and_hidden():
+    records = [*PUTS, recv("m1", vars={"last": 1}), act("debug")]
+    assert verdict("pipe", records, ignored=["debug"], hidden=["stop"]).reason.splitlines()[1] == (
+        "compared 2 actions, 3 message events (1 delivery linked by id), 1 variable value; checked 0 properties; "
+        "skipped 1 event; may be unrecorded: stop"
+    )
+
+
+def test_concurrent_steps_that_no_property_reads_are_not_interleaved():
+    both = [act(action, f"Node[{node}]") for node in (0, 1) for action in ("enter", "leave", "enter")]
+    assert verdict("busy", [*both, *[act("tick", "Clock")] * 200], effort=300).outcome == "rejected"
+
+
+def test_nodes_are_assigned_regardless_of_the_order_of_the_lines():
+    first = act("enter", "x", vars={"Node[0].inside": True})
+    second = [act("enter", "y"), act("leave", "y")]
+    assert {verdict("free", lines).outcome for lines in ([first, *second], [*second, first])} == {"accepted"}

@@ -1,0 +1,162 @@
+"""Columnar storage preserves events, verdicts and explanations."""
+
+import gzip
+import io
+import json
+import sys
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.checks import NAMES
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import EventList, PackedEvents, nodes_in
+from dscheck.traces.formats import bulk_reading
+from dscheck.traces.formats.fields import KINDS, EventBuilder
+from dscheck.traces.formats.json_text import DECODER, fast_decode
+from dscheck.traces.formats.readers import read_source
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import source_of
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.runner.verification import verify
+from tests.support.log_samples import NATIVE
+
+OF_SPECS = frozenset({"arguments", "variables", "before", "other"})
+NAMED = st.sampled_from(["a", "b", "c"])
+SMALL = st.integers(0, 3)
+CLOCKS = st.dictionaries(NAMED, st.integers(0, 4) | st.integers(0, 2**63 - 1), max_size=3)
+FIELDS = {
+    "kind": st.sampled_from(KINDS), "seq": st.integers(1, 5), "msg": st.sampled_from(["m1", "m2", "m3"]),
+    "peer": NAMED, "action": st.sampled_from(["go", "stop"]), "vc": CLOCKS, "lc": SMALL, "hlc": st.just([1, 2]),
+    "vv": CLOCKS, "ts": st.integers(-(2**63) + 1, 2**63 - 1) | SMALL, "ts_err": SMALL, "lock": st.just("L"),
+    "hold": st.booleans(), "term": SMALL, "role": st.just("leader"), "f": st.sampled_from(["read", "write"]),
+    "key": SMALL, "value": st.none() | st.lists(SMALL, max_size=1) | SMALL, "vars": st.just({"x": {"#set": [1]}}),
+    "src": st.just(["other.log", 7]), "note": st.just("unknown"), "op": st.just("o1"),
+}  # fmt: skip
+RECORDS = st.lists(st.fixed_dictionaries({"node": NAMED}, optional=FIELDS), min_size=1, max_size=12)
+HEADERS = st.fixed_dictionaries(
+    {"format": st.just("dscheck-trace/1")},
+    optional={"order": st.sampled_from(["total", "causal"]), "gaps": st.booleans(), "nodes": st.just(["c", "b", "a"])},
+)
+
+
+def read(text: str, **options: Any) -> tuple[Trace, ...]:
+    return read_source(source_of(text, "run.jsonl"), "native", ReadOptions(**options))
+
+
+def answers(traces: Sequence[Trace], checks: tuple[str, ...] = ()) -> list[Any]:
+    report = verify(traces, VerifyOptions(checks=checks, delivery=("fifo", "causal", "lossless"), skew=2))
+    return [replace(finding, seconds=0.0) for trace in report.traces for finding in trace.findings]
+
+
+def built(records):
+    builder = EventBuilder()
+    return tuple(builder.event(record, Place("run.jsonl", line)) for line, record in enumerate(records, 1))
+
+
+@settings(deadline=None)
+@given(RECORDS)
+def test_columns_give_back_the_events(records):
+    events = built(records)
+    columns = PackedEvents(events)
+    assert [columns[at] for at in range(-len(columns), len(columns))] == [*events, *events]
+    assert columns[1:3] == events[1:3]
+    assert nodes_in(columns) == tuple(dict.fromkeys(event.node for event in events))
+    assert columns.own_entries().tolist() == [(event.vector or {}).get(event.node, 0) for event in events]
+    matrix = columns.vectors(np.arange(len(events)), {"c": 0, "a": 1})
+    assert matrix.tolist() == [[(event.vector or {}).get(name, 0) for name in "ca"] for event in events]
+
+
+@settings(deadline=None)
+@given(RECORDS, RECORDS, st.randoms())
+def test_reordering_and_joining_keep_clocks_and_unread_fields(first, second, rng):
+    events = built(first)
+    order = rng.sample(range(len(events)), len(events))
+    original = PackedEvents(events, OF_SPECS)
+    joined = PackedEvents(built(second), OF_SPECS)
+    joined.absorb(
+        original.reordered(np.array(order)).mapped(lambda event: event).reordered(np.arange(len(order))[::-1])
+    )
+    assert joined.restored() == (*built(second), *(events[at] for at in reversed(order)))
+
+
+def test_integers_beyond_64_bits_keep_their_values():
+    events = (Event("a", 1, time=5), Event("a", 2**70, time=-(2**70), lamport=2**64, vector={"a": 2**70}))
+    assert PackedEvents(events) == events
+
+
+@settings(deadline=None, max_examples=60)
+@given(HEADERS, RECORDS)
+def test_dropping_unread_fields_changes_no_finding(header: dict[str, Any], records: list[dict[str, Any]]) -> None:
+    text = "".join(json.dumps(each) + "\n" for each in (header, *records))
+    everything = tuple(name for name in NAMES if name != "conformance")
+    assert answers(read(text), everything) == answers(read(text, unread=OF_SPECS), everything)
+
+
+def test_clocks_that_all_list_the_same_nodes_are_put_into_the_right_columns() -> None:
+    events = PackedEvents([Event("a", seq, vector={"c": 3 * seq, "a": seq, "b": 2 * seq}) for seq in (2, 1)])
+    columns = columns_of(Trace("run", "native", "", TraceHeader(nodes=("a", "b", "c")), events))
+    assert columns.recorded_vectors.tolist() == [[1, 2, 3], [2, 4, 6]]
+
+
+def test_unread_fields_are_set_aside_unless_the_header_names_a_spec() -> None:
+    (trace,) = read(NATIVE, unread=OF_SPECS)
+    assert all(not event.variables and not event.other for event in trace.events)
+    assert trace.events.restored() == read(NATIVE)[0].events
+    named = NATIVE.replace('"order"', '"spec":"x.dsc","order"', 1)
+    (kept,) = read(named, unread=OF_SPECS)
+    assert kept.events == read(named)[0].events
+    assert any(event.variables for event in kept.events)
+
+
+def test_an_event_list_stores_its_batches_in_order() -> None:
+    events = [Event("a", at, place=Place("f", at)) for at in range(1, 10_001)]
+    held = EventList()
+    for event in events:
+        held.append(event)
+    assert len(held) == len(events)
+    assert held.events() == tuple(events)
+
+
+def test_a_large_compressed_stream_is_packed_and_explained(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    lines = [json.dumps({"node": "a", "seq": at, "vc": {"a": at}}) for at in range(1, 40)]
+    lines[20] = json.dumps({"node": "a", "seq": 21, "vc": {"a": 30}})
+    file = tmp_path / "t.gz"
+    file.write_bytes(gzip.compress("\n".join(lines).encode()))
+    said = []
+    for limit in (5, 10_000):
+        monkeypatch.setattr(bulk_reading, "BULK_FROM", limit)
+        with file.open("rb") as opened:
+            monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(opened))
+            (result,) = verify(["-"], VerifyOptions(checks=("causality",))).traces
+        said.append(replace(result.findings[0], seconds=0.0))
+    assert said[0] == said[1]
+    assert said[0].outcome == "rejected"
+    assert said[0].core[0].place == Place("-", 21), "the clock that jumped, not the next, which goes on as before"
+
+
+JSON = st.recursive(
+    st.none() | st.booleans() | st.integers() | st.floats() | st.text(max_size=4),
+    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=2), inner, max_size=3),
+    max_leaves=6,
+)
+TOKENS = st.sampled_from(
+    ["{", "}", "[", "]", ",", ":", '"a"', '"\\ud800"', "1", "-0", "1e999", "NaN", "9" * 25, "0.1", " "]
+)
+
+
+@settings(deadline=None, max_examples=100)
+@given(JSON.map(json.dumps) | st.lists(TOKENS, max_size=6).map("".join))
+def test_the_fast_decoder_understands_what_it_accepts_as_the_other_does(text: str) -> None:
+    try:
+        fast = fast_decode()(text)
+    except ValueError:
+        return
+    assert repr(DECODER.decode(text)) == repr(fast)

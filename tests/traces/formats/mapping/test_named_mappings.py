@@ -1,0 +1,248 @@
+"""Each named mapping accepts a failover, and rejects it with a forged second leader."""
+
+import json
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+import dscheck
+from dscheck.cli.verify import verify as verify_command
+from dscheck.traces.formats.mapping.named_mappings import mapping_names
+from tests.support import real_failovers
+from tests.support.log_reading import one, refused
+
+FAILOVERS = Path(__file__).with_name("failovers")
+# An expression for the line in which a leader announces itself, whose group increases with its term, and one for the
+# identity of a node within a line.
+ANNOUNCEMENTS = {
+    "etcd": (r"became leader at term (\d+)", r"[0-9a-f]+(?= became \w+ at)"),
+    "zookeeper": (r"Have quorum of supporters.*0x(\w+)", r"myid=\d"),
+    "redis-sentinel": (r":X (.*) # \+elected-leader", r"^\d+:X"),
+    "hashicorp-raft": (r"election won.*term\D+(\d+)", "raft"),
+}
+SERVERS = {
+    "etcd": shutil.which("etcd"),
+    "zookeeper": shutil.which("java") and all(jar.is_file() for jar in real_failovers.ZOOKEEPER_JARS),
+    "redis-sentinel": shutil.which("redis-server"),
+    "patroni": shutil.which("patroni") and shutil.which("etcd") and real_failovers.POSTGRESQL,
+}
+
+
+def logs_in(directory):
+    return {path.stem: path.read_text("utf-8").splitlines() for path in sorted(directory.glob("*.log"))}
+
+
+def with_second_leader(name, logs):
+    if name == "patroni":
+        return with_second_patroni_leader(logs)
+    if name == "kubernetes":
+        return logs | {"n3": [*logs["n3"], logs["n1"][1].replace("10:00:00", "10:03:00")]}
+    announcement, identity = ANNOUNCEMENTS[name]
+    matches = [(re.search(announcement, line), node) for node, lines in logs.items() for line in lines]
+    _, _, line, leader = max((len(match[1]), match[1], match.string, node) for match, node in matches if match)
+    other = next(node for node in logs if node != leader)
+    own = next(match[0] for each in logs[other] if (match := re.search(identity, each)))
+    return logs | {other: [*logs[other], re.sub(identity, own, line, count=1)]}
+
+
+def with_second_patroni_leader(logs):
+    """Make a replica repeat the first report of the longest-serving leader, at the same time."""
+    reports = {node: [line for line in lines if "the leader with the lock" in line] for node, lines in logs.items()}
+    leader = max(reports, key=lambda node: len(reports[node]))
+    other = next(node for node in logs if node != leader)
+    forged = reports[leader][0].replace(f"({leader})", f"({other})")
+    return logs | {other: sorted([*(line for line in logs[other] if re.match(r"\d{4}-\S+ \S+ INFO: ", line)), forged])}
+
+
+def as_files(logs):
+    return {f"{node}.log": "".join(f"{line}\n" for line in lines) for node, lines in logs.items()}
+
+
+def as_compose(logs):
+    return {"all.log": "".join(f"{node}  | {line}\n" for node, lines in logs.items() for line in lines)}
+
+
+def as_syslog(logs):
+    lines = (f"Mar 14 10:00:00 {node} server[7]: {line}\n" for node, lines in logs.items() for line in lines)
+    return {"syslog": "".join(lines)}
+
+
+def as_journal(logs):
+    entries = (
+        {"__CURSOR": "s=1", "_HOSTNAME": node, "MESSAGE": line} for node, lines in logs.items() for line in lines
+    )
+    return {"journal.json": "".join(f"{json.dumps(entry)}\n" for entry in entries)}
+
+
+def verify(files, directory, **options):
+    directory.mkdir(exist_ok=True)
+    for name, text in files.items():
+        (directory / name).write_text(text, "utf-8")
+    return dscheck.verify([directory / name for name in files], **options)
+
+
+def assert_only_the_forgery_is_rejected(name, logs, layout, directory, **options):
+    report = verify(layout(logs), directory, **options)
+    assert report.ok, str(report)
+    assert re.search(r"\d changes? of leader|\d terms with", " ".join(str(report).split()))
+    forged = verify(layout(with_second_leader(name, logs)), directory, **options)
+    (finding,) = forged.traces[0].answered
+    assert (finding.outcome, finding.kind) in {("rejected", "two leaders of a term"), ("rejected", "overlap seen")}
+    return report
+
+
+@pytest.mark.parametrize("layout", [as_files, as_compose, as_syslog, as_journal])
+@pytest.mark.parametrize("name", mapping_names())
+def test_a_saved_failover_is_recognized_and_accepted_unless_forged(name, layout, tmp_path):
+    report = assert_only_the_forgery_is_rejected(name, logs_in(FAILOVERS / name), layout, tmp_path)
+    assert f"Recognized a log of {name}, and used --mapping {name}." in report.traces[0].notes
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", SERVERS)
+def test_a_real_failover_is_accepted_unless_forged(name, tmp_path):
+    if not SERVERS[name]:
+        pytest.skip(f"{name} is not installed; see CONTRIBUTING.md")
+    getattr(real_failovers, name.replace("-", "_"))(tmp_path)
+    assert_only_the_forgery_is_rejected(name, logs_in(tmp_path), as_files, tmp_path / "copy", mapping=name)
+
+
+@pytest.mark.parametrize("name", ["etcd", "zookeeper", "redis-sentinel", "patroni", "hashicorp-raft"])
+def test_concatenated_logs_keep_their_nodes(name):
+    text = "".join(as_files(logs_in(FAILOVERS / name)).values())
+    assert len(one(text, mapping=name).header.nodes) == 3
+
+
+def test_a_line_without_a_node_is_not_attributed_in_interleaved_logs():
+    lines = [f'raft: entering candidate state: node="Node at {node}:1 [Candidate]" term=2' for node in "aba"]
+    trace = one("\n".join([*lines, "raft: election won: term=2 tally=2", ""]))
+    assert "is an event that names no node" in trace.unparsed[0]
+
+
+def test_nodes_with_a_wildcard_address_are_named_after_their_files(tmp_path):
+    lines = ["raft: election won: term=2 tally=2", 'raft: entering leader state: leader="Node at [::]:7000 [Leader]"']
+    report = verify(as_files({"a": lines, "b": lines}), tmp_path)
+    assert "term 2 has two leaders: a" in report.traces[0].answered[0].reason
+
+
+def test_the_zookeeper_of_kafka_is_recognized(tmp_path):
+    def log(*messages):
+        return [
+            f"[2025-03-14 10:00:00,000] INFO {text} (org.apache.zookeeper.server.quorum.Leader)" for text in messages
+        ]
+
+    leader = log("LEADING", "Have quorum of supporters, sids: [ 1,2 ]; setting last processed zxid: 0x300000000")
+    assert verify(as_files({"a": leader, "b": log("FOLLOWING")}), tmp_path).ok
+    assert verify(as_files({"a": leader, "b": leader}), tmp_path).outcome == "rejected"
+
+
+def test_a_zookeeper_epoch_is_hexadecimal():
+    line = (
+        "[myid:1] - Have quorum of supporters, sids: [1, 2]; starting up and setting last processed zxid: 0x1a00000000"
+    )
+    assert one(f"{line}\n", mapping="zookeeper").events[0].term == 26
+
+
+@pytest.mark.parametrize(("time", "outcome"), [("10:06:00", "rejected"), ("10:09:00", "unknown")])
+def test_a_kubernetes_lease_that_is_taken_from_a_silent_holder_is_not_accepted(time, outcome, tmp_path):
+    logs = logs_in(FAILOVERS / "kubernetes")
+    logs["n3"].append(
+        f"I0314 {time}.000000 1 leaderelection.go:260] successfully acquired lease kube-system/kube-scheduler"
+    )
+    assert verify(as_files(logs), tmp_path).outcome == outcome
+
+
+@pytest.mark.parametrize(("time", "outcome"), [("10:03:16", "accepted"), ("10:02:16", "rejected")])
+def test_an_operator_that_mixes_klog_and_zap_leads_until_it_shuts_down(time, outcome, tmp_path):
+    def log(time):
+        return [
+            f"I0314 {time}.120000 1 leaderelection.go:260] successfully acquired lease ns/operator.example.com",
+            f'2025-03-14T{time}Z\tDEBUG\tevents\tpod_1 became leader\t{{"reason": "LeaderElection"}}',
+            f"2025-03-14T{time}Z\tINFO\tStarting workers",
+        ]
+
+    logs = {"a": [*log("10:00:00"), "2025-03-14T10:03:00Z\tINFO\tStopping and waiting for caches"], "b": log(time)}
+    logs["b"].append("2025-03-14T10:04:00Z\tINFO\tReconciling")
+    assert verify(as_files(logs), tmp_path).outcome == outcome
+
+
+def test_kubernetes_leases_in_json_are_separate_elections(tmp_path):
+    def line(second, message, lease):
+        return json.dumps({"ts": 1741946400000.5 + 1000 * second, "msg": message, "v": 0, "lock": f"ns/{lease}"})
+
+    logs = {
+        node: [
+            *(line(0, "Attempting to acquire leader lease...", name) for name in "xy"),
+            line(1, "Successfully acquired lease", lease),
+            line(9, "Successfully renewed lease", lease),
+        ]
+        for node, lease in (("a", "x"), ("b", "y"))
+    }
+    assert verify(as_files(logs), tmp_path).ok
+    logs["b"].insert(3, line(5, "Successfully acquired lease", "x"))
+    assert verify(as_files(logs), tmp_path).outcome == "rejected"
+
+
+def test_a_patroni_leader_that_demotes_itself_after_the_promotion_is_rejected(tmp_path):
+    logs = logs_in(FAILOVERS / "patroni")
+    logs["n2"].append("2026-12-25 22:35:00,000 INFO: Demoting self (immediate-nolock)")
+    assert verify(as_files(logs), tmp_path).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    "message", ["ERROR: Error communicating with DCS", "WARNING: Loop time exceeded, rescheduling immediately."]
+)
+def test_a_patroni_leader_that_reports_errors_after_the_promotion_has_not_crashed(message, tmp_path):
+    logs = logs_in(FAILOVERS / "patroni")
+    logs["n2"].append(f"2026-12-25 22:35:00,000 {message}")
+    assert verify(as_files(logs), tmp_path).outcome == "rejected"
+
+
+@pytest.mark.parametrize("line", ["node=a lock=jobs hold=true", "5d923f548df014c6 is now elected as the leader"])
+def test_an_event_that_the_named_mapping_does_not_know_prevents_acceptance(line, tmp_path):
+    logs = logs_in(FAILOVERS / "etcd")
+    logs["n1"].append(line)
+    report = verify(as_files(logs), tmp_path, mapping="etcd")
+    assert report.outcome == "unknown"
+    assert "the mapping `etcd` does not know" in report.traces[0].findings[-1].reason
+
+
+@pytest.mark.parametrize("fields", ["lock=jobs hold=true", "lock=jobs action=enter"])
+def test_a_log_with_events_of_its_own_only_names_the_mapping(fields):
+    trace = one(f'raft: entering follower state: follower="Node at a:1 [Follower]"\nINFO node=a {fields}\n')
+    assert [event.lock for event in trace.events] == ["jobs"]
+    assert "pass --mapping hashicorp-raft" in trace.notes[0]
+
+
+def test_a_misspelled_name_gets_a_suggestion():
+    assert "zookeeper" in refused("text\n", mapping="zookeper").help
+
+
+@pytest.mark.parametrize(("name", "exit_code", "words"), [("etcd", 0, "accepted"), ("ectd", 2, "did you mean `etcd`")])
+def test_the_command_line_takes_a_name_for_a_file(name, exit_code, words):
+    result = CliRunner().invoke(verify_command, [str(FAILOVERS / "etcd"), "--mapping", name])
+    assert (result.exit_code, words in result.output) == (exit_code, True), result.output
+
+
+@pytest.mark.parametrize("report", ["elected leader", "changed leader from abc123 to"])
+@pytest.mark.parametrize(("term", "outcome"), [(4, "rejected"), (5, "accepted")])
+def test_an_etcd_leader_that_only_a_follower_reports_is_checked(report, term, outcome, tmp_path):
+    logs = logs_in(FAILOVERS / "etcd")
+    logs["n4"] = [
+        f"raft2026/12/25 22:34:30 INFO: 1234567890abcdef became follower at term {term}",
+        f"raft2026/12/25 22:34:30 INFO: raft.node: 1234567890abcdef {report} fedcba0987654321 at term {term}",
+    ]
+    result = verify(as_files(logs), tmp_path)
+    assert result.outcome == outcome
+    assert result.ok or "fedcba0987654321 (according to 1234567890abcdef" in result.traces[0].answered[0].reason
+
+
+def test_a_patroni_leader_whose_log_is_missing_is_unknown(tmp_path):
+    logs = logs_in(FAILOVERS / "patroni")
+    del logs["n3"]
+    report = verify(as_files(logs), tmp_path)
+    assert report.outcome == "unknown"
+    assert "Include the log of n3" in " ".join(str(report).split())

@@ -1,0 +1,117 @@
+"""The variants of histories that different versions of Jepsen write."""
+
+import pytest
+
+from dscheck.traces.checks.linearizability import check
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.formats.readers import read_source
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import source_of
+
+WRITTEN = ("0\t:invoke\t:write\t1", "0\t:ok\t:write\t1", "1\t:invoke\t:read\tnil", "1\t:ok\t:read\t1")
+
+
+def read(text: str) -> Trace:
+    (trace,) = read_source(source_of(text, "log"), None, ReadOptions())
+    return trace
+
+
+@pytest.mark.parametrize(
+    "before",
+    [
+        "2026-04-01 12:00:00,123{GMT}\tINFO\t[jepsen worker 0] jepsen.print: ",
+        "2018-04-01 12:00:00,123{GMT}\tINFO\t[jepsen worker 0] jepsen.util: ",
+        "INFO [2019-11-08 06:38:56,868] jepsen worker 4-n5 - jepsen.util ",
+        "INFO  jepsen.util - ",
+        "INFO\t[jepsen worker 0] jepsen.print: ",
+        "",  # history.txt
+    ],
+)
+def test_the_log_of_each_version_is_known_by_sight(before: str) -> None:
+    trace = read("".join(f"{before}{line}\n" for line in WRITTEN))
+    assert trace.format == "jepsen-log"
+    assert [(event.node, event.kind, event.function, event.value) for event in trace.events] == [
+        ("0", "invoke", "write", 1),
+        ("0", "ok", "write", 1),
+        ("1", "invoke", "read", None),
+        ("1", "ok", "read", 1),
+    ]
+
+
+def test_pages_may_stand_before_the_first_operation() -> None:
+    start = (
+        "2026-04-01 12:00:00,123{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:\n" + " {:a 1}\n" * 20_000
+    )
+    line = "2026-04-01 12:00:01,123{GMT}\tINFO\t[jepsen worker 0] jepsen.print: 0\t:invoke\t:read\tnil\n"
+    assert [event.function for event in read(start + line).events] == ["read"]
+
+
+@pytest.mark.parametrize(
+    ("written", "error"),
+    [
+        (":timed-out", "timed-out"),
+        ("[:not-leader 3]", ["not-leader", 3]),
+        ("Connection refused", "Connection refused"),
+        ("can't reach \"n1: 10.0.0.1:2379 (timeout", "can't reach \"n1: 10.0.0.1:2379 (timeout"),
+        ("}", "}"),
+        ("{:rows 1}\tno such table", "{:rows 1}\tno such table"),
+    ],
+)
+def test_an_error_is_written_as_it_is(written: str, error: object) -> None:
+    trace = read(f"0\t:invoke\t:write\t[1 2]\n0\t:info\t:write\t[1 2]\t{written}\n\tat more.of.it(X.java:3)\n")
+    assert (trace.events[1].value, trace.events[1].other) == ([1, 2], {"error": error})
+
+
+def test_a_nemesis_may_have_any_function() -> None:
+    disturbed, _ = read(":nemesis\t:info\t[:db :kill]\t:primaries\n0\t:invoke\t:read\tnil\n").events
+    assert (disturbed.node, disturbed.kind, disturbed.action) == ("nemesis", "internal", '["db", "kill"]')
+
+
+def edn(*calls: tuple[str, str, str]) -> str:
+    """Operations one after the other: function, argument, result."""
+    return "".join(
+        f"{{:process {number}, :type :{kind}, :f :{function}, :value {value}}}\n"
+        for number, (function, argument, result) in enumerate(calls)
+        for kind, value in (("invoke", argument), ("ok", result))
+    )
+
+
+@pytest.mark.parametrize(
+    ("calls", "outcome", "keys"),
+    [
+        ([("write", "[0 3]", "[0 3]"), ("write", "[1 4]", "[1 4]"), ("read", "[0 nil]", "[0 3]")], "accepted", {0, 1}),
+        ([("write", "[0 3]", "[0 3]"), ("write", "[1 4]", "[1 4]"), ("read", "[0 nil]", "[0 4]")], "rejected", {0, 1}),
+        ([("write", "[:x 3]", "nil"), ("cas", "[:x [3 4]]", "nil"), ("write", "[0 1]", "nil")], "accepted", {"x", 0}),
+        ([("write", "[0 3]", "[0 3]"), ("write", "[1 4]", "[1 4]"), ("read", "nil", "[0 3]")], "rejected", {None}),
+        ([("write", "[0 3]", "[0 3]"), ("read", "nil", "[0 3]")], "accepted", {None}),
+        ([("write", "1", "1"), ("cas", "[1 2]", "[1 2]"), ("read", "nil", "2")], "accepted", {None}),
+    ],
+)  # fmt: skip
+def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str]], outcome: str, keys: set) -> None:
+    trace = read(edn(*calls))
+    assert check(trace).outcome is TraceOutcome[outcome.upper()]
+    assert {event.key for event in trace.events} == keys
+    assert any("jepsen.independent" in note for note in trace.notes) == (keys != {None})
+
+
+@pytest.mark.parametrize(
+    ("calls", "told"),
+    [
+        ([("write", "[0 3]", "[0 3]"), ("read", "nil", "[0 3]")], True),
+        ([("write", "1", "1"), ("cas", "[1 2]", "[1 2]"), ("read", "nil", "2")], False),
+        ([("cas", "[1 2]", "[1 2]")], False),
+        ([("acquire", "nil", "nil")], False),
+    ],
+)
+def test_pairs_that_may_have_keys_are_told(calls: list[tuple[str, str, str]], told: bool) -> None:
+    assert any("lack the key" in note for note in read(edn(*calls)).notes) == told
+
+
+@pytest.mark.parametrize(
+    ("written", "nanoseconds"),
+    [("5", 5), ("1700000000.25", 1_700_000_000_250_000_000), ('"1970-01-01T00:00:01Z"', 1_000_000_000)],
+)
+def test_other_tools_write_seconds_and_dates(written: str, nanoseconds: int) -> None:
+    (event,) = read(f'{{"process": 0, "type": "invoke", "f": "read", "value": null, "time": {written}}}').events
+    assert event.time == nanoseconds

@@ -1,0 +1,285 @@
+"""The search, its pruning rules and the special cases agree with brute force on small histories."""
+
+import itertools
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from dscheck.traces.checks.linearizability import check
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.histories.linearizability.budget import WorkBudget
+from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
+from dscheck.traces.histories.linearizability.first_violation import earlier_violations
+from dscheck.traces.histories.linearizability.partitioning import Partition, partition
+from dscheck.traces.histories.linearizability.problem import Prunings
+from dscheck.traces.histories.linearizability.result import is_linearization
+from dscheck.traces.histories.linearizability.shrinking import shrink
+from dscheck.traces.histories.models.catalogue import object_named
+from dscheck.traces.histories.models.object_type import Assumptions
+from tests.support.plain_history import history_of
+
+VALUE = st.integers(1, 3)
+MAYBE = st.none() | VALUE
+TEXT = st.sampled_from(["a", "b", "ab"])
+TXN_STEP = st.one_of(
+    st.tuples(st.sampled_from(["read", "write"]), st.sampled_from("xy"), st.integers(1, 2)),
+    st.tuples(st.just("append"), st.sampled_from("yz"), st.integers(1, 2)),
+    st.tuples(st.just("read"), st.sampled_from("yz"), st.sampled_from([None, [], [1], [2], [1, 2]])),
+).map(list)
+
+# For each object: function, argument, result.
+CALLS: dict[str, st.SearchStrategy[tuple[str, Any, Any]]] = {
+    "register": st.tuples(st.just("write"), VALUE, st.none()) | st.tuples(st.just("read"), st.none(), MAYBE),
+    "cas-register": st.one_of(
+        st.tuples(st.just("write"), VALUE, st.none()),
+        st.tuples(st.just("read"), st.none(), MAYBE),
+        st.tuples(st.just("cas"), st.tuples(VALUE, VALUE).map(list), st.sampled_from([None, True, False])),
+    ),
+    "kv": st.one_of(
+        st.tuples(st.just("put"), TEXT, st.none()),
+        st.tuples(st.just("append"), TEXT, st.none()),
+        st.tuples(st.just("get"), st.none(), st.sampled_from([None, "", "a", "b", "ab", "ba", "aab", "abb"])),
+        st.tuples(st.just("delete"), st.none(), st.sampled_from([None, True, False])),
+        st.tuples(st.just("cas"), st.tuples(TEXT, TEXT).map(list), st.none()),
+    ),
+    "lock": st.tuples(st.sampled_from(["acquire", "release"]), st.none(), st.sampled_from([None, None, False])),
+    "owned-lock": st.tuples(st.sampled_from(["acquire", "release"]), st.none(), st.none()),
+    "counter": st.one_of(
+        st.tuples(st.just("add"), st.integers(-1, 2), MAYBE),
+        st.tuples(st.just("read"), st.none(), st.none() | st.integers(0, 3)),
+    ),
+    "set": st.one_of(
+        st.tuples(st.sampled_from(["add", "add", "remove"]), VALUE, st.sampled_from([None, None, True, False])),
+        st.tuples(st.just("contains"), VALUE, st.booleans()),
+        st.tuples(st.just("read"), st.none(), st.lists(VALUE, max_size=3, unique=True)),
+    ),
+    "element-set": st.one_of(
+        st.tuples(st.sampled_from(["add", "remove"]), VALUE, st.sampled_from([None, True, False])),
+        st.tuples(st.just("contains"), VALUE, st.booleans()),
+    ),
+    "queue": st.tuples(st.just("enqueue"), VALUE, st.none()) | st.tuples(st.just("dequeue"), st.none(), MAYBE),
+    "stack": st.tuples(st.just("push"), VALUE, st.none()) | st.tuples(st.just("pop"), st.none(), MAYBE),
+    "multi-register": st.lists(TXN_STEP, min_size=1, max_size=2).map(lambda steps: ("txn", steps, steps)),
+}
+
+
+@st.composite
+def traces(draw: st.DrawFn, calls: st.SearchStrategy[tuple[str, Any, Any]], most: int = 5) -> Trace:
+    """A history of three processes whose operations overlap; some never return, some fail."""
+    events: list[Event] = []
+    opened: dict[str, tuple[str, Any, Any]] = {}
+    count = 0
+    crashed: set[str] = set()
+    for line, choice in enumerate(draw(st.lists(st.integers(0, 2), max_size=2 * most + 4)), 1):
+        process = f"p{choice}"
+        place = Place("h", line)
+        if process in crashed:
+            continue
+        if process in opened:
+            function, _, result = opened.pop(process)
+            kind = draw(st.sampled_from(["ok", "ok", "ok", "ok", "info", "fail"]))
+            events.append(Event(process, line, kind, function=function, value=result, place=place))
+            if kind == "info":
+                crashed.add(process)
+        elif count < most:
+            opened[process] = call = draw(calls)
+            events.append(Event(process, line, "invoke", function=call[0], value=call[1], place=place))
+            count += 1
+    return Trace("h", "test", "", TraceHeader(order="total"), tuple(events))
+
+
+def has_order(part: Partition) -> bool:
+    """The definition: some order of all that returned and some that did not, none before one that it followed."""
+    optional = [index for index, item in enumerate(part.items) if item.returned is None]
+    needed = [index for index, item in enumerate(part.items) if item.returned is not None]
+    for size in range(len(optional) + 1):
+        for chosen in itertools.combinations(optional, size):
+            for order in itertools.permutations([*needed, *chosen]):
+                if _explained(part, order):
+                    return True
+    return False
+
+
+def _explained(part: Partition, order: Sequence[int]) -> bool:
+    for first, second in itertools.combinations(order, 2):
+        returned = part.items[second].returned
+        if returned is not None and returned < part.items[first].called:
+            return False
+    states = {part.initial}
+    for index in order:
+        states = {after for state in states for after in part.object.step(state, part.items[index].call)}
+    return bool(states)
+
+
+PLAIN = Prunings(unobtrusive=False, interchangeable=False, look_ahead=0, dominated=False, foresight=False)
+PRUNINGS = [
+    PLAIN,
+    replace(PLAIN, unobtrusive=True),
+    replace(PLAIN, interchangeable=True),
+    replace(PLAIN, look_ahead=3),
+    replace(PLAIN, look_ahead=1),
+    replace(PLAIN, dominated=True),
+    replace(PLAIN, foresight=True),
+    Prunings(),
+]
+
+
+@pytest.mark.parametrize("name", sorted(CALLS))
+def test_every_way_agrees_with_trying_all_orders(name: str) -> None:
+    @given(traces(CALLS[name]))
+    @settings(max_examples=60, deadline=None)
+    def agree(trace: Trace) -> None:
+        for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
+            expected = has_order(part)
+            for prunings in PRUNINGS:
+                [answer] = decide([part], nodes=100_000, prunings=prunings, shortcuts=False)
+                assert answer.linearizable is expected, prunings
+                if expected:
+                    assert is_linearization(part, answer.order)
+                else:
+                    assert _is_first_impossible(part, first_violation(answer))
+            shortcut = shortcut_for(part)
+            if shortcut is not None:
+                assert shortcut.linearizable is expected
+                assert not expected or is_linearization(part, shortcut.order)
+                assert expected or _is_first_impossible(part, first_violation(shortcut))
+
+    agree()
+
+
+def first_violation(result):
+    return None if result.linearizable else list(earlier_violations([result], WorkBudget()))[-1].culprit
+
+
+def _is_first_impossible(part: Partition, failing: int | None) -> bool:
+    """What is known up to its return has no order, what is known just before has one."""
+    assert failing is not None
+    end = part.items[failing].returned
+    assert end is not None
+    return not has_order(_known_until(part, end)) and has_order(_known_until(part, end - 1))
+
+
+def _known_until(part: Partition, end: int) -> Partition:
+    """What had begun by then; what is still open counts with what it returned later, but need not happen."""
+    items = []
+    for item in part.items:
+        if item.called <= end:
+            returned = item.returned if item.returned is not None and item.returned <= end else None
+            items.append(type(item)(item.call, item.called, returned))
+    return Partition(part.name, part.object, part.initial, (), tuple(items))
+
+
+@pytest.mark.parametrize("name", sorted(CALLS))
+def test_a_contradiction_is_one_whatever_the_others_do(name: str) -> None:
+    @given(traces(CALLS[name]))
+    @settings(max_examples=60, deadline=None)
+    def contradicts(trace: Trace) -> None:
+        for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
+            if has_order(part):
+                continue
+            returned = [index for index, item in enumerate(part.items) if item.returned is not None]
+            found = shrink(part, returned)
+            assert found is not None
+            assert not has_order(_released(part, set(found.operations)))
+
+    contradicts()
+
+
+def _released(part: Partition, duty: set[int]) -> Partition:
+    """All but some operations may take effect later, or never; what is known of their results stays."""
+    items = [
+        item if index in duty else type(item)(item.call, item.called, None) for index, item in enumerate(part.items)
+    ]
+    return Partition(part.name, part.object, part.initial, part.operations, tuple(items))
+
+
+SIMULATED = ["register", "queue", "set", "kv"]
+
+
+@st.composite
+def simulated(draw: st.DrawFn, name: str) -> Trace:
+    """A history that happened, each value put in once; then, perhaps, some results are changed.
+
+    A process has three moments for each operation: it calls, the object changes, it returns.
+    """
+    events: list[Event] = []
+    calls: dict[str, tuple[str, Any]] = {}
+    results: dict[str, Any] = {}
+    held: list[int] = []
+    lies = draw(st.booleans())
+    for line, process in enumerate(draw(st.lists(st.sampled_from("abcd"), min_size=18, max_size=40)), 1):
+        place = Place("h", line)
+        if process not in calls:
+            puts = draw(st.booleans())
+            function = {"register": "write read", "queue": "enqueue dequeue", "set": "add read", "kv": "append get"}[
+                name
+            ]
+            function = function.split()[0 if puts else 1]
+            if name == "kv" and puts and draw(st.booleans()):
+                function = "put"
+            argument = (f"{line:02}" if name == "kv" else line) if puts else None
+            calls[process] = function, argument
+            events.append(Event(process, line, "invoke", function=function, value=argument, place=place))
+        elif process not in results:
+            function, argument = calls[process]
+            held = [] if function in ("write", "put") else held
+            results[process] = None
+            if argument is not None:
+                held = [*held, argument]
+            elif name == "queue":
+                results[process], held = (held[0], held[1:]) if held else (None, [])
+            elif name == "set":
+                results[process] = held
+            else:
+                results[process] = "".join(map(str, held)) if name == "kv" else (held or [None])[0]
+        else:
+            function, argument = calls.pop(process)
+            result = results.pop(process)
+            if argument is None and lies and draw(st.integers(0, 2)) == 0:
+                put_in = [event.value for event in events if event.value not in (None, []) and event.kind == "invoke"]
+                wrong = draw(st.sampled_from(put_in or [0]))
+                result = {"set": [wrong], "kv": str(wrong)}.get(name, wrong)
+            events.append(Event(process, line, "ok", function=function, value=result, place=place))
+    return Trace("h", "test", "", TraceHeader(order="total"), tuple(events))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", SIMULATED)
+def test_special_cases_and_looking_ahead_agree_with_the_plain_search(name: str) -> None:
+    decided: list[bool] = []
+
+    @given(simulated(name))
+    @settings(max_examples=150, deadline=None)
+    def agree(trace: Trace) -> None:
+        for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
+            [plain] = decide(
+                [part],
+                nodes=1_000_000,
+                prunings=Prunings(look_ahead=0, dominated=False, foresight=False),
+                shortcuts=False,
+            )
+            [ahead] = decide([part], nodes=1_000_000, shortcuts=False)
+            assert (plain.linearizable, plain.failing) == (ahead.linearizable, first_violation(ahead))
+            shortcut = shortcut_for(part)
+            if shortcut is not None:
+                assert shortcut.linearizable is plain.linearizable
+                assert first_violation(shortcut) == plain.failing
+                decided.append(shortcut.linearizable)
+
+    agree()
+    assert name == "kv" or {True, False} <= set(decided), "the special case was hardly tried"
+
+
+@given(traces(CALLS["cas-register"], most=6))
+@settings(max_examples=60, deadline=None)
+def test_a_finding_is_short_and_names_lines(trace: Trace) -> None:
+    found = check(trace, object_name="cas-register")
+    if found.outcome is TraceOutcome.REJECTED:
+        assert found.core
+        assert len(found.reason.splitlines()) + len(found.events) <= 20
+        assert all(each.place.file == "h" and each.place.line > 0 for each in (*found.core, *found.events))
