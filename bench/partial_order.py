@@ -14,10 +14,9 @@ from pathlib import Path
 from dscheck.diagnostics import Refused
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions import dead_messages, dead_variables
-from dscheck.engines.reductions.read_sets import parts
 from dscheck.engines.strategy import ANALYSES, answer
 from dscheck.language.analysis import read_spec
-from dscheck.model.expressions import Read
+from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -32,7 +31,7 @@ SPECS = Path(__file__).resolve().parents[1] / "specs"
 def counts(system: System) -> tuple[int, int]:
     """Return the number of all states, and of those reached when confluent steps are prioritised."""
     properties = tuple(prop for prop in system.properties if prop.kind != "final")
-    seen = {part.variable for part in parts(properties) if isinstance(part, Read)}
+    seen = {read.variable for read in reads_in(properties)}
     visible = [slot for slot, (variable, _) in enumerate(layout_of(system).slots) if variable.name in seen]
     stepper = GeneratedStepper(system, Formulas())
     states = list(stepper.initial()[0])

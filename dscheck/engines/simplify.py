@@ -12,6 +12,8 @@ from operator import is_
 from typing import Literal as OneOf
 from typing import assert_never
 
+from dscheck.model.analysis.failures import FailureAnalysis
+from dscheck.model.analysis.traversal import free_names
 from dscheck.model.domains import Bool, Id, Int, Set, Value, contains, element_of, includes
 from dscheck.model.expressions import (
     Apply,
@@ -26,7 +28,6 @@ from dscheck.model.expressions import (
     Narrow,
     Quantified,
     Read,
-    is_fallible,
 )
 from dscheck.model.system import Obligation, Rule, System
 from dscheck.semantics.evaluate import elements_of
@@ -36,7 +37,7 @@ from dscheck.semantics.operators import MEANINGS, Undefined, gathered
 Known = Mapping[str, Expression]
 
 MAX_UNROLLED = 8  # elements; for more, a loop is shorter and not much slower
-_MOST_PARTS = 100_000  # The maximum number of subexpressions to simplify while unrolling.
+_MAX_PARTS = 100_000  # The maximum number of subexpressions to simplify while unrolling.
 
 
 class TooLong(Exception):
@@ -66,30 +67,6 @@ def unrolled(over: Expression, max_size: int = MAX_UNROLLED) -> tuple[Value, ...
             return None
 
 
-def free_names(expression: Expression) -> frozenset[str]:
-    """The names that `expression` mentions and does not bind."""
-    match expression:
-        case Literal():
-            return frozenset()
-        case Bound(name):
-            return frozenset({name})
-        case Read(_, parts) | Apply(_, parts) | Invoke(_, parts):
-            return frozenset[str]().union(*map(free_names, parts))
-        case Connective(_, left, right):
-            return free_names(left) | free_names(right)
-        case Conditional(test, then, otherwise):
-            return free_names(test) | free_names(then) | free_names(otherwise)
-        case Quantified(_, name, over, body) | Let(name, over, body):
-            return free_names(over) | (free_names(body) - {name})
-        case Collected(_, name, over, condition, element):
-            inner = frozenset[str]().union(*(free_names(part) for part in (condition, element) if part is not None))
-            return free_names(over) | (inner - {name})
-        case Narrow(value):
-            return free_names(value)
-        case _:
-            assert_never(expression)
-
-
 class Simplifier:
     """Simplifies the expressions of one system."""
 
@@ -110,41 +87,11 @@ class Simplifier:
         """
         self._system = system
         self._fresh = fresh
-        self._fallible: dict[int, tuple[Expression, bool]] = {}  # by identity; keeps the expression alive
         self._parts = 0
+        self.failures = FailureAnalysis(system.definitions)
+        self.can_fail = self.failures.can_fail
         self.unrolls = unrolls
         self.max_size = max_size
-
-    def can_fail(self, expression: Expression) -> bool:
-        """Return whether evaluation may fail. This over-approximates."""
-        known = self._fallible.get(id(expression))
-        if known is None:
-            known = self._fallible[id(expression)] = (expression, self._can_fail(expression))
-        return known[1]
-
-    def _can_fail(self, expression: Expression) -> bool:
-        match expression:
-            case Literal() | Bound():
-                return False
-            case Read(_, indices):
-                return any(map(self.can_fail, indices))
-            case Apply(_, arguments):
-                return is_fallible(expression) or any(map(self.can_fail, arguments))
-            case Connective(_, left, right):
-                return self.can_fail(left) or self.can_fail(right)
-            case Conditional(test, then, otherwise):
-                return any(map(self.can_fail, (test, then, otherwise)))
-            case Quantified(_, _, over, body) | Let(_, over, body):
-                return self.can_fail(over) or self.can_fail(body)
-            case Collected(kind, _, over, condition, element):
-                parts = (part for part in (over, condition, element) if part is not None)
-                return kind in {"min", "max"} or any(map(self.can_fail, parts))
-            case Narrow(value, domain):
-                return not includes(domain, value.domain) or self.can_fail(value)
-            case Invoke(name, arguments):
-                return self.can_fail(self._system.definitions[name].body) or any(map(self.can_fail, arguments))
-            case _:
-                assert_never(expression)
 
     def sure(self, guard: Iterable[Expression], names: Container[str]) -> list[Expression]:
         """Return the conjuncts of a guard that can be evaluated as soon as `names` are bound without hiding a
@@ -173,7 +120,7 @@ class Simplifier:
             TooLong: unrolling makes the expression too large.
         """
         self._parts += 1
-        if self.unrolls and self._parts > _MOST_PARTS:
+        if self.unrolls and self._parts > _MAX_PARTS:
             raise TooLong
 
         def simple(part: Expression) -> Expression:

@@ -6,11 +6,11 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import islice
 from math import inf
 
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.analysis.traversal import children_of, conjuncts, parts_of
 from dscheck.model.domains import Enum, Id, Set
 from dscheck.model.expressions import Apply, Bound, Collected, Expression, Invoke, Let, Literal, Quantified, Read
-from dscheck.model.folding import constant_truth
 from dscheck.model.layout import State
-from dscheck.model.rewriting import children_of, conjuncts, parts_of
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.model.values import show
 from dscheck.record import record

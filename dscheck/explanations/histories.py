@@ -6,8 +6,9 @@ from typing import Any, NamedTuple
 
 from dscheck.language.typechecking.sequential_objects import CALLER, RESULT
 from dscheck.model import domains
+from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import Value
-from dscheck.model.effects import Choose, Effect, ForEach, If, LetIn
+from dscheck.model.effects import Choose, Effect, Effects, LetIn
 from dscheck.model.expressions import Failure, tuple_of
 from dscheck.model.lowering.embedding import list_of
 from dscheck.model.lowering.linearizability import HISTORY_EVENT
@@ -69,22 +70,16 @@ def _conclusion(last: _Event, texts: "_Texts") -> str:
 def _events(system: System, monitor: Monitor, run: Run, texts: "_Texts") -> Iterator[_Event]:
     """Run each step again with a one-way choice before each event, so that its values appear among the bindings."""
 
-    def probed(effect: Effect) -> Effect:
-        match effect:
-            case LetIn(name, operation) if name.startswith(HISTORY_EVENT):
-                values = list_of(tuple_of((operation, monitor.candidates)))
-                return Choose(_PROBE + name.removeprefix(HISTORY_EVENT), values, (effect,), Failure("choice", ""))
-            case If(_, then, otherwise):
-                return replace(effect, then=tuple(map(probed, then)), otherwise=tuple(map(probed, otherwise)))
-            case LetIn() | ForEach() | Choose():
-                return replace(effect, body=tuple(map(probed, effect.body)))
-            case _:
-                return effect
+    def probed(effect: Effect) -> Effects | None:
+        if isinstance(effect, LetIn) and effect.name.startswith(HISTORY_EVENT):
+            values = list_of(tuple_of((effect.value, monitor.candidates)))
+            return (Choose(_PROBE + effect.name.removeprefix(HISTORY_EVENT), values, (effect,), Failure("choice", "")),)
+        return None
 
     start = scope_of(system, run.states[0])
     for client, operation in evaluate(monitor.pending, start):
         yield _Event(0, texts.client(client), "invoke", operation, evaluate(monitor.candidates, start))
-    probing = replace(system, rules=tuple(replace(rule, body=tuple(map(probed, rule.body))) for rule in system.rules))
+    probing = replace(system, rules=tuple(replace(rule, body=map_effects(rule.body, probed)) for rule in system.rules))
     for number, (state, step) in enumerate(zip(run.states, run.steps, strict=False), start=1):
         bindings = next(
             again.bindings

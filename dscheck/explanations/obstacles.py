@@ -13,12 +13,12 @@ from math import ceil
 
 from dscheck.explanations.causes import Omission
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at, is_explained
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.analysis.traversal import conjuncts, parts_of
 from dscheck.model.domains import Id, Value
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Invoke, Literal, Read
-from dscheck.model.folding import constant_truth
 from dscheck.model.layout import State
-from dscheck.model.rewriting import conjuncts, parts_of
 from dscheck.model.system import Rule, System
 from dscheck.record import mutable, record
 from dscheck.results.counterexample import Reason

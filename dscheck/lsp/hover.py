@@ -9,7 +9,7 @@ from dscheck.language.types import describe
 from dscheck.lsp.document import ParsedDocument
 from dscheck.lsp.names import ResolvedName
 from dscheck.model import domains
-from dscheck.model.intervals import domain_size
+from dscheck.model.analysis.intervals import domain_size
 
 MAX_LINES = 12
 MAX_DIGITS = 12

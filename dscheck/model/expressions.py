@@ -230,16 +230,6 @@ class Invoke:
 Expression = Literal | Bound | Read | Apply | Connective | Conditional | Quantified | Collected | Let | Narrow | Invoke
 
 
-def is_fallible(application: Apply) -> bool:
-    """Return whether the operator is undefined for some values in the domains of its arguments."""
-    match application.operator:
-        case "/" | "%":
-            divisor = application.arguments[1].domain
-            return not isinstance(divisor, Int) or divisor.low <= 0 <= divisor.high
-        case operator:
-            return operator in {"item", "lookup", "replace"}
-
-
 def empty_collection(domain: Domain, span: Span | None = None) -> Literal:
     """Return the empty set, map, list or bag of a domain."""
     return Literal(frozenset() if isinstance(domain, Set) else (), domain, span)

@@ -4,7 +4,8 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from dscheck.model import domains
-from dscheck.model.definedness import strictly
+from dscheck.model.analysis.failures import strictly
+from dscheck.model.analysis.intervals import join
 from dscheck.model.domains import Domain, contains, includes
 from dscheck.model.expressions import (
     Apply,
@@ -20,7 +21,6 @@ from dscheck.model.expressions import (
     fields_of,
     tuple_of,
 )
-from dscheck.model.intervals import join
 from dscheck.source import Span
 
 

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from random import Random
 
-from dscheck.model.folding import constant_truth
+from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.record import record

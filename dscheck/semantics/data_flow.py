@@ -8,11 +8,11 @@ from contextlib import suppress
 from dataclasses import field, replace
 from typing import Any
 
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Bound, Expression
 from dscheck.model.layout import State
-from dscheck.model.rewriting import parts_of
 from dscheck.model.system import System
 from dscheck.record import mutable, record
 from dscheck.semantics.evaluate import Scope, StepFailed, elements_of, evaluate, scope_of

@@ -8,9 +8,9 @@ what an explanation shows, and never affects a verdict.
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Int, Set
 from dscheck.model.expressions import Apply, Conditional, Connective, Expression, Invoke, Let, Quantified, Read
-from dscheck.model.rewriting import parts_of
 from dscheck.semantics.evaluate import Scope, StepFailed, elements, evaluate
 
 _COMPARISONS = frozenset({"==", "!=", "<", "<=", ">", ">="})

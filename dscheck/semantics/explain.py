@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field, replace
 from functools import cache
 
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bool, Domain, Id, Message, Value, element_of
 from dscheck.model.expressions import (
     Apply,
@@ -25,7 +26,6 @@ from dscheck.model.expressions import (
     Read,
 )
 from dscheck.model.layout import State
-from dscheck.model.rewriting import parts_of
 from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.record import record

@@ -16,9 +16,9 @@ from random import Random
 from typing import Any
 
 from dscheck.clocks.vector import VectorClock
+from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.domains import Domain, Message, Value
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import has_probabilistic_choice
 from dscheck.model.system import System
 from dscheck.model.values import as_json
 from dscheck.search.stepper import StepperFactory

@@ -3,13 +3,13 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+from dscheck.model.analysis.intervals import arithmetic
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int
 from dscheck.model.effects import Effects, If, Require
 from dscheck.model.expressions import Apply, Literal
-from dscheck.model.intervals import arithmetic
 from dscheck.model.lowering.context import FALSE, conjunction, disjunction
 from dscheck.model.lowering.failure_conditions import compare
-from dscheck.model.rewriting import effects_in
 from dscheck.model.system import Property, Refinement, System
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, SearchEnd

@@ -11,11 +11,12 @@ from dscheck.explanations.descriptions import describe_run
 from dscheck.explanations.disabled_actions import disabled_at, is_explained
 from dscheck.explanations.obstacles import is_sent, obstacles_to
 from dscheck.explanations.state_sample import StateSample
+from dscheck.model.analysis.read_sets import read_by
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int, order_key
 from dscheck.model.effects import If, LetIn
-from dscheck.model.expressions import Expression, Invoke, Read
+from dscheck.model.expressions import Expression
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import effects_in, parts_of
 from dscheck.model.system import Property, Rule, System
 from dscheck.model.values import show
 from dscheck.options import Limits
@@ -55,13 +56,7 @@ class _Goal:
 
 def _slots_in(system: System, formulas: Iterable[Expression]) -> list[int]:
     """Return the slots of the variables that the formulas name, including those in user definitions."""
-    parts = [part for formula in formulas for part in parts_of(formula)]
-    invoked = {"quiet", "silence"}
-    for part in parts:
-        if isinstance(part, Invoke) and part.definition not in invoked:
-            invoked.add(part.definition)
-            parts += parts_of(system.definitions[part.definition].body)
-    names = {part.variable for part in parts if isinstance(part, Read)}
+    names = read_by(system, tuple(formulas), skipped=("quiet", "silence"))
     return [slot for slot, (variable, _) in enumerate(layout_of(system).slots) if variable.name in names]
 
 

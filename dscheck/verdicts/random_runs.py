@@ -11,10 +11,11 @@ from dscheck.explanations.shortening import Finding, Shrinker
 from dscheck.host.limits import memory_limit
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
+from dscheck.model.analysis.intervals import arithmetic
+from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import Int
-from dscheck.model.effects import Choose, Count, Effect, Effects, ForEach, If, LetIn, Write
+from dscheck.model.effects import Count, Effect, Effects, Write
 from dscheck.model.expressions import Apply, Expression, Literal, Read
-from dscheck.model.intervals import arithmetic
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import BOOL, implication, negation
 from dscheck.model.system import Property, System, Variable
@@ -95,15 +96,11 @@ def without_unjudged_length(
 def _by_invariants(system: System) -> System:
     """Turn counters into variables, and bounds and `reachable` properties into invariants over single states."""
 
-    def counting(effects: Effects) -> Effects:
-        return tuple(map(counted, effects))
-
-    def counted(effect: Effect) -> Effect:
+    def counted(effect: Effect) -> Effects | None:
         if isinstance(effect, Count) and effect.counter in system.counters:
-            return Write(effect.counter, (), Apply("+", (Read(effect.counter, (), _COUNTED), effect.amount), _COUNTED))
-        if isinstance(effect, If):
-            return replace(effect, then=counting(effect.then), otherwise=counting(effect.otherwise))
-        return replace(effect, body=counting(effect.body)) if isinstance(effect, ForEach | Choose | LetIn) else effect
+            total = Apply("+", (Read(effect.counter, (), _COUNTED), effect.amount), _COUNTED)
+            return (Write(effect.counter, (), total),)
+        return None
 
     def restated(prop: Property) -> Iterator[Property]:
         if prop.kind == "bound" and prop.limit is not None:
@@ -122,7 +119,7 @@ def _by_invariants(system: System) -> System:
         system,
         variables=(*system.variables, *(Variable(name, (), _COUNTED) for name in system.counters)),
         initial=(*system.initial, *(Write(name, (), _ZERO) for name in system.counters)),
-        rules=tuple(replace(rule, body=counting(rule.body)) for rule in system.rules),
+        rules=tuple(replace(rule, body=map_effects(rule.body, counted)) for rule in system.rules),
         properties=tuple(item for prop in system.properties for item in restated(prop)),
         counters=(),
     )

@@ -19,9 +19,9 @@ from itertools import permutations
 from math import inf
 
 from dscheck.model import domains
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Domain, element_of
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note
-from dscheck.model.rewriting import effects_in
 from dscheck.model.system import Rule, System
 from dscheck.record import mutable
 from dscheck.results.counterexample import MessageEvent, Step

@@ -8,10 +8,10 @@ from typing import NamedTuple
 
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.effects import Choose
 from dscheck.model.lowering.faults import TORN_START
 from dscheck.model.plans import Plan
-from dscheck.model.rewriting import effects_in
 from dscheck.model.system import Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.search.exploration import Exploration, SearchEnd

@@ -5,10 +5,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from dscheck.language import syntax
+from dscheck.model.analysis.folding import constant_truth, is_empty
 from dscheck.model.domains import Id
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Expression, Literal
-from dscheck.model.folding import constant_truth, is_empty
 from dscheck.model.lowering.context import FALSE, TRUE
 from dscheck.model.system import LIVENESS_KINDS, Property, Rule, System
 from dscheck.results.verdict import Caution, Outcome

@@ -13,8 +13,8 @@ from dscheck.lsp.document import Document, analyse_document
 from dscheck.lsp.hover import size_as_text
 from dscheck.lsp.names import name_at
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import domain_size
 from dscheck.model.domains import members
-from dscheck.model.intervals import domain_size
 from dscheck.source import SourceFile, Span
 
 SMALL = st.one_of(

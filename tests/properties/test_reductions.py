@@ -5,8 +5,8 @@ from itertools import permutations
 
 import pytest
 
+from dscheck.model.analysis.rewriting import without_old
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import without_old
 from dscheck.model.system import System
 from dscheck.search.queries import queries_of
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of

@@ -110,7 +110,7 @@ BUGS = {
         "if False",
         TRANSLATION,
     ),
-    "a ghost write is an effect": ("lowering/changes", "return substituted(effects, erase)", "return effects", GHOSTS),
+    "a ghost write is an effect": ("lowering/changes", "return map_effects(effects, erase)", "return effects", GHOSTS),
     "a dead send makes a retry": (
         "lowering/changes",
         "if not always_runs(body,",

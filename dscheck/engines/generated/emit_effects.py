@@ -9,11 +9,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import assert_never
 
-from dscheck.engines.effect_shapes import can_fail, requires, splits
 from dscheck.engines.generated.emit_expressions import Expressions, States
 from dscheck.engines.generated.emit_obligations import Obligations
 from dscheck.engines.generated.lines import Lines
 from dscheck.engines.simplify import Known
+from dscheck.model.analysis.traversal import has_requirement, splits
 from dscheck.model.domains import element_of
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Bound, Expression, Literal
@@ -35,8 +35,8 @@ class Body:
         self._counters = {name: place for place, name in enumerate(self._names.system.counters, len(self._names.slots))}
         self._number = number
         self._effects = self._names.system.rules[number].body
-        self._fails = can_fail(self._effects, self._simplifier.can_fail)
-        self._defers_coverage = requires(self._effects)
+        self._fails = self._simplifier.failures.effects_can_fail(self._effects)
+        self._defers_coverage = has_requirement(self._effects)
         self._obligations = Obligations(expressions, self._names.system.rules[number]) if fair else None
         self._lines = lines
 

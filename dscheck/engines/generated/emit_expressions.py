@@ -5,6 +5,8 @@ from typing import assert_never
 
 from dscheck.engines.generated.names import Names
 from dscheck.engines.simplify import Simplifier, TooLong
+from dscheck.model.analysis.failures import is_fallible
+from dscheck.model.analysis.traversal import operands
 from dscheck.model.domains import Bag, Domain, Id, Int, List, Map, Optional, Set, Value, Vector, includes
 from dscheck.model.expressions import (
     Apply,
@@ -19,9 +21,7 @@ from dscheck.model.expressions import (
     Narrow,
     Quantified,
     Read,
-    is_fallible,
 )
-from dscheck.model.rewriting import operands
 from dscheck.record import record
 from dscheck.semantics.evaluate import elements_of
 

@@ -9,8 +9,8 @@ from dscheck.engines.generated.emit_expressions import Expressions, States
 from dscheck.engines.generated.lines import Lines
 from dscheck.engines.generated.names import Names
 from dscheck.engines.simplify import Known, Simplifier, TooLong
+from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.expressions import Bound, Expression, Literal
-from dscheck.model.rewriting import conjuncts
 from dscheck.model.system import Parameter
 
 

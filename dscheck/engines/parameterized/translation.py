@@ -9,9 +9,9 @@ from dscheck.engines.parameterized.logic import Untranslatable
 from dscheck.engines.parameterized.obligations import Obligations
 from dscheck.engines.parameterized.steps import DownLimits
 from dscheck.engines.parameterized.vocabulary import CardinalitiesNeeded, Vocabulary
+from dscheck.model.analysis.read_sets import writes_in
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.overrides import Override
-from dscheck.model.rewriting import writes_in
 from dscheck.model.system import System
 
 

@@ -34,7 +34,7 @@ from dscheck.engines.parameterized.symbols import (
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.model import domains
-from dscheck.model.intervals import cardinality
+from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.lowering.context import Lowering
 from dscheck.source import Span
 

@@ -12,11 +12,11 @@ from typing import NamedTuple
 import numpy as np
 
 from dscheck.engines.probabilistic.decision_process import Mask, Numbers
+from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.domains import Int, List, Tuple, element_of
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read, tuple_of
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import has_probabilistic_choice
 from dscheck.model.system import Rule, System, Variable
 from dscheck.search.stepper import Formulas, StepperFactory
 from dscheck.semantics.fairness import KeyedObligation

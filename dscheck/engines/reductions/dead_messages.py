@@ -19,12 +19,13 @@ from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions.applicability import require_local_analysis
 from dscheck.engines.reductions.conditions import Comparison, comparisons, covering
 from dscheck.engines.reductions.local_states import Label, LocalAnalysis, Process, Tables
-from dscheck.engines.reductions.read_sets import parts, read_by, reads, written_by
+from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
+from dscheck.model.analysis.rewriting import without_old
+from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Bag, Bool, Enum, Id, Message, Set, Value
-from dscheck.model.effects import Effects, ForEach, If, Write
-from dscheck.model.expressions import Apply, Bound, Connective, Expression, Invoke, Literal, Read
+from dscheck.model.effects import Assert, Effects, ForEach, If, Require, Write
+from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.layout import layout_of
-from dscheck.model.rewriting import without_old
 from dscheck.model.system import Definition, Property, Rule, System, Variable
 from dscheck.record import record
 from dscheck.search.stepper import Formulas
@@ -174,10 +175,11 @@ def _control_variables(system: System, channel: Variable, kind: str) -> frozense
     for rule in system.rules:
         if rule.kind in {"arrival", "discard"} and rule.process == channel.indices[1].process:
             kinds = {
-                node.value for node in parts(rule.guard) if isinstance(node, Literal) and isinstance(node.value, str)
+                node.value for node in parts_of(rule.guard) if isinstance(node, Literal) and isinstance(node.value, str)
             }
             if kind in kinds or not kinds:
-                tests = tuple(node.test for node in parts(rule.body) if hasattr(node, "test"))
+                nodes = (*effects_in(rule.body), *parts_of(rule.body))
+                tests = tuple(node.test for node in nodes if isinstance(node, If | Require | Assert | Conditional))
                 result |= read_by(system, (rule.guard, tests))
     return result
 
@@ -190,11 +192,11 @@ def _truths(
     blank: list[Value] = [None] * len(layout.slots)
     result: dict[Comparison, int] = {}
     for comparison in candidates:
-        read = next(part for part in parts(comparison.expression) if isinstance(part, Read))
+        read = reads_in(comparison.expression)[0]
         slot = layout.slot(read.variable, (0,))
         known: dict[tuple[Value, Value], str] = {}
         sides: list[tuple[Expression, bool, dict[Value, Value]]] = []
-        sides += ((side, reads(side), {}) for side in comparison.expression.arguments)
+        sides += ((side, bool(reads_in(side)), {}) for side in comparison.expression.arguments)
         digits = []
         for own, sender, message in cases:
             given = sender if comparison.field is None else message[1 + comparison.field]

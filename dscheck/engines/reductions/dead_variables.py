@@ -10,14 +10,14 @@ from dataclasses import replace
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.reductions.applicability import require_safety_only
-from dscheck.engines.reductions.read_sets import is_own, parts, read_by, reads, written_by
-from dscheck.engines.simplify import Simplifier, free_names
+from dscheck.model.analysis.failures import FailureAnalysis
+from dscheck.model.analysis.intervals import cardinality
+from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, written_by
+from dscheck.model.analysis.traversal import children_of, effects_in, free_names, parts_of
 from dscheck.model.domains import Bool, Enum, Int, Optional, Value, members
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Invoke, Literal, Read
-from dscheck.model.intervals import cardinality
 from dscheck.model.lowering.context import BOOL, TRUE, disjunction
-from dscheck.model.rewriting import children_of, effects_in
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import show
 from dscheck.record import record
@@ -69,7 +69,7 @@ def classify_variables(system: System) -> Iterator[DeadVariable | str]:
         first = firsts[variable.name]
         if variable.name in readers:
             yield f"{variable.name} is kept: {readers[variable.name]} reads it"
-        elif free_names(first) or reads(first):
+        elif free_names(first) or reads_in(first):
             yield f"{variable.name} is kept: it has no constant initial value"
         else:
             yield _classify(system, variable, first)
@@ -79,20 +79,20 @@ def _other_readers(system: System) -> dict[str, str]:
     """Return a reader for each variable that a property, another process or an `old` read observes."""
     result: dict[str, str] = {}
     for rule in system.rules:
-        for part in parts((rule, tuple(parameter.over for parameter in rule.parameters))):
-            if isinstance(part, Read) and (part.old or not is_own(part.indices)):
-                result[part.variable] = rule.name
+        for read in reads_in(rule):
+            if read.old or not is_own(read.indices):
+                result[read.variable] = rule.name
         # Between steps, `silence` and `quiet` evaluate only guards, which do not depend on dead variables.
-        invoked = tuple(part for part in parts(rule.body) if isinstance(part, Invoke))
+        invoked = tuple(part for part in parts_of(rule.body) if isinstance(part, Invoke))
         result |= dict.fromkeys(read_by(system, invoked), rule.name)
     for prop in system.properties:
-        result |= {part.variable: prop.name for part in parts(prop) if isinstance(part, Read)}
+        result |= {read.variable: prop.name for read in reads_in(prop)}
     return result
 
 
 def _classify(system: System, variable: Variable, first: Expression) -> DeadVariable | str:
     rules = [rule for rule in system.rules if rule.process == variable.indices[0].process]
-    if variable.name not in written_by(tuple(rule.body for rule in rules)):
+    if not any(variable.name in written_by(rule.body) for rule in rules):
         return f"{variable.name} is kept: no step changes it"
     description = f"dead-variable reduction: {variable.name} is reset"
     anywhere = _Liveness(system, variable.name, "", (_UNKNOWN,))
@@ -148,7 +148,7 @@ class _Liveness:
         self._variable = variable
         self._control = control
         self._phases = phases
-        self._can_fail = Simplifier(system, str, unrolls=False).can_fail
+        self._can_fail = FailureAnalysis(system.definitions).can_fail
         self.reader = ""
 
     def dead(self, rules: Sequence[Rule]) -> list[Value]:

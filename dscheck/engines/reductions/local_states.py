@@ -19,10 +19,11 @@ from dscheck.diagnostics import Refused
 from dscheck.engines.effort import report_effort
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.engines.reductions.read_sets import foreign_reads, is_own, local_guard, observed_parts, parts, written_by
-from dscheck.model.domains import Value, members
-from dscheck.model.effects import Write
-from dscheck.model.expressions import Apply, Invoke, Literal, Read
+from dscheck.model.analysis.read_sets import foreign_reads, is_own, writes_in, written_by
+from dscheck.model.analysis.traversal import children_of, effects_in, parts_of
+from dscheck.model.domains import Bool, Value, members
+from dscheck.model.effects import Effects, Write
+from dscheck.model.expressions import Apply, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas
@@ -34,6 +35,29 @@ Tables = dict[Local, Mapping[InFlight, Label]]  # The dead messages in each loca
 
 _LOOK_AHEAD_EVERY = 16  # Local states between estimates of the remaining work.
 _MAX_LOCAL_INPUTS = 2_000_000  # Pairs of a local state and an input, for one process.
+
+
+def local_guard(system: System, guard: Expression) -> Expression:
+    """Weaken a guard by removing the conjuncts that read anything but the process's own variables and budgets.
+
+    A weaker guard only adds local steps, so the local states still over-approximate those of the system.
+    """
+    if isinstance(guard, Connective) and guard.kind == "and":
+        return replace(guard, left=local_guard(system, guard.left), right=local_guard(system, guard.right))
+    budgets = {variable.name for variable in system.variables if variable.role == "budget"}
+    return guard if foreign_reads(system, guard) <= budgets else Literal(True, Bool())
+
+
+def _observed_parts(effects: Effects) -> Iterator[Expression]:
+    """Like `parts_of`, but omit the read of a variable that is only updated in place, as a channel is by a send."""
+    for effect in effects_in(effects):
+        match effect:
+            case Write(variable, indices, Apply(_, arguments)):
+                yield from parts_of((indices, arguments[1:]))
+                updated = parts_of(arguments[:1])
+                yield from (part for part in updated if not (isinstance(part, Read) and part.variable == variable))
+            case _:
+                yield from parts_of(tuple(children_of(effect)))
 
 
 class Process:
@@ -74,7 +98,8 @@ class Process:
             self.restricted(replace(rule, guard=local_guard(system, rule.guard)))
             for rule in map(system.rules.__getitem__, others)
         ]
-        self.sends = any(isinstance(part, Apply) and part.operator == "message" for part in parts(tuple(made + taken)))
+        parts = parts_of(tuple((rule.guard, rule.body) for rule in made + taken))
+        self.sends = any(isinstance(part, Apply) and part.operator == "message" for part in parts)
         self.arrive, self.sees_arriving = self._steps(system, taken, slots)
         self.act, self.sees_acting = self._steps(system, made, slots)
 
@@ -95,14 +120,14 @@ class Process:
         for rule in rules:
             if monitors and written_by(rule.body) & monitors:  # The over-approximation would try every history.
                 raise Refused(f"{rule.name} records an operation for `linearizable`")
-            for part in parts(rule.body):
-                if isinstance(part, Write) and len(part.indices) == 1 and not is_own(part.indices):
-                    raise Refused(f"{rule.name} writes {part.variable} of other processes")
+            for write in writes_in(rule.body):
+                if len(write.indices) == 1 and not is_own(write.indices):
+                    raise Refused(f"{rule.name} writes {write.variable} of other processes")
             is_delivery = rule.kind in {"arrival", "discard"}
             ranges = () if is_delivery else tuple(parameter.over for parameter in rule.parameters)
-            looks = [*parts((ranges, rule.guard)), *observed_parts(rule.body)]
-            names = {part.variable for part in looks if isinstance(part, Read) and not is_own(part.indices)}
-            names |= {name for part in looks if isinstance(part, Invoke) for name in foreign_reads(system, part)}
+            observed = [*parts_of((ranges, rule.guard)), *_observed_parts(rule.body)]
+            names = {part.variable for part in observed if isinstance(part, Read) and not is_own(part.indices)}
+            names |= {name for part in observed if isinstance(part, Invoke) for name in foreign_reads(system, part)}
             if names & channels:
                 raise Refused(f"{rule.name} reads the network state")
             # Whether a write to a shared variable has an effect depends on the value that it replaces.

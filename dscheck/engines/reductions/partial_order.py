@@ -19,15 +19,14 @@ from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.precedence import Move, Precedence
 from dscheck.engines.reductions.applicability import require_local_analysis
 from dscheck.engines.reductions.commuting import MoveEffect, Result, on_cycles, prioritised_states
-from dscheck.engines.reductions.local_states import Local, LocalAnalysis, Process
-from dscheck.engines.reductions.read_sets import foreign_reads, is_own, local_guard, parts, written_by
+from dscheck.engines.reductions.local_states import Local, LocalAnalysis, Process, local_guard
 from dscheck.engines.reductions.visibility import Observation, entry, local_parts, needs_silence, observation_of
-from dscheck.engines.simplify import Simplifier
-from dscheck.model.domains import Bag, Domain, Id, Message, Value, element_of
-from dscheck.model.effects import Write
+from dscheck.model.analysis.failures import FailureAnalysis
+from dscheck.model.analysis.read_sets import foreign_reads, is_own, writes_in, written_by
+from dscheck.model.analysis.traversal import conjuncts
+from dscheck.model.domains import Bag, Domain, Message, Value, element_of, holds_ids
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import conjuncts
 from dscheck.model.system import Rule, System
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
@@ -92,7 +91,7 @@ def _seen_by_properties(system: System) -> Iterator[Observation]:
     The reduction preserves all final states, which covers `final` and assumptions. Reachability is checked
     separately.
     """
-    can_fail = Simplifier(system, str, unrolls=False).can_fail
+    can_fail = FailureAnalysis(system.definitions).can_fail
     for prop in system.properties:
         if prop.kind == "invariant" and not needs_silence(system, prop.condition, False):
             yield observation_of(system, prop.condition, 1, {}, prop.name)
@@ -133,8 +132,8 @@ def _waits_for_others(system: System, rule: Rule) -> bool:
 
 def _shared(system: System, rule: Rule) -> set[str]:
     """Return the variables outside its process and the network that a rule's parameters or body access."""
-    written = {part.variable for part in parts(rule.body) if isinstance(part, Write) and not is_own(part.indices)}
-    used = written | foreign_reads(system, (rule.parameters, rule.body))
+    written = {write.variable for write in writes_in(rule.body) if not is_own(write.indices)}
+    used = written | foreign_reads(system, (*(parameter.over for parameter in rule.parameters), rule.body))
     return {
         variable.name
         for variable in system.variables
@@ -203,7 +202,7 @@ def _end_cycles(graphs: Sequence["_LocalGraph"]) -> None:
 def _id_abstraction(system: System, domains: Iterable[Domain]) -> Callable[[Iterable[Value]], Local]:
     """Return an abstraction that is invariant under permutations. It keeps only the size of a value with IDs."""
     symmetric = system.symmetric | system.rings
-    moving = [any(isinstance(part, Id) and part.process in symmetric for part in parts(of)) for of in domains]
+    moving = [holds_ids(of, symmetric) for of in domains]
     return lambda values: tuple(
         (len(value) if isinstance(value, Sized) else value is None) if moves else value
         for moves, value in zip(moving, values, strict=False)

@@ -7,14 +7,15 @@ from math import factorial, prod
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.reductions.applicability import require_safety_only
-from dscheck.engines.reductions.read_sets import parts, read_by
-from dscheck.engines.simplify import Simplifier
+from dscheck.model.analysis.failures import FailureAnalysis
+from dscheck.model.analysis.intervals import max_elements
+from dscheck.model.analysis.read_sets import read_by
+from dscheck.model.analysis.rewriting import rewritten_in
+from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Int, holds_stamps, iteration_order_depends_on
 from dscheck.model.effects import Choose, Effect, ForEach, Require, Write
 from dscheck.model.expressions import Apply, Collected, Expression, Literal, Quantified
-from dscheck.model.intervals import max_elements
 from dscheck.model.lowering.context import BOOL, negation
-from dscheck.model.rewriting import effects_in, rewritten_in
 from dscheck.model.system import BYZANTINE_CHOICE, System
 from dscheck.search.exploration import Exploration
 
@@ -108,11 +109,12 @@ def in_one_order(system: System, sets: Collection[str], explore: Callable[[Syste
 
 def _refuse_loops_that_hide_failures(system: System, sets: Collection[str]) -> None:
     """Refuse loops in which one iteration can mask another's failure, by a `require` or by undoing an overflow."""
+    failures = FailureAnalysis(system.definitions, trusts_domains=False)
     for rule in system.rules:
         for loop in effects_in(rule.body):
             if isinstance(loop, ForEach) and iteration_order_depends_on(loop.over.domain, sets):
                 for effect in effects_in(loop.body):
-                    if isinstance(effect, Require) and _may_fail(loop.body):
+                    if isinstance(effect, Require) and failures.effects_can_fail(loop.body):
                         raise Refused(
                             f"a `require` in a loop of {rule.name} may hide a failure; move it before the loop"
                         )
@@ -121,16 +123,12 @@ def _refuse_loops_that_hide_failures(system: System, sets: Collection[str]) -> N
 
 
 def _counts_both_ways(system: System, write: Write) -> bool:
-    for part in parts(write.value):
+    for part in parts_of(write.value):
         match part:
             case Apply("+" | "-", (counter, amount)) if isinstance(amount.domain, Int) and amount.domain.low < 0:
                 if write.variable in read_by(system, counter):
                     return True
     return False
-
-
-def _may_fail(tree: object) -> bool:
-    return any(getattr(part, "failure", None) for part in parts(tree))
 
 
 def _with_strict_quantifiers(system: System, sets: Collection[str]) -> System:
@@ -139,7 +137,7 @@ def _with_strict_quantifiers(system: System, sets: Collection[str]) -> System:
     A quantifier stops at the first deciding element, so it is replaced by a count, which evaluates all. The two
     systems agree wherever nothing fails.
     """
-    can_fail = Simplifier(system, str, unrolls=False).can_fail
+    can_fail = FailureAnalysis(system.definitions).can_fail
 
     def counting(part: Expression) -> Expression | None:
         if not (
@@ -161,9 +159,14 @@ def _with_strict_quantifiers(system: System, sets: Collection[str]) -> System:
 
 def _failures_depend_on_order(system: System, sets: Collection[str]) -> bool:
     """Return whether the order of the processes can affect whether or how something fails."""
-    ranges = tuple(parameter.over for rule in system.rules for parameter in rule.parameters)
+    failures = FailureAnalysis(system.definitions, trusts_domains=False)
     return any(
-        _may_fail(part)
-        for part in parts((system.rules, ranges, system.properties, *system.definitions.values()))
-        if isinstance(part, Quantified | Collected | ForEach) and iteration_order_depends_on(part.over.domain, sets)
+        failures.can_fail(part)
+        for part in parts_of((*system.rules, *system.properties, *system.definitions.values()))
+        if isinstance(part, Quantified | Collected) and iteration_order_depends_on(part.over.domain, sets)
+    ) or any(
+        failures.effects_can_fail((loop,))
+        for rule in system.rules
+        for loop in effects_in(rule.body)
+        if isinstance(loop, ForEach) and iteration_order_depends_on(loop.over.domain, sets)
     )

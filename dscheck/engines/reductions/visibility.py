@@ -6,12 +6,13 @@ from itertools import count
 from typing import NamedTuple
 
 from dscheck.diagnostics import Refused
-from dscheck.engines.reductions.read_sets import parts, read_by
-from dscheck.engines.simplify import Known, Simplifier, TooLong, free_names
+from dscheck.engines.simplify import Known, Simplifier, TooLong
+from dscheck.model.analysis.read_sets import read_by, reads_in
+from dscheck.model.analysis.rewriting import without_old
+from dscheck.model.analysis.traversal import children_of, free_names
 from dscheck.model.domains import Bool, Int, Value
 from dscheck.model.expressions import Apply, Conditional, Connective, Expression, Literal, Read
 from dscheck.model.layout import layout_of
-from dscheck.model.rewriting import children_of, without_old
 from dscheck.model.system import System
 
 _MAX_UNROLLED = 32  # A larger quantifier is not unrolled, so every change to what it reads is visible.
@@ -59,7 +60,7 @@ def local_parts(system: System, whole: Observation, own: Collection[int]) -> Ite
     The formula depends on those slots only through these subexpressions.
     """
     expression = whole.expression
-    reads = [part for part in parts(expression) if isinstance(part, Read)]
+    reads = reads_in(expression)
     read = {slot for part in reads for slot in _slots(system, part)}
     if read.isdisjoint(own):
         return

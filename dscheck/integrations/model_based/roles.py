@@ -9,7 +9,7 @@ from collections.abc import Collection
 from functools import partial
 from typing import Any
 
-from dscheck.model.folding import constant_truth
+from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.system import System
 from dscheck.record import record
 

@@ -9,6 +9,7 @@ and the second to a delay that pauses before it ends.
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name, owners_of
 from dscheck.language.checked import ProcessInfo
+from dscheck.model.analysis.rewriting import before_step
 from dscheck.model.expressions import (
     Apply,
     Bound,
@@ -35,7 +36,6 @@ from dscheck.model.lowering.context import (
 )
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.scope import Scope
-from dscheck.model.rewriting import before_step
 from dscheck.model.system import Assumption, Definition, Property, Rule
 
 DELAYS = "it delays a timeout"

@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import arithmetic, join
 from dscheck.model.domains import Domain, Int
 from dscheck.model.expressions import Apply, Conditional, Expression, Literal, empty_collection
-from dscheck.model.intervals import arithmetic, join
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, negation
 from dscheck.model.lowering.embedding import list_of
 from dscheck.model.lowering.failure_conditions import compare, item_at, length

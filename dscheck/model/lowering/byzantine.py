@@ -12,6 +12,7 @@ from math import comb, prod
 
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.domains import Id, Int, Optional, Set, Tuple, element_of, holds_stamps, members
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, Require, Write
 from dscheck.model.expressions import (
@@ -26,7 +27,6 @@ from dscheck.model.expressions import (
     Narrow,
     Read,
 )
-from dscheck.model.intervals import cardinality
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, disjunction, negation
 from dscheck.model.range_checks import fit
 from dscheck.model.system import BYZANTINE_CHOICE, Variable

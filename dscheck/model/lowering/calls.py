@@ -5,9 +5,9 @@ from typing import Literal as OneOf
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import as_interval, hull, join, max_elements
 from dscheck.model.domains import Int, element_of
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Failure, Literal, Read
-from dscheck.model.intervals import as_interval, hull, join, max_elements
 from dscheck.model.lowering.byzantine import honest, signed
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, negation
 from dscheck.model.lowering.scope import Scope

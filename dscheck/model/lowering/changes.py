@@ -10,6 +10,9 @@ from dataclasses import replace
 
 from dscheck.language import syntax
 from dscheck.language.checked import walk_with_callees
+from dscheck.model.analysis.read_sets import reads_in, writes_in
+from dscheck.model.analysis.rewriting import map_effects, rewritten, rewritten_in
+from dscheck.model.analysis.traversal import children_of, effects_in, has_requirement, parts_of
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Let, Literal, Quantified, Read
 from dscheck.model.lowering.byzantine import ghost_signatures
@@ -24,20 +27,10 @@ from dscheck.model.lowering.context import (
     negation,
 )
 from dscheck.model.lowering.failure_conditions import true_or_failing
-from dscheck.model.lowering.paths import always_runs, avoiding, substituted
+from dscheck.model.lowering.paths import always_runs, avoiding
 from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.sending import channel_name, queued_by
-from dscheck.model.rewriting import (
-    children_of,
-    effects_in,
-    has_requirement,
-    parts_of,
-    reads_in,
-    rewritten,
-    rewritten_in,
-    writes_in,
-)
 from dscheck.model.system import Rule
 
 _MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
@@ -154,7 +147,7 @@ class _EffectAnalysis:
             reads_ghost = any(read.variable in self._ghosts for read in reads_in(*children_of(effect)))
             return () if reads_ghost or (isinstance(effect, Write) and effect.variable in self._unread) else None
 
-        return substituted(effects, erase)
+        return map_effects(effects, erase)
 
     def _assume(self, rule: Rule, claim: str) -> None:
         line = self._lowering.checked.source.line_of(rule.span)
@@ -270,7 +263,7 @@ def _net_change(
         return FALSE if part == flag else None
 
     differs = (Apply("!=", (rewritten(entry, read_copy), entry), BOOL) for entry in entries.values())
-    on_copies = substituted(rewritten_in(effects, read_copy), write_copy)
+    on_copies = map_effects(rewritten_in(effects, read_copy), write_copy)
     return rewritten(precondition(lowering, on_copies, disjunction(flag, *differs)), initial_value)
 
 

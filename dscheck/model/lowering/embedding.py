@@ -11,6 +11,8 @@ from typing import Any
 
 from dscheck.language.checked import CheckedSpec
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import join, max_elements
+from dscheck.model.analysis.traversal import children_of
 from dscheck.model.domains import Domain, Int, Value
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import (
@@ -25,12 +27,10 @@ from dscheck.model.expressions import (
     empty_collection,
     fields_of,
 )
-from dscheck.model.intervals import join, max_elements
 from dscheck.model.lowering.context import TRUE, Lowering, disjunction, negation
 from dscheck.model.lowering.failure_conditions import as_list, compare, failure_condition, item_at, length
 from dscheck.model.lowering.flattening import entry_at, flat_map
 from dscheck.model.lowering.scope import internal
-from dscheck.model.rewriting import children_of
 from dscheck.model.system import Parameter, Rule, System, Variable
 from dscheck.source import Span
 

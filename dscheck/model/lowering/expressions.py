@@ -11,8 +11,10 @@ from typing import Literal as OneOf
 from dscheck.language import checked, syntax, types
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model import domains
+from dscheck.model.analysis.failures import strictly
+from dscheck.model.analysis.intervals import MANY, arithmetic, as_interval, join, max_elements
+from dscheck.model.analysis.rewriting import before_step
 from dscheck.model.constants import EnumValue
-from dscheck.model.definedness import strictly
 from dscheck.model.domains import Int, element_of
 from dscheck.model.expressions import (
     Apply,
@@ -31,7 +33,6 @@ from dscheck.model.expressions import (
     fields_of,
     tuple_of,
 )
-from dscheck.model.intervals import MANY, arithmetic, as_interval, join, max_elements
 from dscheck.model.lowering.byzantine import if_honest
 from dscheck.model.lowering.calls import FAULT_PREDICATES, lower_builtin, total, value_arguments
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction
@@ -42,7 +43,6 @@ from dscheck.model.lowering.scope import Scope, internal
 from dscheck.model.lowering.sets import in_interval, included, intersection, lower_range, lower_slice
 from dscheck.model.lowering.symmetry_whitelist import audit_expression
 from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_empties
-from dscheck.model.rewriting import before_step
 from dscheck.source import Span
 
 

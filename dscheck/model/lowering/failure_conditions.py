@@ -8,6 +8,9 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from dscheck.model import domains
+from dscheck.model.analysis.failures import is_fallible
+from dscheck.model.analysis.intervals import as_interval, max_elements
+from dscheck.model.analysis.traversal import children_of, mentions
 from dscheck.model.domains import Domain, Int, element_of, includes, inner_domains, iteration_order_depends_on
 from dscheck.model.expressions import (
     Apply,
@@ -22,13 +25,10 @@ from dscheck.model.expressions import (
     Narrow,
     Quantified,
     fields_of,
-    is_fallible,
 )
-from dscheck.model.intervals import as_interval, max_elements
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
 from dscheck.model.lowering.scope import internal
 from dscheck.model.range_checks import as_member
-from dscheck.model.rewriting import children_of, mentions
 
 _UNREACHABLE = Failure("absent", "no element {value}")
 

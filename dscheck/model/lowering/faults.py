@@ -7,6 +7,7 @@ from typing import Literal as OneOf
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.model import domains
+from dscheck.model.analysis.read_sets import writes_in
 from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Failure, Literal, Read
@@ -43,7 +44,6 @@ from dscheck.model.lowering.sending import (
 )
 from dscheck.model.lowering.statements import lower_block
 from dscheck.model.range_checks import fit
-from dscheck.model.rewriting import writes_in
 from dscheck.model.system import Parameter, Rule, Variable
 
 TORN_START = "crashes in start!"  # The choice of whether a process crashes inside `on start`.

@@ -1,6 +1,7 @@
 """Builds the union or concatenation of many collections, and the merge of two maps, from binary IR operators."""
 
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import MANY, join, max_elements
 from dscheck.model.domains import Domain, Int, element_of
 from dscheck.model.expressions import (
     Apply,
@@ -13,7 +14,6 @@ from dscheck.model.expressions import (
     empty_collection,
     tuple_of,
 )
-from dscheck.model.intervals import MANY, join, max_elements
 from dscheck.model.lowering.context import BOOL
 from dscheck.model.lowering.failure_conditions import compare, item_at, length
 from dscheck.model.lowering.scope import internal

@@ -6,10 +6,11 @@ variables that no rule changes, and each bound subtracts them from its limit.
 
 from dataclasses import replace
 
+from dscheck.model.analysis.intervals import arithmetic, as_interval, max_elements
+from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import Int
 from dscheck.model.effects import Choose, Count, Effect, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Apply, Literal, Read
-from dscheck.model.intervals import arithmetic, as_interval, max_elements
 from dscheck.model.system import Property, System, Variable
 
 
@@ -49,19 +50,13 @@ def _max_count(effects: Effects, counter: str) -> int:
 
 
 def _store_counts(effects: Effects, totals: dict[str, Read]) -> Effects:
-    def store(effect: Effect) -> Effect:
-        match effect:
-            case Count(counter, amount) if counter in totals:
-                total = totals[counter]
-                return Write(total.variable, (), Apply("+", (total, amount), total.domain))
-            case If(_, then, otherwise):
-                return replace(effect, then=_store_counts(then, totals), otherwise=_store_counts(otherwise, totals))
-            case ForEach() | Choose() | LetIn():
-                return replace(effect, body=_store_counts(effect.body, totals))
-            case _:
-                return effect
+    def store(effect: Effect) -> Effects | None:
+        if isinstance(effect, Count) and effect.counter in totals:
+            total = totals[effect.counter]
+            return (Write(total.variable, (), Apply("+", (total, effect.amount), total.domain)),)
+        return None
 
-    return tuple(map(store, effects))
+    return map_effects(effects, store)
 
 
 def _adjust_limit(bound: Property, totals: dict[str, Read]) -> Property:

@@ -14,6 +14,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dscheck.language import syntax, types
 from dscheck.language.typechecking.sequential_objects import CALLER, RESULT, Slot, signatures_of, slot_type
 from dscheck.model import domains
+from dscheck.model.analysis.intervals import arithmetic
+from dscheck.model.analysis.read_sets import writes_in
 from dscheck.model.domains import Domain, Int, element_of
 from dscheck.model.effects import Assert, Effect, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import (
@@ -29,7 +31,6 @@ from dscheck.model.expressions import (
     fields_of,
     tuple_of,
 )
-from dscheck.model.intervals import arithmetic
 from dscheck.model.lowering.built_in_objects import (
     MAX_LIST_LENGTH,
     apply_operation,
@@ -44,7 +45,6 @@ from dscheck.model.lowering.failure_conditions import compare, exists, forall, l
 from dscheck.model.lowering.flattening import entry_at
 from dscheck.model.lowering.scope import Scope, internal
 from dscheck.model.range_checks import as_member, fit
-from dscheck.model.rewriting import writes_in
 from dscheck.model.system import Monitor, Parameter, Property, Variable
 
 MAX_ABANDONED = 8

@@ -11,13 +11,13 @@ from collections.abc import Iterator
 
 from dscheck.language import syntax
 from dscheck.model import domains
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value, element_of
 from dscheck.model.expressions import Apply, Expression, Invoke, Literal, Read
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.persistent_messages import nothing_expired
 from dscheck.model.lowering.scope import Scope
-from dscheck.model.rewriting import parts_of
 from dscheck.model.system import Instance, Property, PropertyKind
 from dscheck.model.values import show
 from dscheck.source import Span

@@ -7,31 +7,18 @@ the two parts. Every path that completes is in exactly one of them.
 from collections.abc import Callable
 from dataclasses import replace
 
+from dscheck.model.analysis.intervals import max_elements
+from dscheck.model.analysis.rewriting import map_effects
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int, List
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Require
 from dscheck.model.expressions import Apply, Failure, Literal
-from dscheck.model.intervals import max_elements
 from dscheck.model.lowering.context import BOOL, FALSE
 from dscheck.model.lowering.failure_conditions import as_list, item_at
 from dscheck.model.lowering.scope import internal
-from dscheck.model.rewriting import effects_in
 
 Selector = Callable[[Effect], bool]
 NO_PATH: Effects = (Require(FALSE),)
-
-
-def substituted(effects: Effects, change: Callable[[Effect], Effects | None]) -> Effects:
-    """Rewrite effects top-down. Where `change` returns a block, it is used without being traversed further."""
-    result: list[Effect] = []
-    for effect in effects:
-        match change(effect), effect:
-            case None, If(_, then, otherwise) as branch:
-                result.append(replace(branch, then=substituted(then, change), otherwise=substituted(otherwise, change)))
-            case None, (ForEach() | Choose() | LetIn()) as compound:
-                result.append(replace(compound, body=substituted(compound.body, change)))
-            case replacement, _:
-                result.extend((effect,) if replacement is None else replacement)
-    return tuple(result)
 
 
 def always_runs(effects: Effects, is_target: Selector) -> bool:
@@ -53,7 +40,7 @@ def always_runs(effects: Effects, is_target: Selector) -> bool:
 
 def avoiding(effects: Effects, is_target: Selector) -> Effects:
     """Restrict a body to the paths that run no target."""
-    return substituted(effects, lambda effect: NO_PATH if is_target(effect) else None)
+    return map_effects(effects, lambda effect: NO_PATH if is_target(effect) else None)
 
 
 def reaching(effects: Effects, is_target: Selector) -> Effects:

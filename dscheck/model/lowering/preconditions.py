@@ -10,10 +10,13 @@ Requirements normally precede all writes. The exception is `capacity k block`, w
 from dataclasses import replace
 from itertools import count
 
+from dscheck.model.analysis.intervals import MANY, max_elements
+from dscheck.model.analysis.read_sets import reads_in, writes_in
+from dscheck.model.analysis.rewriting import rewritten, rewritten_in
+from dscheck.model.analysis.traversal import children_of, effects_in, has_requirement, parts_of
 from dscheck.model.domains import Int, List
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Literal, Read
-from dscheck.model.intervals import MANY, max_elements
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.failure_conditions import (
     as_list,
@@ -29,16 +32,6 @@ from dscheck.model.lowering.failure_conditions import (
     reached_in_order,
 )
 from dscheck.model.lowering.scope import internal
-from dscheck.model.rewriting import (
-    children_of,
-    effects_in,
-    has_requirement,
-    parts_of,
-    reads_in,
-    rewritten,
-    rewritten_in,
-    writes_in,
-)
 
 _MAX_GUARD_NODES = 60_000
 _MAX_UNROLLED_ITERATIONS = 32  # Deeper formulas exceed Python's recursion limit.

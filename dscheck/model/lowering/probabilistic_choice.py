@@ -3,7 +3,10 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from dscheck.model.definedness import can_fail
+from dscheck.model.analysis.failures import can_fail
+from dscheck.model.analysis.intervals import as_interval, max_elements
+from dscheck.model.analysis.read_sets import reads_in
+from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.domains import Domain, Int, Map, Set, inner_domains
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require
 from dscheck.model.expressions import (
@@ -18,10 +21,8 @@ from dscheck.model.expressions import (
     Narrow,
     Quantified,
 )
-from dscheck.model.intervals import as_interval, max_elements
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, implication
 from dscheck.model.range_checks import fit
-from dscheck.model.rewriting import has_probabilistic_choice, reads_in
 from dscheck.source import Span
 
 _EQUAL_KEYS = "two weights have the same key; choose a distinct enum value for each case instead"

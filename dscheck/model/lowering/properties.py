@@ -5,10 +5,11 @@ from dataclasses import replace
 
 from dscheck.language import checked, syntax
 from dscheck.language.syntax.traversal import walk
+from dscheck.model.analysis.intervals import arithmetic
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.domains import Int
 from dscheck.model.expressions import Apply, Connective, Expression, Invoke, Literal, Quantified
-from dscheck.model.intervals import arithmetic
 from dscheck.model.lowering.assumptions import assumption_properties
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, disjunction
 from dscheck.model.lowering.event_tracking import Comparison
@@ -19,7 +20,6 @@ from dscheck.model.lowering.persistent_messages import expiry_conditions
 from dscheck.model.lowering.quiescence import default_final
 from dscheck.model.lowering.refinement import refinement_properties
 from dscheck.model.lowering.scope import Scope
-from dscheck.model.rewriting import parts_of
 from dscheck.model.system import Property, PropertyKind
 from dscheck.record import mutable
 

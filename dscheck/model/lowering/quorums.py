@@ -17,10 +17,11 @@ from itertools import combinations
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.syntax.traversal import walk
+from dscheck.model.analysis.intervals import as_interval, cardinality
+from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.domains import Int, Map, Set, Tuple, members
 from dscheck.model.effects import Effects, ForEach, If, Note
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Let, Literal, Quantified
-from dscheck.model.intervals import as_interval, cardinality
 from dscheck.model.lowering.byzantine import every_message, message_of, payload, record_byzantine_message
 from dscheck.model.lowering.calls import is_linked
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, disjunction, negation
@@ -35,7 +36,6 @@ from dscheck.model.lowering.rules import (
     self_parameter,
 )
 from dscheck.model.range_checks import fit
-from dscheck.model.rewriting import reads_in
 from dscheck.model.system import Parameter, Rule
 
 MAX_SENDERS = 12

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import walk
-from dscheck.model.definedness import can_fail
+from dscheck.model.analysis.failures import can_fail
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.expressions import Expression
-from dscheck.model.rewriting import parts_of
 
 _HOIST_THRESHOLD = 100  # In nodes. Copying a smaller expression is cheaper than naming it.
 

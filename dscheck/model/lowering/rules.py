@@ -11,7 +11,8 @@ from itertools import takewhile
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.model import domains
-from dscheck.model.definedness import can_fail
+from dscheck.model.analysis.failures import can_fail
+from dscheck.model.analysis.traversal import conjuncts, has_requirement, parts_of
 from dscheck.model.domains import element_of
 from dscheck.model.effects import Count, Effects, If, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Invoke, Quantified, Read, empty_collection
@@ -30,7 +31,6 @@ from dscheck.model.lowering.scope import RuleNotes, Scope
 from dscheck.model.lowering.sending import ONE
 from dscheck.model.lowering.signatures import forging_paths, honest_paths, honestly_signed, needs_signatures
 from dscheck.model.lowering.statements import lower_block
-from dscheck.model.rewriting import conjuncts, has_requirement, parts_of
 from dscheck.model.system import FaultVariant, Parameter, Rule
 from dscheck.record import record
 from dscheck.source import Span

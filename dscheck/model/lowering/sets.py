@@ -4,7 +4,8 @@ from dataclasses import replace
 from itertools import chain, combinations
 
 from dscheck.model import domains
-from dscheck.model.definedness import strictly
+from dscheck.model.analysis.failures import strictly
+from dscheck.model.analysis.intervals import MANY, as_interval, cardinality, hull
 from dscheck.model.domains import Domain, Int, element_of
 from dscheck.model.expressions import (
     Apply,
@@ -16,7 +17,6 @@ from dscheck.model.expressions import (
     Literal,
     Narrow,
 )
-from dscheck.model.intervals import MANY, as_interval, cardinality, hull
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, negation
 from dscheck.model.lowering.scope import internal
 from dscheck.source import Span

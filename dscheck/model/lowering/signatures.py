@@ -11,6 +11,9 @@ from collections.abc import Callable, Iterator, Mapping
 from itertools import combinations, product
 from math import comb, prod
 
+from dscheck.model.analysis.intervals import max_elements
+from dscheck.model.analysis.rewriting import map_effects, rewritten
+from dscheck.model.analysis.traversal import children_of, effects_in, mentions
 from dscheck.model.domains import Id, Message, Set, Tuple
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Require
 from dscheck.model.expressions import (
@@ -24,7 +27,6 @@ from dscheck.model.expressions import (
     Quantified,
     fields_of,
 )
-from dscheck.model.intervals import max_elements
 from dscheck.model.lowering.byzantine import (
     MAX_BYZANTINE_CHOICES,
     Signature,
@@ -34,8 +36,7 @@ from dscheck.model.lowering.byzantine import (
 )
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, disjunction, negation
 from dscheck.model.lowering.failure_conditions import both
-from dscheck.model.lowering.paths import reaching, substituted
-from dscheck.model.rewriting import children_of, effects_in, mentions, rewritten
+from dscheck.model.lowering.paths import reaching
 
 _Iterations = Mapping[
     str, frozenset[tuple[str, int]]
@@ -55,7 +56,7 @@ def honestly_signed(test: Expression) -> Expression:
 
 def honest_paths(body: Effects) -> Effects:
     """Restrict a body to the paths that need no Byzantine signature."""
-    return substituted(body, lambda part: (Require(honestly_signed(part.test)),) if isinstance(part, Require) else None)
+    return map_effects(body, lambda part: (Require(honestly_signed(part.test)),) if isinstance(part, Require) else None)
 
 
 def forging_paths(lowering: Lowering, when: Expression, body: Effects) -> Effects:
@@ -69,7 +70,7 @@ def forging_paths(lowering: Lowering, when: Expression, body: Effects) -> Effect
         return (If(honestly_signed(effect.test), (), (forgeries[-1],)),)
 
     guarded = (Require(when), *body) if needs_signatures(when, ()) else body
-    return reaching(substituted(guarded, with_fallback), lambda effect: effect in forgeries)
+    return reaching(map_effects(guarded, with_fallback), lambda effect: effect in forgeries)
 
 
 def _with_forgeries(test: Expression, is_forged: Callable[[Signature], Expression]) -> Expression:

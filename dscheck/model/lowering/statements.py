@@ -8,10 +8,10 @@ from dataclasses import replace
 
 from dscheck.language import checked, syntax
 from dscheck.model import domains
+from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.domains import Int, element_of
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Expression, Failure, Literal, Narrow, Read
-from dscheck.model.folding import constant_truth
 from dscheck.model.lowering.context import FALSE, TRUE, Lowering
 from dscheck.model.lowering.events import lower_event
 from dscheck.model.lowering.expressions import inside, lower_additive, lower_expression

@@ -14,12 +14,13 @@ from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, EndMeaning, Tables
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import plain
+from dscheck.model.analysis.read_sets import reads_in, writes_in
+from dscheck.model.analysis.traversal import children_of, effects_in, mentions
 from dscheck.model.domains import element_of, holds_ids, iteration_order_depends_on
 from dscheck.model.effects import Choose, ForEach, LetIn, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.lowering.preconditions import is_indexed_by
-from dscheck.model.rewriting import children_of, effects_in, mentions, reads_in, writes_in
 from dscheck.source import Span
 
 _SYMMETRIC_NODES = (

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
+from dscheck.model.analysis.traversal import effects_in, has_probabilistic_choice
 from dscheck.model.effects import Effect, ForEach, Write
 from dscheck.model.expressions import Expression
 from dscheck.model.lowering.context import FALSE, TRUE
 from dscheck.model.lowering.paths import always_runs, avoiding, reaching
-from dscheck.model.rewriting import effects_in, has_probabilistic_choice
 from dscheck.model.system import Obligation, Rule
 
 

@@ -5,11 +5,11 @@ Recorded arguments, senders and message fields fix parameter values, so the sear
 
 from collections.abc import Mapping
 
+from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, LetIn
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State
-from dscheck.model.rewriting import effects_in, parts_of
 from dscheck.model.system import Rule, System
 from dscheck.record import record
 from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep

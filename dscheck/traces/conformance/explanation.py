@@ -9,9 +9,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
+from dscheck.model.analysis.traversal import conjuncts, parts_of
 from dscheck.model.expressions import Expression, Let, Literal, Read
 from dscheck.model.layout import State
-from dscheck.model.rewriting import conjuncts, parts_of
 from dscheck.model.system import Rule
 from dscheck.record import record
 from dscheck.semantics.evaluate import Scope, StepFailed, evaluate, scope_of

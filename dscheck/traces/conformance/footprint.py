@@ -5,12 +5,13 @@ Concurrent steps commute if each accesses only its own process and its own ends 
 A. Mazurkiewicz: Trace theory. LNCS 255, 1987.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
+from dscheck.model.analysis.read_sets import read_by, written_by
+from dscheck.model.analysis.rewriting import rewritten
 from dscheck.model.domains import Id
 from dscheck.model.effects import Assert, Choose, Count, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Apply, Expression, Invoke, Let, Literal, Read
-from dscheck.model.rewriting import children_of, effects_in, parts_of, rewritten, writes_in
 from dscheck.model.system import Rule, System
 
 # these commute: only decremented, private, and constant, respectively
@@ -25,24 +26,8 @@ def shared_variables(system: System) -> tuple[str, ...]:
 
 def variables_accessed(system: System, rule: Rule) -> frozenset[str]:
     """Return the variables that a rule may read or write."""
-    operands = (operand for effect in effects_in(rule.body) for operand in children_of(effect))
-    read = variables_read(system, (rule.guard, *(parameter.over for parameter in rule.parameters), *operands))
-    return read | {write.variable for write in writes_in(rule.body)}
-
-
-def variables_read(system: System, expressions: Iterable[Expression]) -> frozenset[str]:
-    """Return the variables that expressions read, directly or through definitions."""
-    variables: set[str] = set()
-    invoked: set[str] = set()
-    open_expressions = list(expressions)
-    while open_expressions:
-        for part in parts_of(open_expressions.pop()):
-            if isinstance(part, Read):
-                variables.add(part.variable)
-            elif isinstance(part, Invoke) and part.definition not in invoked:
-                invoked.add(part.definition)
-                open_expressions.append(system.definitions[part.definition].body)
-    return frozenset(variables)
+    ranges = tuple(parameter.over for parameter in rule.parameters)
+    return read_by(system, (rule.guard, ranges, rule.body)) | written_by(rule.body)
 
 
 class _Footprint:

@@ -2,14 +2,14 @@
 
 from collections.abc import Iterator
 
+from dscheck.model.analysis.read_sets import read_by
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Bag, List, Map
 from dscheck.model.effects import If
 from dscheck.model.layout import State
-from dscheck.model.rewriting import effects_in
 from dscheck.semantics.evaluate import elements_of
 from dscheck.traces.conformance.candidates import kinds_sent
 from dscheck.traces.conformance.constraints import START, MessagePattern, RecordedStep, SentMessage
-from dscheck.traces.conformance.footprint import variables_read
 from dscheck.traces.conformance.message_tags import Delivery, MessageTags, Tags
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import messages_of
@@ -155,7 +155,7 @@ def _decisive(matcher: StepMatcher, item: RecordedStep, rule: int) -> Iterator[i
     """Yield the slots of the acting process that the conditions in a rule's body read."""
     assert item.actor is not None
     tests = [effect.test for effect in effects_in(matcher.system.rules[rule].body) if isinstance(effect, If)]
-    names = variables_read(matcher.system, tests)
+    names = read_by(matcher.system, tuple(tests))
     for slot, (variable, indices) in enumerate(matcher.layout.slots):
         own = len(indices) == 1 and variable.indices[0].process == item.actor[0] and indices[0] == item.actor[1]
         if own and variable.name in names:

@@ -6,10 +6,10 @@ A parameter takes its recorded value if that is in range in the current state, a
 from collections.abc import Iterator
 from itertools import islice
 
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.expressions import Read
 from dscheck.model.layout import State
-from dscheck.model.rewriting import parts_of
 from dscheck.model.system import Rule
 from dscheck.semantics.evaluate import Scope, StepFailed, elements, scope_of
 from dscheck.traces.conformance.candidates import Choices, parameter_constraints

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from operator import itemgetter
 
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
 from dscheck.record import record
@@ -12,7 +13,6 @@ from dscheck.search.stepper import Formulas, StepperFactory
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.conformance.footprint import variables_read
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.event_descriptions import described
 
@@ -39,7 +39,7 @@ class Properties:
         conditions = tuple(declared.condition for declared in self._asked)
         self._stepper = None if make is None else make(replace(system, rules=()), Formulas(steps=conditions))
         slots = layout_of(system).slots
-        variables = [variables_read(system, (condition,)) for condition in conditions]
+        variables = [read_by(system, condition) for condition in conditions]
         self._read = tuple(
             _slot_getter([slot for slot, (variable, _) in enumerate(slots) if variable.name in names])
             for names in variables

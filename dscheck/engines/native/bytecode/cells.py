@@ -11,6 +11,7 @@ from math import inf, prod
 from typing import NamedTuple
 
 from dscheck.engines.simplify import Simplifier, is_atom
+from dscheck.model.analysis.traversal import children_of, effects_in
 from dscheck.model.domains import (
     Bool,
     Domain,
@@ -32,7 +33,6 @@ from dscheck.model.domains import (
 from dscheck.model.effects import Note, Write
 from dscheck.model.expressions import Apply, Bound, Connective, Expression, Failure, Invoke, Let, Literal, Read
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import children_of, effects_in
 from dscheck.model.system import System, Variable
 from dscheck.search.stepper import Formulas
 

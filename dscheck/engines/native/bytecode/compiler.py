@@ -18,6 +18,7 @@ from dscheck.engines.native.bytecode.expressions import (
 from dscheck.engines.native.bytecode.image import Image, Parts
 from dscheck.engines.native.bytecode.pool import Constants, Pool, UnknownLiteral, literals_in
 from dscheck.engines.precedence import Instance, Move, Precedence
+from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import (
     Bool,
     Domain,
@@ -40,7 +41,6 @@ from dscheck.model.expressions import (
     Quantified,
 )
 from dscheck.model.layout import State, layout_of
-from dscheck.model.rewriting import conjuncts
 from dscheck.model.system import Rule, System
 from dscheck.search.exploration import MAX_CHANNEL_LENGTH
 from dscheck.search.queries import Queries

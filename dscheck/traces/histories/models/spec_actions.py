@@ -1,10 +1,10 @@
 """Executes the actions of a single-process spec with recorded arguments and results."""
 
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Bound, Expression, Invoke, Read
 from dscheck.model.layout import State
-from dscheck.model.rewriting import parts_of
 from dscheck.model.system import Rule, System
 from dscheck.record import record
 from dscheck.search.stepper import Formulas, Stepper, StepperFactory

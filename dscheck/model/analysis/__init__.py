@@ -1,0 +1,1 @@
+"""Static analyses and rewrites of the intermediate representation, shared by the lowering and all later stages."""
