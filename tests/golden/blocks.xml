@@ -37,7 +37,9 @@
          note      dmin is free
          warning   param lc is never used (specs/sheet.dsc:23)
          1 event, 2.50 s
-         next      dscheck schedule specs/sheet.dsc --check cristian</error></testcase>
-<testcase classname="specs/sheet.dsc" name="sweep[N=3]" time="1.234"/>
+         next      dscheck schedule specs/sheet.dsc --check cristian</error><system-out>warning: param lc is never used (line 23)
+note: dmin is free</system-out></testcase>
+<testcase classname="specs/sheet.dsc" name="sweep[N=3]" time="1.234"><system-out>assumes: broadcasts are all-or-nothing (faults.torn is off)
+warning: action leave of Client never ran (line 27)</system-out></testcase>
 </testsuite>
 </testsuites>

@@ -4,8 +4,6 @@ import shutil
 
 import pytest
 
-from dscheck.integrations.pytest_support import file_dependencies
-
 MODEL = """protocol Cell
 process Box:
     var held: 0..3 = 0
@@ -60,7 +58,6 @@ def test_a_changed_python_model_invalidates_the_cached_result(pytester, changed,
     (folder / "cell.py").write_text(PYTHON_MODEL)
     (folder / "cell_offset.py").write_text("OFFSET = 0")
     run().assert_outcomes(passed=1)
-    run().stdout.fnmatch_lines(["*PASSED (*"])
     (folder / changed).write_text(text)
     run().assert_outcomes(failed=1)
 
@@ -99,8 +96,9 @@ def test_a_copy_of_a_project_does_not_inherit_the_result_for_another_python_mode
     run(copy).assert_outcomes(failed=1)
 
 
-def test_a_file_that_a_shared_module_reads_on_import_invalidates_every_result(pytester, monkeypatch):
-    monkeypatch.setattr(file_dependencies, "_read_on_import", {})
+@pytest.mark.parametrize("conftest", ["", "import cell_offset"])
+def test_a_file_that_a_shared_module_reads_on_import_invalidates_every_result(pytester, conftest):
+    pytester.makeconftest(conftest)
 
     def run():
         return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")

@@ -2,15 +2,18 @@
 
 import dataclasses
 from pathlib import Path
+from xml.etree import ElementTree
 
 import pytest
 
+import dscheck
 from dscheck import pipeline
 from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.inputs import is_spec_file
 from dscheck.integrations.pytest_support import options as plugin_options
 from dscheck.options import NativeOptions
 from dscheck.report.diagrams.run_as_diagram import diagram_of
+from dscheck.report.exports.junit import report_as_junit
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import TextOptions
@@ -189,7 +192,7 @@ def test_place_and_numbers(specs, pytester):
     items, _ = pytester.inline_genitems("-p", PLUGIN, "specs")
     assert items[0].reportinfo()[1:] == (39, "mutex.dsc: two")
     items[1].runtest()
-    assert items[1].user_properties == [("states", 35_038), ("transitions", 120_777), ("depth", 31)]
+    assert items[1].user_properties[:3] == [("states", 35_038), ("transitions", 120_777), ("depth", 31)]
 
 
 @pytest.mark.parametrize(
@@ -267,3 +270,26 @@ def test_each_block_is_an_item(pytester, run):
     result = run("sheet.dsc", "-v")
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(["*├──m──▶● c*", "FAILED sheet.dsc::bad - not met: *"])
+
+
+VACUOUS = """protocol Lamp
+process Lamp:
+    var lit: bool = false
+    action toggle:
+        lit = not lit
+    action never when lit and not lit:
+        lit = false
+"""
+
+
+def test_a_passing_check_shows_its_assumptions_and_vacuity_warnings(pytester):
+    path = pytester.makefile(".dsc", lamp=VACUOUS)
+    report = dscheck.check(path, store="fingerprint")
+    (check,) = report.checks
+    texts = [f"assumes: {check.assumptions[0]}", f"warning: {check.warnings[-1].text} (line 6)"]
+    output = ElementTree.fromstring(report_as_junit(report)).findtext(".//system-out", "")
+    assert set(texts) <= set(output.splitlines())
+    for _ in ("checked", "cached"):
+        result = pytester.runpytest_inprocess("-p", PLUGIN, "-o", "dscheck_store=fingerprint")
+        result.assert_outcomes(passed=1)
+        assert {f"dscheck: lamp.dsc::everything: {text}" for text in texts} <= set(result.outlines)

@@ -12,13 +12,11 @@ from functools import cache
 from hashlib import file_digest
 from importlib.machinery import all_suffixes
 from pathlib import Path
-from traceback import walk_stack
 from typing import Any
 
 Digests = dict[str, str | None]  # By path, as it was opened. None means that there is no readable file.
 
 _recording: ContextVar[Digests | None] = ContextVar("recording", default=None)
-_read_on_import: Digests = {}  # A module reads these once, but they affect every later check that uses it.
 
 
 @contextmanager
@@ -35,24 +33,6 @@ def record_reads(folder: Path) -> Iterator[Digests]:
         yield digests
     for path in {str(folder / name) for name in digests} - digests.keys():
         digests[path] = _digest(path)
-
-
-def record_loaded_modules() -> None:
-    """Add the files of all loaded modules to the current recording, except the standard library and dscheck itself.
-
-    A Python model may use any module, and one that was imported earlier is not opened again. Neither are the
-    files that it read while an earlier check imported it.
-    """
-    digests = _recording.get()
-    if digests is None:
-        return
-    digests.update(_read_on_import)
-    with _recording_into(None):
-        for name, module in list(sys.modules.items()):
-            file = getattr(module, "__dict__", {}).get("__file__")  # `getattr` would load a lazy module.
-            package = name.partition(".")[0]
-            if isinstance(file, str) and package != "dscheck" and package not in sys.stdlib_module_names:
-                digests.setdefault(file, _digest(file))
 
 
 def are_unchanged(digests: Mapping[str, str | None]) -> bool:
@@ -84,16 +64,10 @@ def _on_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
     if path not in digests and _is_input(path):
         with _recording_into(None):
             digests[path] = _digest(path)
-            if _is_importing():
-                _read_on_import[path] = digests[path]
-
-
-def _is_importing() -> bool:
-    return any(frame.f_code.co_filename == "<frozen importlib._bootstrap>" for frame, _ in walk_stack(None))
 
 
 def _is_input(path: str) -> bool:
-    """Exclude kernel statistics and imported modules, which `record_loaded_modules` adds where they matter."""
+    """Exclude kernel statistics and imported modules. A check that runs the user's code is never cached."""
     return not path.startswith(("/proc/", "/sys/")) and not path.endswith(tuple(all_suffixes()))
 
 

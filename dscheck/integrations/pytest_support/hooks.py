@@ -140,7 +140,7 @@ def pytest_report_teststatus(report: pytest.TestReport | pytest.CollectReport) -
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Print what was not collected, what accepted traces rest on, and how many results came from the cache."""
+    """Print what was not collected, what passing results rest on, and how many results came from the cache."""
     for notice in terminalreporter.config.stash.get(_NOTICES, []):
         terminalreporter.write_line(f"dscheck: {notice}")
     items_by_assumption: dict[str, list[str]] = {}

@@ -14,9 +14,10 @@ from dscheck.integrations.pytest_support.file_dependencies import are_unchanged,
 from dscheck.integrations.pytest_support.result_cache import ResultCache, cache_key
 from dscheck.integrations.pytest_support.settings import marks_in, number_in, seconds_in, seed_in
 from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode
+from dscheck.report.text.columns import printable
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable, Iterable, Mapping
     from pathlib import Path
 
 from dscheck.integrations.pytest_support.settings import ASSUMPTION, RESULT_CACHE
@@ -106,6 +107,10 @@ class CheckItem(pytest.Item):
     def __init__(self, **arguments: Any) -> None:
         super().__init__(**arguments)
         mark(self)
+
+    def record_assumptions(self, texts: Iterable[str]) -> None:
+        """Keep what a passing result rests on, for the summary and for `--junitxml`."""
+        self.user_properties += [(ASSUMPTION, printable(" ".join(text.split()))) for text in dict.fromkeys(texts)]
 
     def run_cached(
         self, check: Callable[[], dict[str, int]], text: Callable[[], bytes], settings: Mapping[str, object]

@@ -16,7 +16,7 @@ from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
-from dscheck.report.text.status import TextOptions, status
+from dscheck.report.text.status import TextOptions, caveats, status
 from dscheck.results.verdict import CheckResult, FileResult
 from dscheck.source import contents_with_references
 
@@ -85,6 +85,7 @@ class SpecCheck(CheckItem):
         self.user_properties += numbers.items()
         if not report.ok or not file.questions:
             raise NotMet("\n\n".join(_failure_sections(file)))
+        self.record_assumptions(text for result in file.questions for text in caveats(result))
         return numbers
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

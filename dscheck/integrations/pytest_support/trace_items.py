@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
@@ -13,11 +12,8 @@ from dscheck.integrations.pytest_support.expected_trace import (
     difference,
     expected_of,
 )
-from dscheck.integrations.pytest_support.file_dependencies import record_loaded_modules
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
-from dscheck.integrations.pytest_support.settings import ASSUMPTION
 from dscheck.integrations.pytest_support.trace_detection import is_plain_telemetry
-from dscheck.report.text.columns import printable
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.source import contents_with_references
 from dscheck.traces.checks import WrongQuestion
@@ -48,7 +44,6 @@ class TraceItem(CheckItem):
     def __init__(self, *, expected: ExpectedTrace, **arguments: Any) -> None:
         super().__init__(**arguments)
         self.expected = expected
-        self._has_python_model = ".py:" in (expected.question.model or "")
 
     def runtest(self) -> None:
         """Verify the trace unless a passing result is cached.
@@ -57,9 +52,10 @@ class TraceItem(CheckItem):
             NotMet: the result differs from the expectation.
             KeyboardInterrupt: the user stopped the search.
         """
+        if ".py:" in (self.expected.question.model or ""):
+            self.run_check()  # No key covers what Python code depends on, such as data loaded before the check.
+            return
         settings = {"trace": self.expected.command, "expect": str(self.expected.outcome)}
-        if self._has_python_model:  # Modules are recorded by absolute path, which says nothing about a copy of them.
-            settings["folders"] = f"{self.path.parent} {Path.cwd()}"
         self.run_cached(
             self.run_check, lambda: b"\0".join(contents_with_references(path) for path in self.expected.files), settings
         )
@@ -70,8 +66,6 @@ class TraceItem(CheckItem):
             report = trace_answers.verify(map(str, self.expected.traces), self.expected.question)
         except WrongQuestion as error:
             raise NotMet(f"{error}\n{error.help}".rstrip()) from None
-        if self._has_python_model:
-            record_loaded_modules()
         if report.interrupted:
             raise KeyboardInterrupt
         mismatch = difference(self.expected, report)
@@ -81,8 +75,7 @@ class TraceItem(CheckItem):
             raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {self.expected.command}")
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
-        assumptions = dict.fromkeys(text for trace in report.traces for text in trace.assumptions)
-        self.user_properties += [(ASSUMPTION, printable(" ".join(text.split()))) for text in assumptions]
+        self.record_assumptions(text for trace in report.traces for text in trace.assumptions)
         return {"events": events}
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

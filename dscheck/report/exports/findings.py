@@ -7,7 +7,7 @@ from dscheck.diagnostics import Severity
 from dscheck.record import record
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.run_ending import violation_text
-from dscheck.report.text.status import status
+from dscheck.report.text.status import caveats, status
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
 from dscheck.traces.finding import TraceOutcome
@@ -33,7 +33,7 @@ class Finding:
         seconds: the duration of the check.
         run: the counterexample, if any.
         help: the suggested remedy.
-        assumptions: what the result for a trace rests on.
+        assumptions: what the result rests on, with its vacuity warnings and notes.
     """
 
     file: str
@@ -86,7 +86,7 @@ def _of_result(file: FileResult, result: BlockResult | CheckResult) -> Iterator[
         return
     yield Finding(
         file.path, result.name, kind, result.name, f"{result.name}: {reason}", result.line, details=details,
-        seconds=seconds,
+        seconds=seconds, assumptions=(*caveats(result), *(f"note: {note}" for note in result.notes)),
     )  # fmt: skip
 
 

@@ -60,8 +60,7 @@ def _importing_from(folder: Path) -> Iterator[None]:
     finally:
         sys.path.remove(str(folder))
         for name in [name for name in sys.modules if name.partition(".")[0] in taken]:
-            # It stays listed under another name, since the result cache covers the files of all loaded modules.
-            sys.modules[f"dscheck_model_{folder / name}"] = sys.modules.pop(name)
+            del sys.modules[name]
         sys.modules.update(others)
 
 
