@@ -292,6 +292,8 @@ class MemoizedCheck:
     def __call__(self, path: str | PathLike[str] | Iterable[str | PathLike[str]], **options: Any) -> Report:
         """Return `dscheck.check(path, **options)`, cached by the specs' paths and contents, and the options."""
         paths = [Path(entry) for entry in ([path] if isinstance(path, str | PathLike) else path)]
+        if not isinstance(options.get("checks"), str | None):  # The `repr` of an iterator is only a reusable address.
+            options["checks"] = tuple(options["checks"])
         files = [Path(file) for file in find_specs(paths)[0]]
         try:
             contents = tuple((file.resolve(), contents_with_references(file)) for file in files)

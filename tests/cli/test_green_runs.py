@@ -10,6 +10,7 @@ import pytest
 import dscheck
 import dscheck as api
 from dscheck.host.terminal import split_command
+from dscheck.report.exports.junit import report_as_junit
 from dscheck.search.watchdog import OutOfTime
 
 LAMP = """protocol Lamp
@@ -187,3 +188,24 @@ def test_a_broken_link_is_not_suggested_in_place_of_itself(tmp_path):
     (diagnostic,) = dscheck.check(tmp_path).files[0].diagnostics
     assert diagnostic.message.startswith("there is no file")
     assert not diagnostic.help
+
+
+HISTORY = '{"node":"a","kind":"invoke","f":"write","value":1}\n{"node":"a","kind":"ok","f":"write","value":1}\n'
+
+
+def test_a_requirement_that_the_selected_checks_ignore_is_noted(write):
+    write("a.jsonl", HISTORY)
+    note = "--delivery: not checked, because --checks selects other checks."
+    assert note in api.verify("a.jsonl", checks="linearizability", model="register", delivery=["fifo"]).traces[0].notes
+    assert note not in api.verify("a.jsonl", checks="delivery", delivery=["fifo"]).traces[0].notes
+
+
+def test_junit_says_that_files_were_checked_as_separate_runs(write):
+    write("a.jsonl", HISTORY)
+    write("b.jsonl", HISTORY)
+    assert "checked as a separate run" in report_as_junit(api.verify(["a.jsonl", "b.jsonl"]))
+
+
+def test_an_empty_spec_name_is_an_input_error(write):
+    write("a.jsonl", HISTORY)
+    assert api.verify("a.jsonl", spec="").exit_code() == 2

@@ -299,3 +299,8 @@ def test_the_memoized_check_takes_directories_and_lists(tmp_path):
     assert not check(tmp_path / "missing.dsc")
     (tmp_path / "lit.dsc").write_text(text.replace("false", "true"))
     assert not check(tmp_path, engine="reference")
+
+
+def test_the_memoized_check_tells_iterators_of_names_apart():
+    check = MemoizedCheck(lambda _, checks: list(checks))
+    assert [check(LOCK, checks=iter([name])) for name in "aaabbb"] == [[name] for name in "aaabbb"]

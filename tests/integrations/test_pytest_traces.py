@@ -322,3 +322,27 @@ def test_a_passing_trace_shows_its_assumptions_in_the_summary_and_in_junit(pytes
         result = pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin")
         result.assert_outcomes(passed=1)
         assert f"dscheck: untimed.trace.jsonl::accepted: {assumption}" in result.outlines
+
+
+@pytest.mark.parametrize("misspelled", [{"By": "causality"}, {"lien": 3}, {"sepc": "lock.dsc"}])
+def test_a_misspelled_header_key_fails_an_expected_rejection(put, run, misspelled):
+    put("lock_by_luck.jsonl", "luck.trace.jsonl", expect="rejected", **misspelled)
+    result = run()
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["not met: * is not a header field: did you mean *"])
+
+
+@pytest.mark.parametrize("setting", ['expect = "rejected"', 'spec = "lock.dsc"', 'model = "queue"', "initial = 3"])
+def test_a_setting_below_a_table_of_the_sidecar_is_an_error(run, pytester, setting):
+    (pytester.path / "a.trace.jsonl").write_text(UNTIMED_HISTORY)
+    (pytester.path / "a.trace.toml").write_text('[words]\nset = "write"\n')
+    run().assert_outcomes(passed=1)
+    (pytester.path / "a.trace.toml").write_text(f'[words]\nset = "write"\n{setting}\n')
+    run().stdout.fnmatch_lines(["error: a.trace.toml: * move it above the first table"])
+
+
+def test_a_broken_link_among_the_files_of_a_run_is_an_error(run, pytester):
+    (pytester.path / "n1.jsonl").write_text(UNTIMED_HISTORY)
+    (pytester.path / "n2.jsonl").symlink_to("gone")
+    (pytester.path / "run.trace.toml").write_text('trace = "n*.jsonl"')
+    run().stdout.fnmatch_lines(["error: run.trace.toml: there is no file n2.jsonl"])

@@ -10,6 +10,7 @@ all files of one run: `trace = ["n1.log", "n2.log"]`, `trace = "n*.log"`.
 """
 
 import json
+import re
 import tomllib
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -20,6 +21,8 @@ from dscheck.host.terminal import dscheck_command
 from dscheck.integrations.pytest_support.selection import SIDECAR, sidecar_of
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
+from dscheck.traces.checks import MODELS, NAMES
+from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
@@ -41,6 +44,7 @@ _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
 _TABLES = ("set", "nodes", "words")
 KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
+_SETTING_VALUES = {"expect": _OUTCOMES, "by": NAMES, "model": MODELS}
 _EXPECTATION = ("expect", "by", "line")
 
 
@@ -111,9 +115,10 @@ def _files_called(name: str, shown: Path) -> Iterable[Path]:
     """Resolve a file name or glob pattern relative to the sidecar."""
     file = shown.parent / name
     pattern = "*" in name and not Path(name).is_absolute()
-    matches = sorted(item for item in shown.parent.glob(name) if item.is_file()) if pattern else [file]
-    if not matches or not matches[0].is_file():
-        raise WrongSidecar(f"{shown}: there is no file {file}")
+    matches = sorted(item for item in shown.parent.glob(name) if not item.is_dir()) if pattern else [file]
+    for match in matches or [file]:
+        if not match.is_file():
+            raise WrongSidecar(f"{shown}: there is no file {match}")
     return matches
 
 
@@ -202,7 +207,17 @@ def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
         kind, right = kinds.get(name, ("", True))
         if not right:
             raise WrongSidecar(f"{shown}: `{name}` is {value!r}, which is not {kind}")
+        if name in ("words", "nodes"):
+            _check_renamings(name, value, shown)
     return table
+
+
+def _check_renamings(table: str, renamings: Mapping[str, Any], shown: Path) -> None:
+    """Refuse a setting that was written below a table's heading, where TOML makes it an entry of that table."""
+    for name, value in renamings.items():
+        is_name = isinstance(value, str) and re.fullmatch(r"[^\W\d][\w\[\]]*", value)
+        if name in KEYS and (not is_name or value in _SETTING_VALUES.get(name, ())):
+            raise WrongSidecar(f"{shown}: `{name}` is an entry of [{table}]; move it above the first table")
 
 
 def _check_duration(name: str, text: str, shown: Path) -> None:
@@ -290,6 +305,9 @@ def difference(expected: ExpectedTrace, report: TraceReport) -> str:
 def _of_trace(expected: ExpectedTrace, result: TraceResult) -> str:
     if result.outcome is not expected.outcome:
         return f"{result.outcome}, where {expected.outcome} is expected"
+    for finding in result.findings:  # A rejection outranks this finding, but the key may be part of the expectation.
+        if (finding.check, finding.kind) == (INPUT, "header"):
+            return finding.reason.partition("\n")[0]
     rejecting = [finding for finding in result.findings if finding.outcome is TraceOutcome.REJECTED]
     if expected.by and not any(finding.check == expected.by for finding in rejecting):
         return (

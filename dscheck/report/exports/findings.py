@@ -8,6 +8,7 @@ from dscheck.record import record
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.status import caveats, status
+from dscheck.report.text.traces_as_text import separate_runs_note
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
 from dscheck.traces.finding import TraceOutcome
@@ -95,6 +96,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
         TraceOutcome.ACCEPTED: "met", TraceOutcome.REJECTED: "not met", TraceOutcome.UNKNOWN: "unknown",
         TraceOutcome.NOT_ASKED: "unknown",
     }  # fmt: skip
+    apart = [separate_runs_note(report)] if report.apart else []
     for error in report.errors:
         yield Finding(
             error.file, "", "error", "file", error.message, error.line, help=error.help, details=error.message
@@ -106,7 +108,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
             yield Finding(
                 file, finding.check, kinds[finding.outcome], finding.check, finding.reason.split("\n")[0],
                 0 if first is None else first.place.line, details=finding.reason, seconds=finding.seconds,
-                assumptions=trace.assumptions,
+                assumptions=(*trace.assumptions, *apart),
             )  # fmt: skip
         if not trace.answered:
             reasons = "".join(f"\n{finding.check}: {finding.reason}" for finding in trace.findings)

@@ -61,7 +61,7 @@ def traces_as_text(
         blocks += filter(None, ["\n".join(_assumptions(report, style))])
     if report.apart:
         blocks.append(
-            "\n".join(_keyed("note", sentence_lines(_separate_runs_note(report), WIDTH - _KEY), "dim", style, left=0))
+            "\n".join(_keyed("note", sentence_lines(separate_runs_note(report), WIDTH - _KEY), "dim", style, left=0))
         )
     blocks.append(summary_of_traces(report, style=style))
     return "\n\n".join(blocks) + "\n"
@@ -79,7 +79,8 @@ def _assumptions(report: TraceReport, style: Style) -> Iterator[str]:
         yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
 
 
-def _separate_runs_note(report: TraceReport) -> str:
+def separate_runs_note(report: TraceReport) -> str:
+    """Say why the files of a report were not merged."""
     return f"Each file was checked as a separate run, since {report.apart}. Use --merge to combine them."
 
 

@@ -1,6 +1,6 @@
 """Relates options to a trace: the checks that they imply, and the options that have no effect on it."""
 
-from dscheck.traces.checks import delivery, isolation, linearizability
+from dscheck.traces.checks import chosen_checks, delivery, isolation, linearizability
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.header_fields import header_value
@@ -44,7 +44,12 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         "--node": options.processes,
         "--set": options.constants,
     }
-    unused = [option for option, given in spec_options.items() if given and not has_spec]
+    unused = [option for option, value in spec_options.items() if value and not has_spec]
     if unused:
         notes.append(f"{', '.join(unused)}: not used, because there is no spec.")
+    if options.checks:
+        given = {"delivery": options.delivery, "model": options.model or options.object}
+        read = {name for check in chosen_checks(options) for name in check.options}
+        if unread := [f"--{name}" for name, value in given.items() if value and name not in read]:
+            notes.append(f"{', '.join(unread)}: not checked, because --checks selects other checks.")
     return tuple(notes)

@@ -219,8 +219,9 @@ class _Verification:
 
     def _load_named_spec(self) -> None:
         """Report errors in a spec that the options name before any trace is read."""
-        model = self._options.model
-        path = self._options.spec or (model if model is not None and names_a_spec(model) else None)
+        path, model = self._options.spec, self._options.model
+        if path is None and model is not None and names_a_spec(model):
+            path = model
         if path is not None:
             from dscheck.traces.runner.specs import spec_errors
 
