@@ -112,3 +112,15 @@ def test_a_file_that_a_shared_module_reads_on_import_invalidates_every_result(py
     run().assert_outcomes(passed=2)
     (pytester.path / "offset").write_text("100")
     run().assert_outcomes(failed=2)
+
+
+def test_a_model_that_appears_beside_the_trace_of_a_sidecar_invalidates_the_cached_result(pytester):
+    def run():
+        return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin", "a.trace.toml")
+
+    (pytester.mkdir("logs") / "a.jsonl").write_text(TRACE)
+    (pytester.path / "a.trace.toml").write_text('trace = "logs/a.jsonl"')
+    (pytester.path / "cell.dsc").write_text(MODEL)
+    run().assert_outcomes(passed=1)
+    (pytester.path / "logs" / "cell.dsc").write_text(MODEL.replace("held = value", "held = 3 - value"))
+    run().assert_outcomes(failed=1)

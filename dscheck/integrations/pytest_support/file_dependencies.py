@@ -23,15 +23,16 @@ _recording: ContextVar[Digests | None] = ContextVar("recording", default=None)
 def record_reads(folder: Path) -> Iterator[Digests]:
     """Collect the digest of each data file that the block opens, taken just before it is read.
 
-    Args:
-        folder: The test's folder. Relative names are looked up there first, so a file that appears there later
-            also invalidates the result.
+    A relative name is looked up beside the file that mentions it first, so a file that appears there later must
+    also invalidate the result. Each name is therefore recorded for `folder`, which is the test's, and for
+    the folders of all these files.
     """
     _install_hook()
     digests: Digests = {}
     with _recording_into(digests):
         yield digests
-    for path in {str(folder / name) for name in digests} - digests.keys():
+    folders = {folder, *(Path(name).parent for name in digests)}
+    for path in {str(beside / name) for beside in folders for name in digests} - digests.keys():
         digests[path] = _digest(path)
 
 
