@@ -3,8 +3,10 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from dscheck.language import syntax
-from dscheck.language.blocks.all_schedules import extent_of, formulas_of
+from dscheck.language.blocks.all_schedules import extent_of
+from dscheck.language.blocks.schedules import formulas_of
 from dscheck.language.findings import counted as number_of
+from dscheck.language.syntax.traversal import walk
 from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.results.claims import block_of
@@ -13,8 +15,9 @@ from dscheck.schedules.claims import ClaimContext, assignment, result_of, with_f
 from dscheck.schedules.drawing import diagram_of
 from dscheck.schedules.enumeration import schedules_within
 from dscheck.schedules.execution import ClockKind, Execution, clocks_of
-from dscheck.schedules.formulas import Events, Vocabulary, interpret, matcher_of, vocabulary_of
+from dscheck.schedules.formulas import Events, Vocabulary, evaluator_of, interpret, matcher_of, vocabulary_of
 from dscheck.schedules.time_budget import Deadline, DeadlineExceeded, deadline_in
+from dscheck.schedules.vacuity import Premise, premises_of
 from dscheck.source import SourceFile
 
 Claim = syntax.ScheduleForall | syntax.Find
@@ -30,7 +33,7 @@ class _Search:
         stopped_by: The limit that ended the enumeration early; empty if none did.
         interrupted: Whether the user ended it.
         decided: By claim index, the schedule and events that refute a `forall` or witness a `find`.
-        exercised: The indices of the implications whose antecedent was true at least once.
+        unexercised: The premises that were never true.
     """
 
     schedules: int
@@ -38,7 +41,7 @@ class _Search:
     stopped_by: str
     interrupted: bool
     decided: Mapping[int, tuple[Execution, Events]]
-    exercised: frozenset[int]
+    unexercised: frozenset[Premise]
 
 
 def check_all_schedules(
@@ -58,7 +61,11 @@ def check_all_schedules(
     claims = [line for line in lines if not isinstance(line, syntax.ScheduleClock)]
     # A version vector counts only local events, so it distinguishes them from sends of lost messages.
     lost = "version" in clocks.values()
-    search = _search(schedules_within(extent_of(block), lost=lost), claims, clocks, limits)
+    premises = [premise for claim in claims for premise in premises_of(source, claim)]
+    search = _search(schedules_within(extent_of(block), lost=lost), claims, premises, clocks, limits)
+    notes = [] if block.lines else list(_omissions(source, above, formulas_of(block, above)))
+    if lost:
+        notes.append("lost messages are included, because a version vector distinguishes their sends from local events")
     results = tuple(_result(source, claim, search, number, clocks) for number, claim in enumerate(claims))
     return block_of(
         block.name.name,
@@ -66,28 +73,35 @@ def check_all_schedules(
         results,
         counted={"schedules": search.schedules},
         interrupted=search.interrupted,
-        notes=("lost messages are included, because a version vector distinguishes their sends from local events",)
-        if lost
-        else (),
-        warnings=tuple(_vacuity_warnings(source, block, claims, search)),
+        notes=tuple(notes),
+        warnings=tuple(_vacuity_warnings(source, claims, search)),
     )
 
 
+def _omissions(source: SourceFile, above: Sequence[syntax.Schedule], inherited: Sequence[syntax.Node]) -> Iterator[str]:
+    """Describe the `expect` lines that quantify over events, but are not inherited."""
+    spans = {line.span for line in inherited}
+    for schedule in above:
+        for line in schedule.lines:
+            quantifies = any(isinstance(node, syntax.EventQuantifier) for node in walk(line))
+            if isinstance(line, syntax.Expect) and quantifies and line.span not in spans:
+                yield f"`{source.words(line.span)}` is checked on `{schedule.name.name}` only"
+
+
 def _search(
-    schedules: Iterator[Execution], claims: Sequence[Claim], clocks: Mapping[str, ClockKind], limits: Limits
+    schedules: Iterator[Execution],
+    claims: Sequence[Claim],
+    premises: Sequence[Premise],
+    clocks: Mapping[str, ClockKind],
+    limits: Limits,
 ) -> _Search:
     """Check schedules until every claim is decided or a limit is reached."""
     undecided = {
         number: matcher_of(_names(claim), claim.condition, Vocabulary(clocks), wanted=isinstance(claim, syntax.Find))
         for number, claim in enumerate(claims)
     }
-    antecedents = {
-        number: matcher_of(_names(claim), antecedent, Vocabulary(clocks))
-        for number, claim in enumerate(claims)
-        if (antecedent := _antecedent(claim)) is not None
-    }
+    unexercised = {premise: evaluator_of(premise.formula, (), Vocabulary(clocks)) for premise in premises}
     decided: dict[int, tuple[Execution, Events]] = {}
-    exercised: set[int] = set()
     deadline = deadline_in(limits.timeout)
     count = 0
     events = 0
@@ -103,16 +117,14 @@ def _search(
                 if (binding := next(matcher(interpretation), None)) is not None:
                     decided[number] = execution, binding
                     del undecided[number]
-            exercised |= {
-                number for number in antecedents.keys() - exercised if any(antecedents[number](interpretation))
-            }
+            unexercised = {premise: test for premise, test in unexercised.items() if not test(interpretation, ())}
             count, events = count + 1, len(execution.events)
     except DeadlineExceeded:
         stopped_by = _time_limit(deadline)
     except KeyboardInterrupt:  # the claims decided so far are still reported
         stopped_by = "an interruption"
         interrupted = True
-    return _Search(count, events, stopped_by if undecided else "", interrupted, decided, frozenset(exercised))
+    return _Search(count, events, stopped_by if undecided else "", interrupted, decided, frozenset(unexercised))
 
 
 def _reached(limits: Limits, count: int, deadline: Deadline) -> str:
@@ -159,34 +171,18 @@ def _names(claim: Claim) -> list[str]:
     return [name.name for name in claim.names]
 
 
-def _antecedent(claim: Claim) -> syntax.Expression | None:
-    """Return A for `forall x: A implies B`, and None for any other claim."""
-    match claim:
-        case syntax.ScheduleForall(_, syntax.Binary("implies", left, _)):
-            return left
-        case _:
-            return None
-
-
 def _size(execution: Execution) -> str:
     """Format the size of an execution, such as `3 events and 1 message`."""
     return f"{number_of(len(execution.events), 'event')} and {number_of(len(execution.messages), 'message')}"
 
 
-def _vacuity_warnings(
-    source: SourceFile, block: syntax.Schedules, claims: Sequence[Claim], search: _Search
-) -> Iterator[Caution]:
-    """Yield a warning for each `forall` that holds vacuously."""
-    if search.stopped_by:
-        return
-    maximum = extent_of(block).max_events
+def _vacuity_warnings(source: SourceFile, claims: Sequence[Claim], search: _Search) -> Iterator[Caution]:
+    """Yield a warning for each `forall` that holds although one of its premises is never true."""
     for number, claim in enumerate(claims):
-        if isinstance(claim, syntax.Find) or number in search.decided:
+        premise = next((premise for premise in premises_of(source, claim) if premise in search.unexercised), None)
+        if premise is None or search.stopped_by or number in search.decided:
             continue
-        antecedent = _antecedent(claim)
-        if len(claim.names) > maximum:
-            text = f"no schedule has {len(claim.names)} events, so `forall {', '.join(_names(claim))}` holds vacuously"
-            yield Caution("vacuity", text, source.line_of(claim.span))
-        elif antecedent is not None and number not in search.exercised:
-            text = f"the antecedent `{source.words(antecedent.span)}` is false in every schedule"
-            yield Caution("vacuity", text, source.line_of(claim.span))
+        text = f"no schedule has {len(premise.names)} events, so `{premise.quantifier}` holds vacuously"
+        if premise.antecedent:
+            text = f"the antecedent `{premise.antecedent}` is false in every schedule"
+        yield Caution("vacuity", text, source.line_of(claim.span))

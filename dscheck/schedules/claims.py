@@ -1,6 +1,6 @@
 """Evaluation of the `expect`, `forall` and `find` lines of one schedule, with explanations and vacuity warnings."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -22,9 +22,8 @@ from dscheck.schedules.formulas import (
     value_text,
 )
 from dscheck.schedules.time_budget import DeadlineExceeded
+from dscheck.schedules.vacuity import Claim, premises_of
 from dscheck.source import SourceFile
-
-Claim = syntax.Expect | syntax.ScheduleForall | syntax.Find
 
 _TUPLES = {1: "event", 2: "pair", 3: "triple"}
 
@@ -86,11 +85,17 @@ def block_result(
     claims: Sequence[ClaimResult],
     diagram: Diagram,
     counted: Mapping[str, int],
+    is_true_elsewhere: Callable[[syntax.Expression], bool | None] = lambda _: False,
 ) -> BlockResult:
-    """Combine the results of the lines, and add vacuity warnings."""
+    """Combine the results of the lines, and add vacuity warnings.
+
+    `is_true_elsewhere` tests a closed formula on the other executions that the block stands for; None means unknown.
+    """
     result = block_of(block.name.name, "schedule", claims, diagram=diagram, counted=counted)
     # An undecided block is not a pass, so it needs no vacuity warnings.
-    return result if result.met is None else replace(result, warnings=tuple(_vacuity_warnings(block, context)))
+    lines = () if result.met is None else claims_of(block)
+    warnings = (_vacuity_warning(context, line, is_true_elsewhere) for line in lines)
+    return replace(result, warnings=tuple(filter(None, warnings)))
 
 
 # --- one line ----------------------------------------------------------------------------------
@@ -223,21 +228,24 @@ def _is_clock_value(node: syntax.Expression) -> bool:
 # --- vacuity -----------------------------------------------------------------------------------
 
 
-def _vacuity_warnings(block: syntax.Schedule, context: ClaimContext) -> Iterator[Caution]:
-    """Yield a warning for each `forall` that holds vacuously."""
-    for line in block.lines:
-        if not isinstance(line, syntax.ScheduleForall):
-            continue
-        names = [name.name for name in line.names]
-        place = context.source.line_of(line.span)
-        if not choices(len(names), len(context.interpretation.events)):
-            text = f"there are fewer than {len(names)} events, so `forall {', '.join(names)}` holds vacuously"
-            yield Caution("vacuity", text, place)
-        elif isinstance(line.condition, syntax.Binary) and line.condition.operator == "implies":
-            antecedent = line.condition.left
-            text = context.source.words(antecedent.span)
-            try:
-                if next(matcher_of(names, antecedent, context.vocabulary)(context.interpretation), None) is None:
-                    yield Caution("vacuity", f"the antecedent `{text}` is never true", place)
-            except DeadlineExceeded as timeout:
-                yield Caution("remark", f"the vacuity check of `{text}` {timeout}", place)
+def _vacuity_warning(
+    context: ClaimContext, line: Claim, is_true_elsewhere: Callable[[syntax.Expression], bool | None]
+) -> Caution | None:
+    """Return a warning about the first premise of a line that is never true."""
+    place = context.source.line_of(line.span)
+    premises = premises_of(context.source, line)
+    first = next((premise.antecedent for premise in premises if premise.antecedent), "")
+    for premise in premises:
+        subject = f"the vacuity check of `{premise.antecedent or first or premise.quantifier}`"
+        try:
+            is_true_here = evaluator_of(premise.formula, (), context.vocabulary)(context.interpretation, ())
+            is_true = is_true_here or is_true_elsewhere(premise.formula)
+        except DeadlineExceeded as timeout:
+            return Caution("remark", f"{subject} {timeout}", place)
+        if is_true is None:
+            return Caution("remark", f"{subject} is undecided", place)
+        if not is_true:
+            too_few = f"there are fewer than {len(premise.names)} events, so `{premise.quantifier}` holds vacuously"
+            text = f"the antecedent `{premise.antecedent}` is never true" if premise.antecedent else too_few
+            return Caution("vacuity", text, place)
+    return None

@@ -13,7 +13,7 @@ from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, ClaimResult, CoreLine
-from dscheck.schedules.claims import Claim, ClaimContext, asked_value, block_result, evaluate_claim, result_of
+from dscheck.schedules.claims import ClaimContext, asked_value, block_result, evaluate_claim, result_of
 from dscheck.schedules.drawing import diagram_of, shown_clocks
 from dscheck.schedules.execution import ClockKind, Execution, clocks_of, execution_of
 from dscheck.schedules.formulas import evaluator_of, interpret, vocabulary_of
@@ -31,6 +31,7 @@ from dscheck.schedules.solving import (
 )
 from dscheck.schedules.symbolic import negation, term_of, unknowns_of
 from dscheck.schedules.time_budget import Deadline, DeadlineExceeded, deadline_in
+from dscheck.schedules.vacuity import Claim, formula_of
 from dscheck.source import SourceFile
 
 
@@ -108,9 +109,12 @@ def _explained(case: _Case, puzzle: Puzzle, explanation: Explanation) -> BlockRe
     ]
     messages = len(case.execution.messages) + len(explanation.messages)
     counted = {"events": len(case.execution.events), "messages": messages, "givens": len(case.givens)}
-    result = block_result(case.block, context, results, diagram, counted)
-    # A claim that is vacuous in this explanation need not be vacuous in another.
-    return result if other is None else replace(result, warnings=())
+
+    def is_true_elsewhere(formula: syntax.Expression) -> bool | None:
+        found = None if other is None else explain(puzzle, term_of(formula, puzzle.unknowns))
+        return None if isinstance(found, Undecided) else found is not None
+
+    return block_result(case.block, context, results, diagram, counted, is_true_elsewhere)
 
 
 def _uniqueness_note(case: _Case, explanation: Explanation, other: Explanation | Undecided | None) -> str:
@@ -143,7 +147,7 @@ def _in_every(case: _Case, puzzle: Puzzle, line: Claim, here: ClaimResult) -> Cl
     """Search the other explanations for a different result. A reported value is that of the explanation drawn."""
 
     subject = asked_value(line.condition) if isinstance(line, syntax.Expect) else None
-    same = syntax.Comparison((subject, _written(here.value_json)), ("==",)) if subject is not None else _condition(line)
+    same = syntax.Comparison((subject, _written(here.value_json)), ("==",)) if subject is not None else formula_of(line)
     other = explain(puzzle, negation(term_of(same, puzzle.unknowns)))
     match other:
         case Explanation():
@@ -168,16 +172,6 @@ def _written(value: object) -> syntax.Expression:
         return syntax.ListOf(tuple(_written(part) for part in value))
     assert isinstance(value, int)
     return syntax.Number(value)
-
-
-def _condition(line: Claim) -> syntax.Expression:
-    match line:
-        case syntax.Expect(condition):
-            return condition
-        case syntax.ScheduleForall(names, condition):
-            return syntax.EventQuantifier("forall", names, condition)
-        case syntax.Find(names, condition):
-            return syntax.EventQuantifier("exists", names, condition)
 
 
 def _confirmed(case: _Case, explanation: Explanation) -> ClaimContext:

@@ -158,9 +158,20 @@ def test_a_lost_message_counts_if_a_version_clock_observes_it():
     [
         ("forall x, y, z: x -> y", "no schedule has 3 events, so `forall x, y, z` holds vacuously"),
         ("forall x, y: L(x) == 7 implies x -> y", "the antecedent `L(x) == 7` is false in every schedule"),
+        ("forall x: forall y: L(y) == 7 implies x -> y", "the antecedent `L(y) == 7` is false in every schedule"),
     ],
 )
 def test_vacuous_claims_are_reported(claim, told):
     result = asked(claim, extent="processes 1..2, events <= 2")
     assert result.met
     assert [(warning.kind, warning.text) for warning in result.warnings] == [("vacuity", told)]
+
+
+def test_expect_lines_with_a_quantifier_are_inherited_or_noted():
+    lines = "    expect forall x: L(x) <= 2\n    expect exists x: L(x) == 2\n    expect forall x: not (b -> x)\n"
+    result = answer(f"{SHEET}{lines}schedules small: processes 2..2, events <= 3\n")
+    assert [(claim.text, claim.met) for claim in result.claims[3:]] == [
+        ("expect forall x: L(x) <= 2", False),
+        ("expect exists x: L(x) == 2", True),
+    ]
+    assert result.notes == ("`expect forall x: not (b -> x)` is checked on `sheet` only",)

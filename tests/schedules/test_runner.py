@@ -161,6 +161,10 @@ def test_only_clocks_that_are_shown_stand_beside_the_events_in_that_order():
     [
         ("P1: a\nforall x, y: x -> y", "there are fewer than 2 events, so `forall x, y` holds vacuously"),
         ("P1: a\nP2: b\nforall x, y: x -> y implies false", "the antecedent `x -> y` is never true"),
+        ("P1: a\nexpect forall x, y: x -> y", "there are fewer than 2 events, so `forall x, y` holds vacuously"),
+        ("P1: a\nP2: b\nforall x: forall y: x -> y implies false", "the antecedent `x -> y` is never true"),
+        ("P1: a, b\nforall x, y: x -> y implies (y -> x implies false)", "the antecedent `y -> x` is never true"),
+        ("P1: a, b\nexpect a -> b and (b -> a implies false)", "the antecedent `b -> a` is never true"),
     ],
 )
 def test_a_vacuous_formula_is_a_warning(lines, text):

@@ -369,3 +369,10 @@ def test_names_of_found_messages_are_new():
 def test_minimising_messages_has_a_time_limit(monkeypatch):
     monkeypatch.setattr(solving, "_SIMPLIFICATION_CPU_SECONDS", 0.0)
     assert answer("given L(c) == 3", "solve messages").met
+
+
+@pytest.mark.parametrize(("time", "warnings"), [(5, []), (9, ["the antecedent `L(x) == 9` is never true"])])
+def test_a_claim_is_vacuous_if_it_is_so_in_every_explanation(time, warnings):
+    result = answer("solve messages", f"forall x: L(x) == {time} implies L(x) > 1")
+    assert result.met
+    assert [warning.text for warning in result.warnings] == warnings

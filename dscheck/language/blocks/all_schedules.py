@@ -1,6 +1,4 @@
-"""The size limits and formulas of a `schedules` block."""
-
-from collections.abc import Sequence
+"""The size limits of a `schedules` block."""
 
 from dscheck.diagnostics import Fix, Label
 from dscheck.language import syntax
@@ -20,18 +18,6 @@ class Extent:
     max_processes: int
     min_events: int
     max_events: int
-
-
-def formulas_of(
-    block: syntax.Schedules, above: Sequence[syntax.Schedule]
-) -> tuple[syntax.ScheduleClock | syntax.ScheduleForall | syntax.Find, ...]:
-    """The clocks and formulas of `block`: its own lines, or else those of the schedules of the file."""
-    return block.lines or tuple(
-        line
-        for schedule in above
-        for line in schedule.lines
-        if isinstance(line, syntax.ScheduleClock | syntax.ScheduleForall | syntax.Find)
-    )
 
 
 def extent_of(block: syntax.Schedules) -> Extent:

@@ -1,10 +1,10 @@
 """Validates `schedule` and `schedules` blocks."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
-from dscheck.language.blocks.all_schedules import check_extents, formulas_of
+from dscheck.language.blocks.all_schedules import check_extents
 from dscheck.language.blocks.schedule_formulas import (
     KIND_OF_CLOCK,
     FormulaScope,
@@ -17,6 +17,8 @@ from dscheck.language.blocks.schedule_messages import check_messages
 from dscheck.language.findings import Findings, listing
 from dscheck.language.keywords import FUNCTIONS, VALUES
 from dscheck.language.syntax_errors.text_errors import reserved
+
+_Inheritable = syntax.ScheduleClock | syntax.ScheduleForall | syntax.Find
 
 
 def check_schedule(block: syntax.Schedule, findings: Findings) -> None:
@@ -177,9 +179,27 @@ def _check_solve(block: syntax.Schedule, findings: Findings) -> None:
 # --- Inherited formulas ---
 
 
+def formulas_of(block: syntax.Schedules, above: Sequence[syntax.Schedule]) -> tuple[_Inheritable, ...]:
+    """Return the clocks and formulas of `block`: its own lines, or else those of the schedules of the file."""
+    return block.lines or tuple(line for schedule in above for line in _inheritable(schedule))
+
+
+def _inheritable(schedule: syntax.Schedule) -> Iterator[_Inheritable]:
+    """Yield the clocks and formulas. `expect forall` and `expect exists` count if they name no event or process."""
+    kinds = {line.name.name: line.kind.name for line in schedule.lines if isinstance(line, syntax.ScheduleClock)}
+    for line in schedule.lines:
+        match line:
+            case syntax.ScheduleClock() | syntax.ScheduleForall() | syntax.Find():
+                yield line
+            case syntax.Expect(syntax.EventQuantifier(kind, names, body)):
+                formula = (syntax.ScheduleForall if kind == "forall" else syntax.Find)(names, body, span=line.span)
+                if _applies_to_all(formula, kinds):
+                    yield formula
+
+
 def _check_inherited(
     block: syntax.Schedules,
-    lines: Sequence[syntax.ScheduleClock | syntax.ScheduleForall | syntax.Find],
+    lines: Sequence[_Inheritable],
     above: Sequence[syntax.Schedule],
     findings: Findings,
 ) -> None:
