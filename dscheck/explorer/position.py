@@ -53,7 +53,7 @@ class _Model:
         checked = read_spec(source)
         plan = plan_of(checked, check or None, dict(settings))
         self.check, self.system = plan.name, lower(checked, plan.configuration)
-        self.formats = LinkFormats(checked, plan.configuration, self.system)
+        self.formats = LinkFormats(checked, plan, self.system)
         self.initial, failures = initial_states(self.system)
         if not self.initial:
             raise Complaint(f"there is no initial state: {', '.join(map(failure_text, failures))}")
@@ -98,7 +98,8 @@ class Position:
         if address.start >= len(model.initial):
             raise Complaint(f"there are only {len(model.initial)} initial states")
         if address.spec == spec_checksum(source) != model.formats.checksum:
-            address = replace(address, steps=model.formats.migrated(address.start, address.steps))
+            start, moves = model.formats.migrated(address.start, address.steps)
+            address = replace(address, start=start, steps=moves)
         state: State | None = model.initial[address.start]
         steps = []
         for number, move in enumerate(address.steps, start=1):

@@ -131,13 +131,13 @@ def _budget(amount: int | None) -> str:
     return "unlimited" if amount is None else str(amount)
 
 
-def _effective_budgets(declared: _Budgets, overridden: _Budgets) -> _Budgets:
+def _effective_budgets(declared: _Budgets, overridden: _Budgets, *, keeps_zeros: bool) -> _Budgets:
     """Apply the overrides to the declared budgets, and add the crashes and recoveries that `down` implies."""
     budgets = {name: declared[name] | overridden[name] for name in FAULT_BUDGETS}
     budgets["byzantine"] = {role: maximum for role, maximum in budgets["byzantine"].items() if maximum}
     for role in budgets["down"]:
         # A declared `crash up to 0` leaves crashes to the checks, and a check asks for them with `down`.
-        is_requested = bool(overridden["down"].get(role)) and budgets["crash"].get(role) == 0
+        is_requested = not keeps_zeros and bool(overridden["down"].get(role)) and budgets["crash"].get(role) == 0
         for name in ("crash", "recover"):
             is_placeholder = is_requested and role not in overridden[name] and declared[name].get(role) == 0
             if is_placeholder or role not in budgets[name]:
@@ -145,9 +145,14 @@ def _effective_budgets(declared: _Budgets, overridden: _Budgets) -> _Budgets:
     return budgets
 
 
-def configure(checked: CheckedSpec, overrides: tuple[Override, ...]) -> tuple[Configuration | None, list[Diagnostic]]:
-    """Return the configuration under the overrides, or None and the errors. A later override wins."""
-    return _ConfigurationBuilder(checked, overrides).run()
+def configure(
+    checked: CheckedSpec, overrides: tuple[Override, ...], *, link_format_1: bool = False
+) -> tuple[Configuration | None, list[Diagnostic]]:
+    """Return the configuration under the overrides, or None and the errors. A later override wins.
+
+    In format 1 of explorer links, `down` does not replace a declared `crash up to 0`.
+    """
+    return _ConfigurationBuilder(checked, overrides, link_format_1=link_format_1).run()
 
 
 def referenced_configuration(
@@ -175,7 +180,8 @@ def referenced_configuration(
 class _ConfigurationBuilder:
     """Builds a configuration and collects errors."""
 
-    def __init__(self, checked: CheckedSpec, overrides: tuple[Override, ...]) -> None:
+    def __init__(self, checked: CheckedSpec, overrides: tuple[Override, ...], *, link_format_1: bool) -> None:
+        self.link_format_1 = link_format_1
         self.checked = checked
         self.overrides = overrides
         self.errors: list[Diagnostic] = []
@@ -287,7 +293,7 @@ class _ConfigurationBuilder:
                         budgets[name][role] = self._amount(override.value, override.span)
                 case ("faults", *_):
                     self._unknown(override)
-        return settings | _effective_budgets(declared, budgets)
+        return settings | _effective_budgets(declared, budgets, keeps_zeros=self.link_format_1)
 
     def _only_role(self, budget: str, span: Span | None) -> str | None:
         words = ("byzantine",) if budget == "byzantine" else ("crash", "down")

@@ -2,11 +2,13 @@
 
 A move is a position among the rules and their transitions. Format 2 uses the rules of the search. Format 1 divides the
 same steps into other rules: it has no variants for Byzantine signatures or stopped timers, and simpler tests for
-retries and for repeated quorums. A link is marked as format 2 only if the two differ for its check.
+retries and for repeated quorums. It also lacks the faults that `down` and `linked` imply. A link is marked as format 2
+only if the two differ for its check.
 """
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import cached_property
 from itertools import islice
 
@@ -14,7 +16,8 @@ from dscheck.diagnostics import Complaint, SpecError
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lower import lower
-from dscheck.model.settings import Configuration
+from dscheck.model.plans import Plan
+from dscheck.model.settings import configure
 from dscheck.model.system import Rule, System
 from dscheck.results.links import FORMAT_2, Move, spec_checksum
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
@@ -25,14 +28,18 @@ _BOOKKEEPING = frozenset({"due", "receipts"})  # The roles of the variables that
 class LinkFormats:
     """The link formats for the transition system of one check."""
 
-    def __init__(self, checked: CheckedSpec, configuration: Configuration, system: System) -> None:
+    def __init__(self, checked: CheckedSpec, plan: Plan, system: System) -> None:
         self._checked = checked
-        self._configuration = configuration
+        self._plan = plan
         self._system = system
 
     @cached_property
     def _first(self) -> System:
-        return lower(self._checked, self._configuration, link_format_1=True)
+        first, errors = configure(self._checked, self._plan.overrides, link_format_1=True)
+        if first is None:
+            raise SpecError(self._checked.source, tuple(errors))
+        configuration = replace(self._plan.configuration, crash=first.crash, recover=first.recover)
+        return lower(self._checked, configuration, link_format_1=True)
 
     @cached_property
     def checksum(self) -> str:
@@ -43,15 +50,20 @@ class LinkFormats:
                 return checksum
         return checksum + FORMAT_2
 
-    def migrated(self, start: int, moves: Sequence[Move]) -> tuple[Move, ...]:
-        """Translate the moves of a run from format 1, given the index of its initial state.
+    def migrated(self, start: int, moves: Sequence[Move]) -> tuple[int, tuple[Move, ...]]:
+        """Translate the index of the initial state and the moves of a run from format 1.
 
         Raises:
             Complaint: A move cannot be taken.
         """
         first, second = self._first, self._system
-        before: State | None = initial_states(first)[0][start]
-        state: State | None = initial_states(second)[0][start]
+        firsts, seconds = initial_states(first)[0], initial_states(second)[0]
+        if start >= len(firsts):
+            raise Complaint(f"there are only {len(firsts)} initial states")
+        before: State | None = firsts[start]
+        wanted = self._visible(first, before)
+        start = next(at for at in (start, *range(len(seconds))) if self._visible(second, seconds[at]) == wanted)
+        state: State | None = seconds[start]
         result = []
         for number, (rule, index) in enumerate(moves, start=1):
             refusal = Complaint(
@@ -69,28 +81,32 @@ class LinkFormats:
                 state = match[1].successor
             elif first.rules[rule].kind != "fade":  # An expiry is invisible, and some checks need none.
                 raise refusal
-        return tuple(result)
+        return start, tuple(result)
 
     def _counterparts(self, step: Transition, state: State) -> Iterator[tuple[Move, Transition]]:
         """Yield the transitions from a state that do what a step of format 1 does."""
         origin = _origin(self._first.rules[step.rule])
-        outcome = _outcome(self._first, step)
+        outcome = self._visible(self._first, step.successor)
         for number, rule in enumerate(self._system.rules):
             if _origin(rule) == origin:
                 for index, other in enumerate(rule_transitions(self._system, number, state)):
                     is_same = all(binding in other.bindings for binding in step.bindings)
-                    if is_same and other.notes == step.notes and _outcome(self._system, other) == outcome:
+                    if (
+                        is_same
+                        and other.notes == step.notes
+                        and self._visible(self._system, other.successor) == outcome
+                    ):
                         yield (number, index), other
+
+    def _visible(self, system: System, state: State | None) -> list[object] | None:
+        """Return the values of the protocol's variables that both formats have, or None after a failure."""
+        if state is None:
+            return None
+        names = {variable.name for variable in self._first.variables if variable.role not in _BOOKKEEPING}
+        slots = zip(layout_of(system).slots, state, strict=True)
+        return [value for (variable, _), value in slots if variable.name in names]
 
 
 def _origin(rule: Rule) -> tuple[object, ...]:
     """Return what all variants of a step have in common."""
     return rule.kind, rule.name, rule.process, rule.about, rule.span, rule.torn
-
-
-def _outcome(system: System, step: Transition) -> list[object] | None:
-    """Return the state of the protocol after a step, or None if the step fails."""
-    if step.successor is None:
-        return None
-    slots = zip(layout_of(system).slots, step.successor, strict=True)
-    return [value for (variable, _), value in slots if variable.role not in _BOOKKEEPING]

@@ -58,6 +58,6 @@ class Opener:
             settings=tuple(self.options.constants.items()),
             start=initial_states(system)[0].index(run.states[0]),
             steps=moves_of(system, run),
-            spec=LinkFormats(self.checked, self.plan.configuration, system).checksum,
+            spec=LinkFormats(self.checked, self.plan, system).checksum,
         )
         return dscheck_command("explore", [source.path], "--run", str(link))
