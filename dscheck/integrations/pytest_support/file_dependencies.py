@@ -24,15 +24,16 @@ def record_reads(folder: Path) -> Iterator[Digests]:
     """Collect the digest of each data file that the block opens, taken just before it is read.
 
     A relative name is looked up beside the file that mentions it first, so a file that appears there later must
-    also invalidate the result. Each name is therefore recorded for `folder`, which is the test's, and for
-    the folders of all these files.
+    also invalidate the result. Each name is therefore recorded for `folder`, which is the test's, and that of
+    a spec also for the folders of the other files.
     """
     _install_hook()
     digests: Digests = {}
     with _recording_into(digests):
         yield digests
-    folders = {folder, *(Path(name).parent for name in digests)}
-    for path in {str(beside / name) for beside in folders for name in digests} - digests.keys():
+    candidates = {folder / name for name in digests}
+    candidates |= {Path(file).parent / name for name in digests if name.endswith(".dsc") for file in digests}
+    for path in set(map(str, candidates)) - digests.keys():
         digests[path] = _digest(path)
 
 
