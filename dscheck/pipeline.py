@@ -23,6 +23,7 @@ from dscheck.internal_errors import InternalErrorCollector
 from dscheck.language import syntax
 from dscheck.language.analysis import analyse, read_spec
 from dscheck.language.checked import CheckedSpec
+from dscheck.limits import SearchEnd, end_of, guarded
 from dscheck.model.constants import numeric
 from dscheck.model.constraints import constrained
 from dscheck.model.lower import lower
@@ -33,8 +34,7 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.record import record
 from dscheck.results.graph import GraphTooLarge, StateGraph
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
-from dscheck.search.exploration import Exploration, SearchEnd, Violation
-from dscheck.search.watchdog import end_of, guarded
+from dscheck.search.exploration import Exploration, Violation
 from dscheck.source import SourceFile
 from dscheck.verdicts.block_results import answer_blocks, chosen_blocks, constants_of, proofs_of
 from dscheck.verdicts.check_results import (

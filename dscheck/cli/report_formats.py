@@ -5,6 +5,7 @@ from contextlib import nullcontext
 
 from dscheck.cli.console import style_for, write_stderr
 from dscheck.diagnostics import Complaint
+from dscheck.limits import LimitReached, OutOfTime, guarded
 from dscheck.options import Limits
 from dscheck.report.diagrams.picture import figures_of
 from dscheck.report.errors import NoSuchResult
@@ -12,7 +13,6 @@ from dscheck.report.formats import FORMATS, render_report
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import Report
-from dscheck.search.watchdog import LimitReached, OutOfTime, guarded
 from dscheck.traces.verdict import TraceReport
 
 

@@ -9,13 +9,13 @@ from contextlib import suppress
 from random import Random
 
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.limits import LimitReached, guarded
 from dscheck.model.domains import Value, is_unbounded
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.search.stepper import Formulas, Stepper
-from dscheck.search.watchdog import LimitReached, guarded
 
 _WALKS = 20
 _STEPS = 200  # of each walk

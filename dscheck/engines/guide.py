@@ -8,11 +8,11 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from dscheck.engines.restarts import FINISHED, merge, with_notes
+from dscheck.limits import SearchEnd, end_of
 from dscheck.model.system import System
 from dscheck.options import Limits, SearchMode
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 from dscheck.search.queries import queries_of
-from dscheck.search.watchdog import end_of
 
 SHORTEST_STATES = 5_000_000  # how far breadth-first search looks for a shorter counterexample
 

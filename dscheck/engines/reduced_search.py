@@ -18,11 +18,11 @@ from dscheck.engines.registry import run_search
 from dscheck.engines.request import Request
 from dscheck.engines.restarts import FINISHED, not_searched
 from dscheck.host.memory import resident_bytes
+from dscheck.limits import SearchEnd, end_of, guarded
 from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.progress import Progress
-from dscheck.search.exploration import Exploration, SearchEnd
-from dscheck.search.watchdog import end_of, guarded
+from dscheck.search.exploration import Exploration
 
 _REPORT_INTERVAL = 0.2  # seconds
 

@@ -8,11 +8,11 @@ from dscheck.engines.errors import CheckpointError, InterpreterLimit
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.request import Request
 from dscheck.engines.restarts import merge, with_notes
+from dscheck.limits import end_of, guarded
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import queries_of
 from dscheck.search.stepper import Formulas, Stepper, StepperFactory
-from dscheck.search.watchdog import end_of, guarded
 
 
 class EngineEntry(NamedTuple):

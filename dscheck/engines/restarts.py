@@ -2,9 +2,10 @@
 
 from dataclasses import replace
 
+from dscheck.limits import SearchEnd
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, PartialResults, SearchEnd
+from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.queries import queries_of
 
 FINISHED = frozenset({SearchEnd.EXHAUSTED, SearchEnd.FOUND, SearchEnd.MAX_DEPTH})

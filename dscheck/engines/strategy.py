@@ -21,11 +21,11 @@ from dscheck.engines.guide import Guide
 from dscheck.engines.registry import engine_named, run_search
 from dscheck.engines.request import MIN_PACED_LEVEL, GraphRecorder, Level, Request
 from dscheck.engines.restarts import FINISHED, merge, with_notes
+from dscheck.limits import OutOfMemory, SearchEnd, end_of
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions, SearchMode, reductions_in
 from dscheck.progress import Observer
-from dscheck.search.exploration import Exploration, SearchEnd
-from dscheck.search.watchdog import OutOfMemory, end_of
+from dscheck.search.exploration import Exploration
 
 if TYPE_CHECKING:
     from dscheck.engines.reduced_search import ReducedSearch

@@ -12,12 +12,12 @@ from math import log2
 from random import Random
 
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.limits import LimitReached, guarded
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System, Variable
 from dscheck.options import Limits
 from dscheck.search.stepper import Formulas
-from dscheck.search.watchdog import LimitReached, guarded
 
 _SAMPLES = 600
 _MAX_WALK = 100  # steps

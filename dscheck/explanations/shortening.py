@@ -7,12 +7,12 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.limits import LimitReached, SearchEnd, guarded
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.options import Limits
-from dscheck.search.exploration import Exploration, PartialResults, SearchEnd, Violation
+from dscheck.search.exploration import Exploration, PartialResults, Violation
 from dscheck.search.queries import DEADLOCK, queries_of
-from dscheck.search.watchdog import LimitReached, guarded
 from dscheck.semantics.evaluate import Failed, StepFailed
 from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
 from dscheck.semantics.step import Transition

@@ -8,13 +8,13 @@ from dscheck.engines.strategy import answer
 from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.formulas import FORMULA, with_formula
 from dscheck.explorer.position import Position
+from dscheck.limits import SearchEnd
 from dscheck.model.expressions import Literal
 from dscheck.model.lowering.context import disjunction, enabled_somewhere, negation
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Property, Refinement, Rule, System
 from dscheck.options import Limits
 from dscheck.results.links import RunLink
-from dscheck.search.exploration import SearchEnd
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.opening import moves_of

@@ -6,6 +6,8 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
+from dscheck.host.cgroups import cgroup_limits
+
 _INTERPRETER_BYTES = 8 << 20
 _BYTES_PER_OBJECT = 128
 
@@ -70,6 +72,15 @@ def physical_bytes() -> int:
 
         return int(system_memory().ullTotalPhys)
     return _proc_size("/proc/meminfo", b"MemTotal:") or os.sysconf("SC_PHYS_PAGES") * mmap.PAGESIZE
+
+
+def available_bytes() -> int:
+    """Return the minimum of physical memory, the cgroup limits and the address space limit."""
+    sizes = [physical_bytes(), *cgroup_limits()]
+    address_space = address_space_limit()
+    if address_space is not None:
+        sizes.append(address_space)
+    return min(sizes)
 
 
 def address_space_limit() -> int | None:

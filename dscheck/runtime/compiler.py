@@ -10,10 +10,10 @@ from functools import cache
 from pathlib import Path
 
 from dscheck.host.cores import usable_cores
-from dscheck.host.limits import default_memory_limit
 from dscheck.host.memory import resident_bytes
 from dscheck.host.processes import Outcome, run_all
 from dscheck.host.terminal import split_command
+from dscheck.limits import default_memory_limit
 from dscheck.record import record
 from dscheck.runtime.errors import CompilerProblem
 

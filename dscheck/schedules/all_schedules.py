@@ -7,6 +7,7 @@ from dscheck.language.blocks.all_schedules import extent_of
 from dscheck.language.blocks.schedules import formulas_of
 from dscheck.language.findings import counted as number_of
 from dscheck.language.syntax.traversal import walk
+from dscheck.limits import Deadline, DeadlineExceeded
 from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.results.claims import block_of
@@ -16,7 +17,6 @@ from dscheck.schedules.drawing import diagram_of
 from dscheck.schedules.enumeration import schedules_within
 from dscheck.schedules.execution import ClockKind, Execution, clocks_of
 from dscheck.schedules.formulas import Events, Vocabulary, evaluator_of, interpret, matcher_of, vocabulary_of
-from dscheck.schedules.time_budget import Deadline, DeadlineExceeded, deadline_in
 from dscheck.schedules.vacuity import Premise, premises_of
 from dscheck.source import SourceFile
 
@@ -102,7 +102,7 @@ def _search(
     }
     unexercised = {premise: evaluator_of(premise.formula, (), Vocabulary(clocks)) for premise in premises}
     decided: dict[int, tuple[Execution, Events]] = {}
-    deadline = deadline_in(limits.timeout)
+    deadline = Deadline(limits.timeout)
     count = 0
     events = 0
     stopped_by = ""

@@ -6,6 +6,7 @@ from typing import Any
 
 from dscheck.language import syntax
 from dscheck.language.findings import counted as number_of
+from dscheck.limits import DeadlineExceeded
 from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.spacetime import Diagram
@@ -21,7 +22,6 @@ from dscheck.schedules.formulas import (
     value_json,
     value_text,
 )
-from dscheck.schedules.time_budget import DeadlineExceeded
 from dscheck.schedules.vacuity import Claim, premises_of
 from dscheck.source import SourceFile
 

@@ -12,11 +12,31 @@ from typing import Any, Literal
 
 from dscheck.language import syntax
 from dscheck.language.blocks.schedule_formulas import KIND_OF_CLOCK, Kind
+from dscheck.limits import NO_DEADLINE, Deadline
 from dscheck.record import record
 from dscheck.schedules.execution import ClockKind, ClockValue, Execution, Matrix, Vector, causality, clock_values, pasts
-from dscheck.schedules.time_budget import NO_DEADLINE, Deadline, TimedRange
 
 Events = tuple[int, ...]
+
+
+class TimedRange:
+    """A `range(count)` that checks the deadline whenever an iteration over it starts.
+
+    Nested quantifiers start their innermost loop often, so they stop promptly.
+    """
+
+    __slots__ = ("_deadline", "_numbers")
+
+    def __init__(self, count: int, deadline: Deadline) -> None:
+        self._numbers = range(count)
+        self._deadline = deadline
+
+    def __len__(self) -> int:
+        return len(self._numbers)
+
+    def __iter__(self) -> Iterator[int]:
+        self._deadline.check()
+        return iter(self._numbers)
 
 
 @record
@@ -80,7 +100,7 @@ def interpret(
     causes = causality(execution)
     values = tuple([clock_values(kind, execution, causes) for kind in clocks.values()])
     count = len(execution.events)
-    events = range(count) if deadline.at is None else TimedRange(count, deadline)
+    events = range(count) if deadline.seconds is None else TimedRange(count, deadline)
     return Interpretation(events, pasts(causes), values)
 
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from dscheck.language import syntax
+from dscheck.limits import Deadline, DeadlineExceeded
 from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
@@ -30,7 +31,6 @@ from dscheck.schedules.solving import (
     with_messages,
 )
 from dscheck.schedules.symbolic import negation, term_of, unknowns_of
-from dscheck.schedules.time_budget import Deadline, DeadlineExceeded, deadline_in
 from dscheck.schedules.vacuity import Claim, formula_of
 from dscheck.source import SourceFile
 
@@ -70,7 +70,7 @@ def solve_puzzle(source: SourceFile, block: syntax.Schedule, limits: Limits) -> 
     """
     execution = execution_of(block)
     clocks = clocks_of(block.lines)
-    case = _Case(source, block, execution, clocks, deadline_in(limits.timeout))
+    case = _Case(source, block, execution, clocks, Deadline(limits.timeout))
     question = "which messages explain the given values"
     try:
         unknowns = unknowns_of(execution, clocks, case.deadline)

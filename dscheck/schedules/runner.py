@@ -1,6 +1,7 @@
 """The entry point for a single `schedule` block."""
 
 from dscheck.language import syntax
+from dscheck.limits import Deadline
 from dscheck.options import Limits
 from dscheck.results.verdict import BlockResult
 from dscheck.schedules.claims import ClaimContext, block_result, claims_of, evaluate_claim
@@ -8,7 +9,6 @@ from dscheck.schedules.drawing import diagram_of, shown_clocks
 from dscheck.schedules.execution import clocks_of, execution_of
 from dscheck.schedules.formulas import interpret, vocabulary_of
 from dscheck.schedules.puzzle import solve_puzzle
-from dscheck.schedules.time_budget import deadline_in
 from dscheck.source import SourceFile
 
 
@@ -25,7 +25,7 @@ def check_schedule(source: SourceFile, block: syntax.Schedule, limits: Limits) -
     execution = execution_of(block)
     clocks = clocks_of(block.lines)
     context = ClaimContext(
-        source, vocabulary_of(execution, clocks), interpret(execution, clocks, deadline_in(limits.timeout))
+        source, vocabulary_of(execution, clocks), interpret(execution, clocks, Deadline(limits.timeout))
     )
     claims = [evaluate_claim(context, line) for line in claims_of(block)]
     diagram = diagram_of(execution, block.name.name, shown_clocks(block))

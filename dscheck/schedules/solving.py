@@ -5,15 +5,13 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
+from dscheck import smt
+from dscheck.limits import Deadline, DeadlineExceeded
 from dscheck.record import record
 from dscheck.schedules.execution import Execution, ExecutionMessage
 from dscheck.schedules.symbolic import Truth, Unknowns, disjunction, negation
-from dscheck.schedules.time_budget import Deadline
-from dscheck.search.cpu_limit import cpu_limit
-from dscheck.search.z3_threads import interruptible, thread_context
 
 TIMED_OUT = "timed out"
 
@@ -53,10 +51,9 @@ def puzzle_of(unknowns: Unknowns, givens: Sequence[Truth]) -> Puzzle:
     """Create the solver. The deadline of `unknowns` applies to all queries together."""
     import z3
 
-    solver = z3.Solver(ctx=thread_context())
-    solver.set("ctrl_c", False)
+    solver = smt.new_solver(smt.thread_context())
     solver.add(*unknowns.facts)
-    markers = tuple(z3.Bool(f"given {number}", thread_context()) for number in range(len(givens)))
+    markers = tuple(z3.Bool(f"given {number}", smt.thread_context()) for number in range(len(givens)))
     for marker, given in zip(markers, givens, strict=True):
         solver.add(z3.Implies(marker, given))
     return Puzzle(unknowns, solver, markers, unknowns.deadline)
@@ -181,20 +178,12 @@ def _solve(puzzle: Puzzle, claims: Sequence[Truth], *, optional: bool = False) -
 
 def _check(puzzle: Puzzle, markers: Sequence[Truth], *, optional: bool = False) -> bool | Undecided:
     """Check satisfiability under the assumptions. An `optional` query gets only a fraction of the time."""
-    import z3
-
-    seconds = puzzle.deadline.left / 4 if optional else puzzle.deadline.left
-    cpu_seconds = _SIMPLIFICATION_CPU_SECONDS if optional else None
-    if seconds <= 0 or cpu_seconds == 0:
+    deadlines = [puzzle.deadline]
+    if optional:
+        deadlines = [Deadline(puzzle.deadline.left / 4), Deadline(_SIMPLIFICATION_CPU_SECONDS, counts_cpu_time=True)]
+    try:
+        return smt.check(puzzle.solver, *deadlines, assumptions=markers)
+    except DeadlineExceeded:
         return Undecided(TIMED_OUT)
-    milliseconds = 0 if seconds == float("inf") else max(1, int(seconds * 1000))
-    puzzle.solver.set("timeout", milliseconds)
-    with cpu_limit(cpu_seconds, puzzle.solver.interrupt) as limit_reached:
-        result = interruptible(partial(puzzle.solver.check, *markers), puzzle.solver.interrupt)
-    if result != z3.unknown:
-        return bool(result == z3.sat)
-    if limit_reached.is_set():
-        return Undecided(TIMED_OUT)
-    reason = str(puzzle.solver.reason_unknown())
-    stopped = any(word in reason for word in ("interrupted", "canceled", "timeout"))
-    return Undecided(TIMED_OUT if stopped else reason)
+    except smt.GaveUp as reason:
+        return Undecided(str(reason))

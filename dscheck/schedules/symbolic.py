@@ -12,11 +12,11 @@ from operator import eq, ge, gt, le, lt, ne
 from typing import Any, assert_never
 
 from dscheck.language import syntax
+from dscheck.limits import NO_DEADLINE, Deadline
 from dscheck.record import record
 from dscheck.schedules.execution import NO_EVENT, ClockKind, Execution
-from dscheck.schedules.formulas import Dialect, Interpretation, Vocabulary, evaluator_of, vocabulary_of
-from dscheck.schedules.time_budget import NO_DEADLINE, Deadline, TimedRange
-from dscheck.search.z3_threads import thread_context
+from dscheck.schedules.formulas import Dialect, Interpretation, TimedRange, Vocabulary, evaluator_of, vocabulary_of
+from dscheck.smt import thread_context
 
 Truth = Any
 """A Python or z3 Boolean."""

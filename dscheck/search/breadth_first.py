@@ -11,20 +11,19 @@ import time
 from collections.abc import Callable
 
 from dscheck.host.interpreter import gc_paused
-from dscheck.host.limits import memory_limit
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
+from dscheck.limits import LimitReached, SearchEnd, end_of, guarded, memory_limit
 from dscheck.model.layout import State
 from dscheck.options import Limits
 from dscheck.progress import Observer, Progress
 from dscheck.results.verdict import Statistics
 from dscheck.search.bounds import Graph, PendingBounds, Rounds
-from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration, PartialResults, SearchEnd
+from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration, PartialResults
 from dscheck.search.graph_recording import FairGraphBuilder
 from dscheck.search.liveness import check_liveness
 from dscheck.search.queries import DEADLOCK, Queries
 from dscheck.search.stepper import Edge, Stepper
 from dscheck.search.store import Store
-from dscheck.search.watchdog import LimitReached, end_of, guarded
 from dscheck.semantics.evaluate import Failed, StepFailed
 from dscheck.semantics.replay import Schedule, ScheduledStep
 

@@ -6,9 +6,9 @@ Executions are stored as schedules. `semantics.replay` must confirm each one bef
 import builtins
 from collections.abc import Mapping
 from dataclasses import field
-from enum import StrEnum
 from typing import Any
 
+from dscheck.limits import SearchEnd
 from dscheck.model.system import LIVENESS_KINDS, Property
 from dscheck.record import mutable, record
 from dscheck.results.verdict import Outcome, Statistics
@@ -17,22 +17,6 @@ from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.replay import Schedule
 
 MAX_CHANNEL_LENGTH = 1_000  # In messages. Longer channels slow the search so much that no other limit would be reached.
-
-
-class SearchEnd(StrEnum):
-    """The reason why a search ended. Only `EXHAUSTED` can prove that a property holds in all states."""
-
-    EXHAUSTED = "exhausted"
-    FOUND = "found"  # A violation selected by `stop_at` was found.
-    SAMPLED = "sampled"  # All random executions have finished.
-    GUIDED = "guided"  # Guided search ended without deciding the check.
-    MAX_STATES = "max states"
-    MAX_DEPTH = "max depth"
-    LONG_CHANNEL = "long channel"
-    TIMEOUT = "timeout"
-    MAX_MEMORY = "max memory"
-    FULL_DISK = "full disk"
-    INTERRUPTED = "interrupted"
 
 
 @record

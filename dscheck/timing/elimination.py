@@ -10,7 +10,7 @@ from fractions import Fraction
 from math import prod
 
 from dscheck.record import record
-from dscheck.search.z3_threads import thread_context
+from dscheck.smt import thread_context
 from dscheck.timing.formulas import Atom, Sign
 from dscheck.timing.intervals import Interval
 from dscheck.timing.polynomial import Polynomial, add, constant_of, multiply, number, scale, value_at

@@ -20,7 +20,7 @@ from dscheck.timing.polynomial import Polynomial, number, scale, substitute, sub
 from dscheck.timing.problem import Problem, deadline_for, find, implied_by, solver_for
 from dscheck.timing.quantities import Undecided
 from dscheck.timing.scope import events_of
-from dscheck.timing.solver import Deadline, Extreme, Model, Solver, all_linear, maximize
+from dscheck.timing.solver import Extreme, Model, QueryDeadline, Solver, all_linear, maximize
 
 _FROM_ZERO = "from zero"
 _MAX_ROUNDS = 20
@@ -74,7 +74,7 @@ def optimum(problem: Problem, goal: Polynomial, kind: str, description: str) -> 
     return Optimum(value, best.attained, near)
 
 
-def _best(problem: Problem, goal: Polynomial, description: str, deadline: Deadline) -> Extreme:
+def _best(problem: Problem, goal: Polynomial, description: str, deadline: QueryDeadline) -> Extreme:
     """Return the supremum of `goal`."""
     upward = unknown("the goal")
     meaning = [compare(upward, "==", goal), *_bounds_of_parts(problem, goal, description, deadline)]
@@ -110,7 +110,7 @@ def _best(problem: Problem, goal: Polynomial, description: str, deadline: Deadli
     return best
 
 
-def _bounds_of_parts(problem: Problem, goal: Polynomial, description: str, deadline: Deadline) -> list[Formula]:
+def _bounds_of_parts(problem: Problem, goal: Polynomial, description: str, deadline: QueryDeadline) -> list[Formula]:
     """Return implied bounds for the `abs`, `min`, `max` and `if … else` terms of a long sum.
 
     Without them z3 may enumerate the product of all case splits. With them it prunes the combinations that cannot
@@ -147,7 +147,7 @@ def simplest_schedule(problem: Problem, extra: Sequence[Formula], description: s
     return earliest.model if earliest.attained else model
 
 
-def _bisect(atoms: list[Atom], goal: Polynomial, model: Model, deadline: Deadline) -> Extreme | None:
+def _bisect(atoms: list[Atom], goal: Polynomial, model: Model, deadline: QueryDeadline) -> Extreme | None:
     """Maximize `goal` under nonlinear atoms by bisection; None unless the maximum is attained and a simple fraction.
 
     The interval shrinks until its simplest fraction is the maximum. This needs only satisfiability queries, which
@@ -200,7 +200,7 @@ def _linearized(atoms: list[Atom], model: Model) -> list[Atom]:
         atoms = [Atom(substitute(atom.left, {name: value}), atom.sign) for atom in atoms]
 
 
-def _check_limit(atoms: list[Atom], goal: Polynomial, best: Extreme, deadline: Deadline) -> None:
+def _check_limit(atoms: list[Atom], goal: Polynomial, best: Extreme, deadline: QueryDeadline) -> None:
     """Confirm that the optimum reported for a linear program is attained or approached.
 
     The atoms are satisfiable. If their closure contains a point with the reported value, the segment from a

@@ -19,7 +19,7 @@ from dscheck.timing.formulas import FALSE, TRUE, All, Atom, Either, Formula, imp
 from dscheck.timing.polynomial import constant_of, value_at
 from dscheck.timing.quantities import Undecided, Value
 from dscheck.timing.scope import BlockScope, Results, events_of, readings_of
-from dscheck.timing.solver import NONLINEAR_CPU_SECONDS, Deadline, Model, Solver, all_linear
+from dscheck.timing.solver import NONLINEAR_CPU_SECONDS, Model, QueryDeadline, Solver, all_linear
 
 
 class SolverCache:
@@ -163,11 +163,11 @@ def implied_by(problem: Problem, extra: Sequence[Formula], model: Model) -> list
     return list({_key(atom): atom for formula in formulas for atom in implicant(formula, model.values)}.values())
 
 
-def deadline_for(problem: Problem, formulas: Sequence[Formula], description: str) -> Deadline:
+def deadline_for(problem: Problem, formulas: Sequence[Formula], description: str) -> QueryDeadline:
     """Return the deadline of a query: the user's timeout, or a default CPU limit if the query is nonlinear."""
     if problem.timeout is None and not all_linear(formulas):
-        return Deadline(NONLINEAR_CPU_SECONDS, description, counts_cpu_time=True)
-    return Deadline(problem.timeout, description)
+        return QueryDeadline(NONLINEAR_CPU_SECONDS, description, counts_cpu_time=True)
+    return QueryDeadline(problem.timeout, description)
 
 
 def _key(atom: Atom) -> tuple[object, ...]:

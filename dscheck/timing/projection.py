@@ -14,7 +14,7 @@ from dscheck.timing.intervals import Interval, Intervals, union
 from dscheck.timing.polynomial import number, scale, unknown
 from dscheck.timing.problem import Problem, find, implied_by, solver_for
 from dscheck.timing.quantities import Undecided
-from dscheck.timing.solver import Deadline, maximize
+from dscheck.timing.solver import QueryDeadline, maximize
 
 
 def values_with(problem: Problem, extra: Sequence[Formula], description: str) -> Intervals:
@@ -43,7 +43,7 @@ def values_with(problem: Problem, extra: Sequence[Formula], description: str) ->
         solver.add(_outside(name, interval))
 
 
-def _values_of(name: str, atoms: Sequence[Atom], deadline: Deadline) -> Interval:
+def _values_of(name: str, atoms: Sequence[Atom], deadline: QueryDeadline) -> Interval:
     """Project linear atoms onto the unknown `name`."""
     upper, lower = (maximize(atoms, scale(unknown(name), sign), deadline) for sign in (1, -1))
     return Interval(

@@ -6,24 +6,19 @@ z3 parses text about a hundred times faster than its Python API builds the same 
 import re
 from collections.abc import Iterable, Sequence
 from fractions import Fraction
-from functools import lru_cache, partial
+from functools import lru_cache
 from math import inf
-from time import monotonic, process_time
 from typing import Any, assert_never
 
+from dscheck import smt
+from dscheck.limits import Deadline, DeadlineExceeded
 from dscheck.record import record
-from dscheck.search.cpu_limit import cpu_limit
-from dscheck.search.z3_threads import interruptible, new_context, thread_context
 from dscheck.timing.formulas import All, Atom, Either, Formula, atoms_of
 from dscheck.timing.polynomial import Polynomial, is_linear, unknowns_of
 from dscheck.timing.quantities import Undecided
 
 NONLINEAR_CPU_SECONDS = 30.0
 """The default limit for a nonlinear query, on which z3 might otherwise run indefinitely."""
-_NO_TIMEOUT = 2**32 - 1
-_TIMER_TOLERANCE = 0.1
-"""z3's timer may fire up to this many seconds before the deadline."""
-
 
 _DEFINED = re.compile(r"\(define-fun (?:\|(?P<quoted>[^|]*)\||(?P<plain>\S+)) \(\) Real\s+")
 _NUMBER = re.compile(
@@ -31,45 +26,16 @@ _NUMBER = re.compile(
 )
 
 
-class Deadline:
+class QueryDeadline(Deadline):
     """The time limit of one query, which may take several calls of z3.
 
-    Args:
-        seconds: The limit, or None for no limit.
+    Attributes:
         description: The query in words, for the message that reports it as undecided.
-        counts_cpu_time: True for a default limit. The user's `--timeout` counts wall-clock time.
     """
 
     def __init__(self, seconds: float | None, description: str, *, counts_cpu_time: bool = False) -> None:
+        super().__init__(seconds, counts_cpu_time=counts_cpu_time)
         self.description = description
-        self.seconds = seconds
-        self._counts_cpu_time = counts_cpu_time
-        self._clock = process_time if counts_cpu_time else monotonic
-        self._end = inf if seconds is None else self._clock() + seconds
-
-    def z3_timeout(self) -> int:
-        """Return the value of z3's `timeout` parameter: the remaining wall-clock time in milliseconds.
-
-        Raises:
-            Unanswered: The deadline has passed.
-        """
-        milliseconds = (self._end - self._clock()) * 1000
-        if milliseconds < 1:
-            raise self.passed()
-        return _NO_TIMEOUT if self._counts_cpu_time else int(min(milliseconds, _NO_TIMEOUT))
-
-    def cpu_seconds(self) -> float | None:
-        """Return the remaining CPU time, or None if it is not limited."""
-        return self._end - self._clock() if self._counts_cpu_time else None
-
-    def is_near(self) -> bool:
-        """Return whether the deadline has passed, allowing for the imprecision of z3's timer."""
-        return self._end - self._clock() < _TIMER_TOLERANCE
-
-    def passed(self) -> Undecided:
-        """Return the exception that reports the timeout."""
-        unit = "s of CPU time" if self._counts_cpu_time else "s"
-        return Undecided(f"timed out after {self.seconds:g} {unit}: {self.description}")
 
 
 class Values(dict[str, Fraction]):
@@ -90,15 +56,16 @@ class Model:
 class Solver:
     """An incremental solver for a conjunction of formulas."""
 
-    def __init__(self, formulas: Sequence[Formula], deadline: Deadline) -> None:
+    def __init__(self, formulas: Sequence[Formula], deadline: QueryDeadline) -> None:
         import z3
 
         self.linear = all_linear(formulas)
         self.deadline = deadline
         self._z3 = z3
         # z3's nonlinear search depends on the history of its context, so a fresh one keeps results reproducible.
-        self._solver = _linear_solver() if self.linear else z3.Solver(ctx=new_context())
-        self._solver.set("ctrl_c", False)
+        self._solver = (
+            smt.new_solver(smt.thread_context(), "QF_LRA") if self.linear else smt.new_solver(smt.new_context())
+        )
         self._unknowns: dict[str, None] = {}
         self.add(*formulas)
 
@@ -137,25 +104,11 @@ class Solver:
 
     def is_satisfiable(self, assumptions: Iterable[str] = ()) -> bool:
         """Like `check`, but without extracting the model."""
-        self._solver.set("timeout", self.deadline.z3_timeout())
-        literals = [self._z3.Bool(name, self._solver.ctx) for name in assumptions]
-        with cpu_limit(self.deadline.cpu_seconds(), self._solver.interrupt):
-            answer = interruptible(partial(self._solver.check, *literals), self._solver.interrupt)
-        if answer == self._z3.unknown:
-            raise _unknown_error(self._solver.reason_unknown(), self.deadline)
-        return bool(answer == self._z3.sat)
+        return _check(self._solver, self.deadline, [self._z3.Bool(name, self._solver.ctx) for name in assumptions])
 
     def unsat_core(self) -> list[str]:
         """Return an unsatisfiable subset of the assumptions of the last check."""
         return [name.decl().name() for name in self._solver.unsat_core()]
-
-
-def _linear_solver() -> Any:
-    """Create a solver for linear real arithmetic. `z3.SolverFor` touches the global context even if given another."""
-    import z3
-
-    context = thread_context()
-    return z3.Solver(z3.Z3_mk_solver_for_logic(context.ref(), z3.to_symbol("QF_LRA", context)), context)
 
 
 @record
@@ -173,7 +126,7 @@ class Extreme:
     model: Model
 
 
-def maximize(atoms: Sequence[Atom], goal: Polynomial, deadline: Deadline) -> Extreme:
+def maximize(atoms: Sequence[Atom], goal: Polynomial, deadline: QueryDeadline) -> Extreme:
     """Solve a feasible linear program.
 
     Raises:
@@ -189,16 +142,11 @@ def maximize(atoms: Sequence[Atom], goal: Polynomial, deadline: Deadline) -> Ext
         f"(assert (= |the greatest| {_polynomial(goal)}))",
     ]
     lines += [f"(assert {_text(atom)})" for atom in atoms]
-    context = thread_context()
-    optimize = z3.Optimize(ctx=context)
-    optimize.set("ctrl_c", False)
+    context = smt.thread_context()
+    optimize = smt.new_optimizer(context)
     optimize.add(z3.parse_smt2_string("\n".join(lines), ctx=context))
     handle = optimize.maximize(z3.Real("the greatest", context))
-    optimize.set("timeout", deadline.z3_timeout())
-    answer = interruptible(optimize.check, context.interrupt)
-    if answer == z3.unknown:
-        raise _unknown_error(optimize.reason_unknown(), deadline)
-    if answer == z3.unsat:
+    if not _check(optimize, deadline):
         raise AssertionError("z3 finds no solution where it found one before")
     upper = optimize.upper_values(handle)
     if not all(isinstance(value, z3.RatNumRef | z3.IntNumRef) for value in upper):
@@ -215,11 +163,13 @@ def all_linear(formulas: Iterable[Formula]) -> bool:
     return all(is_linear(atom.left) for formula in formulas for atom in atoms_of(formula))
 
 
-def _unknown_error(reason: str, deadline: Deadline) -> Undecided:
-    """Return the exception for an `unknown` result of z3."""
-    if deadline.is_near():
-        return deadline.passed()
-    return Undecided(f"z3 gave up ({reason}): {deadline.description}")
+def _check(solver: Any, deadline: QueryDeadline, assumptions: Sequence[Any] = ()) -> bool:
+    try:
+        return smt.check(solver, deadline, assumptions=assumptions)
+    except DeadlineExceeded as timeout:
+        raise Undecided(f"{timeout}: {deadline.description}") from None
+    except smt.GaveUp as reason:
+        raise Undecided(f"z3 gave up ({reason}): {deadline.description}") from None
 
 
 def _model(model: Any, unknowns: Iterable[str]) -> Model:

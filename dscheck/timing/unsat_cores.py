@@ -16,7 +16,7 @@ from dscheck.timing.polynomial import unknowns_of
 from dscheck.timing.problem import Problem, SolverCache, constraint_name, deadline_for, find
 from dscheck.timing.quantities import Undecided
 from dscheck.timing.scope import clocks_of, readings_of
-from dscheck.timing.solver import Deadline, Solver
+from dscheck.timing.solver import QueryDeadline, Solver
 
 _KNOWN_ORDER = "known order"
 """The name of the assumption that holds the clock constraints for the order given by `after`."""
@@ -33,7 +33,7 @@ class CoreFinder:
     """
 
     def __init__(
-        self, problem: Problem, excluded: Sequence[Formula], numbers: Sequence[int], deadline: Deadline
+        self, problem: Problem, excluded: Sequence[Formula], numbers: Sequence[int], deadline: QueryDeadline
     ) -> None:
         given = [*problem.scope.definitions, *excluded]
         kept = [problem.constraints[number] for number in numbers]

@@ -6,11 +6,12 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.engines.strategy import answer
+from dscheck.limits import SearchEnd
 from dscheck.model.lowering.context import FALSE
 from dscheck.model.system import System
 from dscheck.options import CheckOptions
 from dscheck.progress import Observer
-from dscheck.search.exploration import Exploration, SearchEnd, Violation
+from dscheck.search.exploration import Exploration, Violation
 from dscheck.search.queries import DEADLOCK
 
 MAX_SEARCHES = 12  # Maximum number of searches per requested counterexample.

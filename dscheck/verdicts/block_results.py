@@ -14,7 +14,7 @@ from dscheck.model.settings import configure
 from dscheck.options import CheckOptions
 from dscheck.progress import Observer, Progress
 from dscheck.results.verdict import BlockKind, BlockResult, Outcome
-from dscheck.search.z3_threads import discard_thread_context
+from dscheck.smt import discard_thread_context
 
 Block = syntax.Schedule | syntax.Schedules | syntax.Timing
 

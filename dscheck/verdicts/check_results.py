@@ -10,13 +10,13 @@ from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.formatting.nodes import format_node
+from dscheck.limits import SearchEnd, end_of
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.options import CheckOptions
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, Caution, CheckResult, Outcome, PropertyResult, Statistics
-from dscheck.search.exploration import Exploration, SearchEnd, Violation
-from dscheck.search.watchdog import end_of
+from dscheck.search.exploration import Exploration, Violation
 from dscheck.source import examples_folder
 from dscheck.verdicts.expectations import Judgement, assumption_texts, judge_without_search
 from dscheck.verdicts.unused_faults import unused_faults

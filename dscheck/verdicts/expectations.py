@@ -3,14 +3,14 @@
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from dscheck.host.limits import memory_limit_text
 from dscheck.language import syntax
+from dscheck.limits import SearchEnd, memory_limit_text
 from dscheck.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model.system import Assumption
 from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.results.verdict import BlockResult, Outcome, PropertyResult
-from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration, SearchEnd
+from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration
 from dscheck.verdicts.pruning import SAFETY_KINDS
 
 DEADLOCK = "deadlock"

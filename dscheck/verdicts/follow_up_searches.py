@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+from dscheck.limits import SearchEnd
 from dscheck.model.analysis.intervals import arithmetic
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int
@@ -12,7 +13,7 @@ from dscheck.model.lowering.context import FALSE, conjunction, disjunction
 from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.system import Property, Refinement, System
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 
 MAPPING_CHANGES = "a step changes the mapped state"
 Search = Callable[[System, str], Exploration]  # Explores a system until the named property is violated.

@@ -11,6 +11,7 @@ from dscheck.explanations.descriptions import describe_run
 from dscheck.explanations.disabled_actions import disabled_at, is_explained
 from dscheck.explanations.obstacles import is_sent, obstacles_to
 from dscheck.explanations.state_sample import StateSample
+from dscheck.limits import LimitReached, guarded
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int, order_key
@@ -21,7 +22,6 @@ from dscheck.model.system import Property, Rule, System
 from dscheck.model.values import show
 from dscheck.options import Limits
 from dscheck.results.counterexample import Counterexample, Reason
-from dscheck.search.watchdog import LimitReached, guarded
 from dscheck.semantics.data_flow import Decision, flow_of, slots_read
 from dscheck.semantics.distance import distance, unmet_parts
 from dscheck.semantics.evaluate import StepFailed, scope_of

@@ -18,6 +18,7 @@ from dscheck.engines.parameterized.translation import translations
 from dscheck.engines.strategy import answer
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.limits import LimitReached, SearchEnd, guarded
 from dscheck.model.constants import evaluate_constant
 from dscheck.model.lower import lower
 from dscheck.model.lowering.context import Lowering
@@ -28,8 +29,7 @@ from dscheck.model.system import System
 from dscheck.options import CheckOptions
 from dscheck.progress import Observer
 from dscheck.results.verdict import CheckResult, Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
-from dscheck.search.watchdog import LimitReached, guarded
+from dscheck.search.exploration import Exploration
 from dscheck.verdicts.check_results import result_of, skipped_result
 from dscheck.verdicts.expectations import awaited, expected_property, judge
 

@@ -15,13 +15,13 @@ from dscheck.engines.request import Request
 from dscheck.explanations.descriptions import describe_run, failure_text
 from dscheck.host.interpreter import gc_paused
 from dscheck.language import syntax
+from dscheck.limits import LimitReached, guarded
 from dscheck.model.constants import OPERATORS
 from dscheck.model.system import Property, System
 from dscheck.options import Limits, NativeOptions
 from dscheck.progress import Observer, Progress
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import CheckResult, Outcome, Probability, PropertyResult
-from dscheck.search.watchdog import LimitReached, guarded
 from dscheck.semantics.evaluate import StepFailed
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.expectations import end_text

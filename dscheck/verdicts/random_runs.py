@@ -8,9 +8,9 @@ from dscheck.diagnostics import Refused
 from dscheck.engines.native.walks import walks
 from dscheck.engines.restarts import with_notes
 from dscheck.explanations.shortening import Finding, Shrinker
-from dscheck.host.limits import memory_limit
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
+from dscheck.limits import SearchEnd, end_of, guarded, memory_limit
 from dscheck.model.analysis.intervals import arithmetic
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import Int
@@ -21,9 +21,8 @@ from dscheck.model.lowering.context import BOOL, implication, negation
 from dscheck.model.system import Property, System, Variable
 from dscheck.options import Limits, RandomRuns
 from dscheck.results.verdict import Statistics
-from dscheck.search.exploration import Exploration, PartialResults, SearchEnd
+from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.queries import queries_of
-from dscheck.search.watchdog import end_of, guarded
 from dscheck.semantics.replay import Schedule, ScheduledStep
 from dscheck.verdicts.expectations import expected_property
 

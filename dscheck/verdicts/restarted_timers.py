@@ -6,10 +6,11 @@ properties that hold are therefore checked again with each `start` discharging t
 
 from dataclasses import replace
 
+from dscheck.limits import SearchEnd
 from dscheck.model.lowering.timers import timeout_obligations, with_starts_discharging
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 from dscheck.verdicts.follow_up_searches import Search
 
 

@@ -17,6 +17,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.limits import SearchEnd, guarded
 from dscheck.model.constraints import constrained
 from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Write
@@ -28,9 +29,8 @@ from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.system import Instance, Property, Rule, System, Variable
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd, Violation
+from dscheck.search.exploration import Exploration, Violation
 from dscheck.search.stepper import Formulas
-from dscheck.search.watchdog import guarded
 from dscheck.semantics.replay import Schedule, ScheduledStep
 from dscheck.verdicts.follow_up_searches import Search
 

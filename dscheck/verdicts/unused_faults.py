@@ -8,13 +8,14 @@ from typing import NamedTuple
 
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.limits import SearchEnd
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.effects import Choose
 from dscheck.model.lowering.faults import TORN_START
 from dscheck.model.plans import Plan
 from dscheck.model.system import Rule, System
 from dscheck.results.verdict import Caution
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 
 _NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "faults.total"})
 _NEEDS = {"recover": "crash", "torn": "crash", "reset": "crash", "down": "crash", "crash": "down", "heal": "cut"}

@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from dscheck.language import syntax
+from dscheck.limits import SearchEnd
 from dscheck.model.analysis.folding import constant_truth, is_empty
 from dscheck.model.domains import Id
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
@@ -12,7 +13,7 @@ from dscheck.model.expressions import Apply, Expression, Literal
 from dscheck.model.lowering.context import FALSE, TRUE
 from dscheck.model.system import LIVENESS_KINDS, Property, Rule, System
 from dscheck.results.verdict import Caution, Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 from dscheck.verdicts.follow_up_searches import MAPPING_CHANGES
 
 if TYPE_CHECKING:

@@ -10,8 +10,8 @@ import pytest
 import dscheck
 import dscheck as api
 from dscheck.host.terminal import split_command
+from dscheck.limits import OutOfTime
 from dscheck.report.exports.junit import report_as_junit
-from dscheck.search.watchdog import OutOfTime
 
 LAMP = """protocol Lamp
 process Lamp:

@@ -8,9 +8,9 @@ from dscheck.engines import reduced_search, strategy
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native import explore, supervisor
 from dscheck.engines.strategy import answer
+from dscheck.limits import OutOfTime
 from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.runtime.errors import CompilerProblem
-from dscheck.search.watchdog import OutOfTime
 from tests.support.native import COUNTERS, PEERS, machine, same, system_of
 from tests.support.systems import ricart_agrawala
 

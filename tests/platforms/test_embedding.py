@@ -12,7 +12,7 @@ import pytest
 import z3
 
 import dscheck
-from dscheck.search.z3_threads import interruptible, thread_context
+from dscheck import smt
 
 ROOT = Path(__file__).resolve().parents[2]
 SPECS = [ROOT / "specs" / f"{name}.dsc" for name in ("cristian", "lamport_worksheet", "lost_update", "ntp_offset")]
@@ -48,20 +48,16 @@ def test_the_alarm_of_the_application_is_not_touched(monkeypatch):
 
 
 def test_the_signal_handler_of_the_application_runs_during_a_solver_query():
-    context = thread_context()
+    context = smt.thread_context()
     pigeons = [[z3.Bool(f"{pigeon} in {hole}", context) for hole in range(14)] for pigeon in range(15)]
     clashes = [z3.And(pair) for hole in zip(*pigeons, strict=True) for pair in combinations(hole, 2)]
-    solver = z3.SimpleSolver(context)
-    solver.set(ctrl_c=False)
+    solver = smt.new_core_solver(context)
     solver.add(*map(z3.Or, pigeons), z3.Not(z3.Or(clashes)))
-
-    def solve():
-        threading.Timer(0.1, signal.raise_signal, (signal.SIGINT,)).start()
-        solver.check()
 
     previous = signal.signal(signal.SIGINT, lambda *_: sys.exit("handled"))
     try:
+        threading.Timer(0.1, signal.raise_signal, (signal.SIGINT,)).start()
         with pytest.raises(SystemExit, match="handled"):
-            interruptible(solve, solver.interrupt)
+            smt.check(solver)
     finally:
         signal.signal(signal.SIGINT, previous)

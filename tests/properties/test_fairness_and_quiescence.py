@@ -8,8 +8,8 @@ import pytest
 import dscheck
 from dscheck import Outcome
 from dscheck.engines.strategy import answer
+from dscheck.limits import SearchEnd
 from dscheck.options import Limits
-from dscheck.search.exploration import SearchEnd
 from tests.support import oracle
 from tests.support.agreement import system_of
 from tests.support.generator import random_enrolment_spec, random_voting_spec

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from dscheck.engines.strategy import answer
+from dscheck.limits import SearchEnd
 from dscheck.model.system import LIVENESS_KINDS
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import SearchEnd
 from dscheck.verdicts.counterexamples import counterexample_of
 from tests.support.agreement import ENGINES, system_of
 from tests.support.generator import Features, random_liveness_spec

@@ -9,8 +9,8 @@ import pytest
 
 import dscheck
 from dscheck.engines.strategy import answer
+from dscheck.limits import SearchEnd
 from dscheck.options import Limits
-from dscheck.search.exploration import SearchEnd
 from tests.support.agreement import system_of
 from tests.support.generator import FEATURE_SETS, random_liveness_spec, random_spec
 

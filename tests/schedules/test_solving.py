@@ -32,7 +32,7 @@ from dscheck.schedules.solving import (
     with_messages,
 )
 from dscheck.schedules.symbolic import term_of, unknowns_of
-from dscheck.search.z3_threads import thread_context
+from dscheck.smt import thread_context
 from dscheck.source import SourceFile
 from tests.support.parsing import parse_text
 
@@ -189,14 +189,14 @@ class GivesUp:
     def reason_unknown(self):
         return self.reason
 
-    def set(self, *_): ...
+    def set(self, **_): ...
     def push(self): ...
     def pop(self): ...
     def add(self, *_): ...
 
 
 def test_the_reason_for_unknown_comes_from_z3(monkeypatch):
-    monkeypatch.setattr("z3.Solver", lambda ctx: GivesUp("max. memory exceeded"))
+    monkeypatch.setattr("z3.Solver", lambda *_: GivesUp("max. memory exceeded"))
     result = answer("given L(c) == 3", "solve messages")
     assert result.claims[0].note == "z3 gave up (max. memory exceeded): which messages explain the given values?"
 

@@ -6,12 +6,13 @@ import pytest
 
 from dscheck.engines.strategy import answer
 from dscheck.language.analysis import read_spec
+from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, Loop, SearchEnd
+from dscheck.search.exploration import Exploration, Loop
 from dscheck.semantics.replay import NotConfirmed
 from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of

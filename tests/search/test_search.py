@@ -5,11 +5,11 @@ from itertools import pairwise
 
 import pytest
 
+from dscheck.limits import SearchEnd
 from dscheck.options import Limits
 from dscheck.progress import Progress
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
-from dscheck.search.exploration import SearchEnd
 from tests.support.graphs import BROKEN, Written, no_value, questions
 
 

@@ -6,11 +6,11 @@ from typing import NamedTuple
 from dscheck.engines.strategy import answer
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
+from dscheck.limits import SearchEnd
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.options import Limits
-from dscheck.search.exploration import SearchEnd
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions

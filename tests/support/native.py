@@ -12,9 +12,9 @@ from dscheck.engines.native import checkpoint, job
 from dscheck.engines.native.partitioned import search as partitioned_search
 from dscheck.engines.native.partitioned.worker_pool import LocalPool
 from dscheck.engines.strategy import answer
-from dscheck.host.limits import memory_limit
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
+from dscheck.limits import memory_limit
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, plans_of
 from dscheck.model.system import System

@@ -4,10 +4,10 @@ from random import Random
 
 from dscheck.engines.strategy import answer
 from dscheck.language.analysis import read_spec
+from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.options import Limits, reductions_in
-from dscheck.search.exploration import SearchEnd
 from dscheck.semantics.replay import replay
 from dscheck.source import SourceFile
 

@@ -93,7 +93,7 @@ def test_an_unbounded_answer_may_be_calculated_with() -> None:
 
 
 def test_an_irrational_optimum_is_unknown() -> None:
-    result = answered("at a\ngiven T(a) * T(a) <= 2\nquery w = max T(a)", timeout=10)
+    result = answered("at a\ngiven T(a) * T(a) <= 2\nquery w = max T(a)")
     assert result.met is None
     assert "nonlinear" in claim(result, "w").note
 
@@ -220,7 +220,7 @@ def test_an_impossible_antecedent_is_vacuous(line: str, is_vacuous: bool) -> Non
 def test_roots_may_be_collected_together_with_their_context() -> None:
     program = """
 import gc
-from dscheck.search.z3_threads import discard_thread_context
+from dscheck.smt import discard_thread_context
 from dscheck.timing.elimination import roots_of
 from dscheck.timing.polynomial import multiply, number, subtract, unknown
 from dscheck.timing.quantities import Undecided

@@ -12,10 +12,10 @@ from dscheck.engines.native.queries import separate_formulas
 from dscheck.engines.native.stores import search_with_store_fallback
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Request
+from dscheck.limits import guarded
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import queries_of
-from dscheck.search.watchdog import guarded
 
 
 def explore_natively(request: Request) -> Exploration:

@@ -17,9 +17,10 @@ from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import MIN_PACED_LEVEL, Request
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
+from dscheck.limits import SearchEnd
 from dscheck.record import record
 from dscheck.results.verdict import Statistics
-from dscheck.search.exploration import Exploration, PartialResults, SearchEnd
+from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.semantics.evaluate import Failed
 
 if TYPE_CHECKING:

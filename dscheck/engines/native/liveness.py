@@ -25,22 +25,15 @@ from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.queries import progress_formulas
 from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
+from dscheck.limits import LimitReached, SearchEnd, end_of
 from dscheck.record import mutable, record
-from dscheck.search.exploration import Loop, PartialResults, SearchEnd
+from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.fair_cycles import with_exit
 from dscheck.search.obligation_numbers import ObligationNumbers, ObligationSets
 from dscheck.search.queries import LivenessQuery
 from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
 
 _CHECK_INTERVAL = 4096  # Lists decoded between checks of the limits.
-
-
-class _LimitReached(Exception):
-    """A limit was reached."""
-
-    def __init__(self, end: SearchEnd) -> None:
-        super().__init__(end)
-        self.end = end
 
 
 @record
@@ -63,10 +56,8 @@ class LivenessChecker:
             for query in self.model.queries.progress:
                 if query.property.name not in results.unjudged:
                     self._check_query(query, recorded, results)
-        except _LimitReached as cut:
-            return cut.end
-        except KeyboardInterrupt:
-            return SearchEnd.INTERRUPTED
+        except KeyboardInterrupt as interrupt:
+            return end_of(interrupt)
         finally:
             sort_violations(results, self.model.queries.kinds)
         return None
@@ -74,7 +65,7 @@ class LivenessChecker:
     def _check_limits(self) -> None:
         end = self.supervisor.check_limits(self.search)
         if end is not None:
-            raise _LimitReached(end)
+            raise LimitReached(end)
 
     def _check_query(self, query: LivenessQuery, record: "_FairnessData", results: PartialResults) -> None:
         lasso = self._find_lasso(*record.query(query))
@@ -97,10 +88,10 @@ class LivenessChecker:
             self.search, lambda: results.append(self.search.lasso(fairness, queried)), self.search.cancel_lasso
         )
         if end is not None:
-            raise _LimitReached(end)
+            raise LimitReached(end)
         ((status, lasso),) = results
         if status is not Status.RUNNING:
-            raise _LimitReached(SearchEnd.MAX_MEMORY)
+            raise LimitReached(SearchEnd.MAX_MEMORY)
         return lasso
 
     def _run(self, query: LivenessQuery, record: "_FairnessData", lasso: LassoStruct) -> tuple[Schedule, Loop]:

@@ -11,9 +11,9 @@ from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import Request
 from dscheck.engines.restarts import merge, with_notes
+from dscheck.limits import SearchEnd, end_of
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
-from dscheck.search.watchdog import end_of
+from dscheck.search.exploration import Exploration
 
 _GRAPH = "bounds and liveness need the whole state graph in the memory of one machine"
 _NARROW = 32  # With fewer states per level, the overhead of a level dominates in the compact store.

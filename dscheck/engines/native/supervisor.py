@@ -10,12 +10,10 @@ from typing import Protocol
 from dscheck.engines.native.ffi import ReportStruct, Status
 from dscheck.engines.native.library import Program, Search
 from dscheck.engines.request import Level, Request
-from dscheck.host.limits import memory_limit
 from dscheck.host.memory import resident_bytes
+from dscheck.limits import LimitReached, SearchEnd, end_of, memory_limit
 from dscheck.progress import Progress
 from dscheck.record import record
-from dscheck.search.exploration import SearchEnd
-from dscheck.search.watchdog import LimitReached, end_of
 
 _SLICE = 50  # Milliseconds per wait. This bounds the delay in noticing Ctrl-C or a timeout.
 _REPORT_INTERVAL = 0.2  # Seconds between memory checks and progress reports.

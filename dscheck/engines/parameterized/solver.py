@@ -9,9 +9,9 @@ from collections.abc import Iterable, Iterator
 from itertools import product
 from typing import Any, NamedTuple
 
+from dscheck import smt
 from dscheck.engines.parameterized.logic import HEAVY
-from dscheck.search.cpu_limit import cpu_limit
-from dscheck.search.z3_threads import new_context
+from dscheck.limits import Deadline, DeadlineExceeded
 
 _MAX_CPU_SECONDS = 20.0  # per query, in case z3 does not count some of its work as effort
 
@@ -42,8 +42,7 @@ class Prover:
     """A z3 context with a cache of results, for one thread. Earlier queries influence how z3 searches in later ones."""
 
     def __init__(self) -> None:
-
-        self._context = new_context()
+        self._context = smt.new_context()
         self._known = dict[tuple[str, Attempt], bool | None]()
         self.spent = 0  # total effort of all queries
 
@@ -51,7 +50,7 @@ class Prover:
         """Return whether the SMT-LIB script is unsatisfiable, or None if z3 gives up."""
         if (text, attempt) not in self._known:
             solver = _solver(self._context, text, attempt)
-            self._known[text, attempt] = {"unsat": True, "sat": False}.get(_check(solver))
+            self._known[text, attempt] = _is_unsatisfiable(solver)
             self.spent = getattr(solver.statistics(), "rlimit_count", 0)
         return self._known[text, attempt]
 
@@ -60,9 +59,8 @@ class Arithmetic:
     """One incremental solver for many small integer queries, since creating a solver costs more than a query."""
 
     def __init__(self, names: Iterable[str]) -> None:
-
         declared = "".join(f"(declare-const {name} Int)" for name in names)
-        self._solver = _solver(new_context(), declared, Attempt(2_000_000))
+        self._solver = _solver(smt.new_context(), declared, Attempt(2_000_000))
         self._known = dict[str, bool]()
 
     def refutes(self, formula: str) -> bool:
@@ -70,20 +68,19 @@ class Arithmetic:
         if formula not in self._known:
             self._solver.push()
             self._solver.from_string(f"(assert {formula})")
-            self._known[formula] = _check(self._solver) == "unsat"
+            self._known[formula] = bool(_is_unsatisfiable(self._solver))
             self._solver.pop()
         return self._known[formula]
 
 
-def _check(solver: Any) -> str:
-    with cpu_limit(_MAX_CPU_SECONDS, solver.interrupt):
-        return str(solver.check())
+def _is_unsatisfiable(solver: Any) -> bool | None:
+    try:
+        return not smt.check(solver, Deadline(_MAX_CPU_SECONDS, counts_cpu_time=True))
+    except (smt.GaveUp, DeadlineExceeded):
+        return None
 
 
 def _solver(context: object, text: str, attempt: Attempt) -> Any:
-    import z3
-
-    solver = z3.SimpleSolver(ctx=context)
-    solver.set(rlimit=attempt.effort, random_seed=attempt.seed, ctrl_c=False)
+    solver = smt.new_core_solver(context, rlimit=attempt.effort, random_seed=attempt.seed)
     solver.from_string(text.replace(HEAVY, f":weight {attempt.weight}"))
     return solver

@@ -15,13 +15,12 @@ from dscheck.engines.probabilistic.recording import RecordedGraph, record_in_pyt
 from dscheck.engines.registry import engine_named, stepper_of
 from dscheck.engines.request import Request
 from dscheck.host.memory import resident_bytes
+from dscheck.limits import LimitReached, OutOfMemory, SearchEnd
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.lowering.context import negation
 from dscheck.model.system import Property
 from dscheck.options import NativeOptions
 from dscheck.progress import Progress
-from dscheck.search.exploration import SearchEnd
-from dscheck.search.watchdog import LimitReached, OutOfMemory
 
 
 def extremes_of(request: Request, prop: Property, recorder: ChoiceRecorder) -> tuple[Extreme, Extreme]:

@@ -11,13 +11,13 @@ from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, symmetry
 from dscheck.engines.reductions.second_pass import StopAt, explore_with_partial_order
 from dscheck.engines.restarts import FINISHED, greatest_depths
+from dscheck.limits import guarded
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System
 from dscheck.options import REDUCTIONS, Limits
 from dscheck.record import mutable
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
-from dscheck.search.watchdog import guarded
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep, replay
 from dscheck.semantics.step import rule_transitions

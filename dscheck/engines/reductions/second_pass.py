@@ -11,12 +11,12 @@ from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions.dead_messages import stuttering_invariants
 from dscheck.engines.reductions.partial_order import Order, coverage_mask
 from dscheck.engines.restarts import not_searched
+from dscheck.limits import SearchEnd, end_of
 from dscheck.model.domains import Bool
 from dscheck.model.expressions import Apply, Expression
 from dscheck.model.system import Property, System
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
-from dscheck.search.watchdog import end_of
+from dscheck.search.exploration import Exploration
 
 StopAt = Callable[[str], bool]
 Explore = Callable[[System, Sequence[Precedence], StopAt | None], Exploration]  # None: the user's stop condition

@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from dscheck.host.cores import usable_cores
-from dscheck.host.limits import default_memory_limit
 from dscheck.integrations.pytest_support.file_dependencies import are_unchanged, record_reads
 from dscheck.integrations.pytest_support.result_cache import ResultCache, cache_key
 from dscheck.integrations.pytest_support.settings import marks_in, number_in, seconds_in, seed_in
+from dscheck.limits import default_memory_limit
 from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.report.text.columns import printable
 

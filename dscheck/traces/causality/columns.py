@@ -9,8 +9,8 @@ from functools import cached_property, wraps
 from itertools import pairwise
 from typing import TypeVar
 
-from dscheck.host.limits import default_memory_limit
 from dscheck.host.memory import resident_bytes
+from dscheck.limits import default_memory_limit
 from dscheck.record import record
 from dscheck.traces.events.arrays import Numbers, grouped_order, np
 from dscheck.traces.events.event import Event, Trace

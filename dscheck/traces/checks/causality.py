@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from dscheck.search.watchdog import LimitReached
+from dscheck.limits import LimitReached
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, message_cycle

@@ -12,12 +12,11 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from dscheck.search.watchdog import LimitReached
+from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, PreparedHistory, bounds_exceeded, prepare
 from dscheck.traces.event_descriptions import counted
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.histories.linearizability.budget import BudgetExhausted, WorkBudget
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_details

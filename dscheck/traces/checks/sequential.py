@@ -12,8 +12,8 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from dscheck.limits import LimitReached
 from dscheck.record import record
-from dscheck.search.watchdog import LimitReached
 from dscheck.traces.checks.histories import (
     DEFAULT_CONVENTIONS,
     Conventions,

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 
 from dscheck.diagnostics import SpecError
 from dscheck.internal_errors import describe_internal_error
+from dscheck.limits import LimitReached
 from dscheck.progress import Observer, Progress, quiet
-from dscheck.search.watchdog import LimitReached
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order

@@ -7,8 +7,8 @@ from typing import NamedTuple
 import pytest
 
 from dscheck.engines.strategy import answer
+from dscheck.limits import SearchEnd
 from dscheck.options import Limits, NativeOptions
-from dscheck.search.exploration import SearchEnd
 from tests.support.generator import FEATURE_SETS, random_spec
 from tests.support.native import (
     PEERS,

@@ -8,13 +8,13 @@ import pytest
 
 from dscheck.engines.native.job import collision_assumption
 from dscheck.engines.strategy import answer
-from dscheck.host.limits import memory_limit_text
 from dscheck.language.analysis import read_spec
+from dscheck.limits import SearchEnd, memory_limit_text
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions, StoreKind
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import replay
 from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of

@@ -10,10 +10,10 @@ from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.request import Request
 from dscheck.engines.strategy import answer
+from dscheck.limits import LimitReached, SearchEnd
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions
-from dscheck.search.exploration import Exploration, SearchEnd
-from dscheck.search.watchdog import LimitReached
+from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import replay
 from tests.support.generator import FEATURE_SETS, random_spec
 from tests.support.native import LIMITS, ROOT, SYSTEMS, same, system_of

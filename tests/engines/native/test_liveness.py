@@ -12,10 +12,11 @@ import pytest
 
 from dscheck.engines.native import liveness
 from dscheck.engines.strategy import answer
+from dscheck.limits import SearchEnd
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import NotConfirmed
 from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of

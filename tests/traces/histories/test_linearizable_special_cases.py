@@ -12,11 +12,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from dscheck.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability import checker
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition

@@ -8,11 +8,11 @@ from functools import cache
 
 import pytest
 
+from dscheck.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats import bulk_reading
 from dscheck.traces.histories.linearizability import checker, expectations, native_search, zones
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.native_search import NativeTrials, search_natively
 from dscheck.traces.histories.linearizability.partitioning import partition

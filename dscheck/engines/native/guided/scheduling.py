@@ -13,7 +13,8 @@ from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.restarts import FINISHED, with_notes
 from dscheck.host.memory import resident_bytes
-from dscheck.search.exploration import Exploration, PartialResults, SearchEnd
+from dscheck.limits import SearchEnd
+from dscheck.search.exploration import Exploration, PartialResults
 
 if TYPE_CHECKING:
     from dscheck.engines.native.guided.search import GuidedSearch

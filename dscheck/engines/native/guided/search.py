@@ -21,8 +21,9 @@ from dscheck.engines.native.library import NativeFinding
 from dscheck.engines.native.model import NativeModel, Words
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Supervisor
+from dscheck.limits import SearchEnd
 from dscheck.model.expressions import FAILURES
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
 
 _DELIVERIES = {"arrival", "quorum", "discard"}

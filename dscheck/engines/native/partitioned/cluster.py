@@ -20,8 +20,8 @@ from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.partitioned.partition import Partition, PartitionSettings, PartitionStatus, Placement
 from dscheck.engines.native.partitioned.worker_pool import Result, WorkerLost
 from dscheck.host.cores import usable_cores
-from dscheck.host.limits import memory_limit
 from dscheck.host.memory import resident_bytes
+from dscheck.limits import memory_limit
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.recipes import runtime_recipe
 from dscheck.version import version

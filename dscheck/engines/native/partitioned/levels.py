@@ -23,7 +23,7 @@ from dscheck.engines.native.partitioned.partition import (
 from dscheck.engines.native.partitioned.worker_pool import WorkerLost, WorkerPool
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Checkpoints, SavedLevels, Supervisor
-from dscheck.search.watchdog import LimitReached
+from dscheck.limits import LimitReached
 from dscheck.semantics.replay import NotConfirmed
 
 _MAX_FRUITLESS_LOSSES = 5  # Consecutive worker losses without progress before the search gives up.

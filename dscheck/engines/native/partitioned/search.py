@@ -17,8 +17,9 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes, resident_bytes_without_files
+from dscheck.limits import SearchEnd
 from dscheck.results.verdict import Outcome
-from dscheck.search.exploration import Exploration, SearchEnd
+from dscheck.search.exploration import Exploration
 
 
 def search_partitioned(

@@ -9,7 +9,7 @@ from itertools import product
 from typing import Any
 
 from dscheck.engines.parameterized.logic import COUNT, TOKEN
-from dscheck.search.z3_threads import new_context
+from dscheck.smt import new_context, new_core_solver
 
 TRUE = 1
 FALSE = -1
@@ -193,11 +193,8 @@ class Solver:
     """An incremental SAT solver (z3) over a growing circuit."""
 
     def __init__(self, circuit: Circuit) -> None:
-        import z3
-
         self._circuit = circuit
-        self._solver = z3.SimpleSolver(ctx=new_context())
-        self._solver.set(ctrl_c=False, relevancy=0, rlimit=_EFFORT * max(5_000, len(circuit.gates)))
+        self._solver = new_core_solver(new_context(), relevancy=0, rlimit=_EFFORT * max(5_000, len(circuit.gates)))
         self._encoded: set[int] = set()
         self._terms: dict[int, Any] = {}
 
@@ -230,6 +227,7 @@ class Solver:
         self._encode(wires)
         terms = [self._term(wire) for wire in wires]
         context = self._solver.ctx.ref()
+        # These queries are many and short, and `rlimit` bounds each, so they bypass `smt.check` and its thread.
         status = z3.Z3_solver_check_assumptions(context, self._solver.solver, len(terms), (z3.Ast * len(terms))(*terms))
         if status != z3.Z3_L_FALSE:
             return None if status == z3.Z3_L_TRUE else set(wires)

@@ -20,7 +20,7 @@ from dscheck.engines.parameterized.inference.sizes import closest_instance
 from dscheck.engines.parameterized.logic import STAMP
 from dscheck.engines.parameterized.obligations import SAFE, Clause, Obligations
 from dscheck.engines.parameterized.vocabulary import Vocabulary
-from dscheck.search.watchdog import LimitReached
+from dscheck.limits import LimitReached
 
 # Clause shapes in the order in which they are tried: (extra quantified variables, literals).
 _CLAUSE_SHAPES = ((0, 1), (0, 2), (0, 3), (0, 4), (1, 3), (0, 5), (1, 4))

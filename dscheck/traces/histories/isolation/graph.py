@@ -12,11 +12,11 @@ from collections.abc import Hashable, Iterator, Sequence
 from heapq import heappop, heappush
 from typing import Any, NamedTuple
 
+from dscheck.limits import WorkBudget
 from dscheck.traces.events.arrays import Matrix, Numbers, np
 from dscheck.traces.events.history import OK, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, Cycle, Dependency, Relation, mildness
 from dscheck.traces.histories.isolation.dependencies import EDGE_WIDTH, Dependencies
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.options import IsolationLevel
 
 _NO_KEY = -1

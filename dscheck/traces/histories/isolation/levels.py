@@ -3,13 +3,12 @@
 from contextlib import suppress
 from itertools import islice
 
-from dscheck.search.watchdog import LimitReached
+from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.histories.isolation.anomalies import Anomaly, Cycle, mildness
 from dscheck.traces.histories.isolation.dependencies import Dependencies
 from dscheck.traces.histories.isolation.graph import LevelGraph
 from dscheck.traces.histories.isolation.version_order import VersionOrderSearch
-from dscheck.traces.histories.linearizability.budget import BudgetExhausted, WorkBudget
 from dscheck.traces.options import ISOLATION_LEVELS, IsolationLevel
 
 STRICT: IsolationLevel = "strict-serializable"

@@ -11,10 +11,10 @@ Ginsberg 1993).
 from collections.abc import Iterator, Sequence
 from itertools import count, pairwise
 
+from dscheck.limits import WorkBudget
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, Cycle, Relation, mildness
 from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import Edge, LevelGraph
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.long_runs import report_progress
 
 _Choice = tuple[int, int, int]  # a key, the writer of the earlier version, and the writer of the later one

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
-from dscheck.traces.histories.linearizability.budget import WorkBudget
+from dscheck.limits import WorkBudget
 from dscheck.traces.histories.linearizability.distinct_values import distinct_queue, growing_set
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition

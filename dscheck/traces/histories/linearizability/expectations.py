@@ -6,10 +6,10 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any
 
+from dscheck.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import Truth
-from dscheck.traces.histories.linearizability.budget import BudgetExhausted, WorkBudget
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import Problem, Prunings

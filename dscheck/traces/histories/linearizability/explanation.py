@@ -3,12 +3,12 @@
 from collections.abc import Hashable, Iterator, Sequence
 from itertools import groupby, islice
 
+from dscheck.limits import WorkBudget
 from dscheck.record import record
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.operation_list import OperationList
 from dscheck.traces.finding import Witness
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.linearizability.expectations import call_of, expected_results
 from dscheck.traces.histories.linearizability.formatting import (
     CONTAINER_NOUNS,

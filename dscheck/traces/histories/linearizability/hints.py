@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from dscheck.host.terminal import shell_command
+from dscheck.limits import WorkBudget
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.operation_list import OperationList
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import format_value
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition

@@ -6,9 +6,9 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from dscheck.host.cores import usable_cores
+from dscheck.limits import WorkBudget
 from dscheck.traces.events.arrays import Numbers, dense_codes, np
 from dscheck.traces.events.operation_list import NEVER
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.linearizability.item_columns import ItemColumns
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult

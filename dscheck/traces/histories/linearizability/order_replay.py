@@ -6,9 +6,9 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
+from dscheck.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.operation_list import NEVER
-from dscheck.traces.histories.linearizability.budget import BudgetExhausted, WorkBudget
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.expectations import call_of
 from dscheck.traces.histories.linearizability.first_violation import valid_prefix

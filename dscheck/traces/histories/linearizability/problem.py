@@ -8,8 +8,8 @@ per slot records which pending operations have taken effect.
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 
+from dscheck.limits import WorkBudget
 from dscheck.record import record
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.models.object_type import Call, Item, ObjectType, State
 
 _WORK_PER_ITEM = 8

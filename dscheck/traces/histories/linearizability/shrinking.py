@@ -12,9 +12,9 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import filterfalse, islice
 
+from dscheck.limits import BudgetExhausted, WorkBudget
 from dscheck.record import record
 from dscheck.traces.events.arrays import grouped_order, np
-from dscheck.traces.histories.linearizability.budget import BudgetExhausted, WorkBudget
 from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import Problem, Prunings

@@ -5,13 +5,13 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import chain
 
+from dscheck.limits import WorkBudget
 from dscheck.record import record
 from dscheck.results.timeline import OperationEnd, Timeline, TimelineOperation
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.history import History, Operation
 from dscheck.traces.events.operation_list import NEVER, OperationList
-from dscheck.traces.histories.linearizability.budget import WorkBudget
 from dscheck.traces.histories.linearizability.explanation import Explanation
 from dscheck.traces.histories.linearizability.formatting import (
     describe_operation,

@@ -23,9 +23,8 @@ from dscheck.engines.native.partitioned.partition import Partition
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerLost
 from dscheck.engines.reductions import dead_messages, partial_order
 from dscheck.engines.strategy import answer
+from dscheck.limits import OutOfMemory, SearchEnd
 from dscheck.options import Limits, NativeOptions
-from dscheck.search.exploration import SearchEnd
-from dscheck.search.watchdog import OutOfMemory
 from tests.support.native import (
     COUNTERS,
     LIMITS,

@@ -2,14 +2,14 @@
 
 import pytest
 
+from dscheck.limits import NO_DEADLINE, Deadline, DeadlineExceeded
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.schedules.claims import ClaimContext, block_result
 from dscheck.schedules.drawing import diagram_of
 from dscheck.schedules.execution import clocks_of, execution_of
-from dscheck.schedules.formulas import interpret, vocabulary_of
+from dscheck.schedules.formulas import TimedRange, interpret, vocabulary_of
 from dscheck.schedules.runner import check_schedule
-from dscheck.schedules.time_budget import NO_DEADLINE, DeadlineExceeded, TimedRange, deadline_in
 from tests.support.worksheet import schedule_of, source_of
 
 TWELVE = "P1: a, b, c, d\nP2: e, f, g, h\nP3: i, j, k, l\nclock lamport as L\n"
@@ -47,7 +47,7 @@ def test_vacuity_may_stay_unknown():
     lines = TWELVE + "forall x, y: L(x) > 5 implies x -> y"
     block = schedule_of(lines)
     sheet, clocks = execution_of(block), clocks_of(block.lines)
-    told = ClaimContext(source_of(lines), vocabulary_of(sheet, clocks), interpret(sheet, clocks, deadline_in(0)))
+    told = ClaimContext(source_of(lines), vocabulary_of(sheet, clocks), interpret(sheet, clocks, Deadline(0)))
     (remark,) = block_result(block, told, [], diagram_of(sheet, "", clocks), {}).warnings
     assert (remark.kind, remark.text) == ("remark", "the vacuity check of `L(x) > 5` timed out after 0 s")
 
@@ -68,6 +68,6 @@ def test_a_timeout_while_encoding_a_claim_gives_unknown():
 
 def test_a_range_is_watched_when_it_begins():
     assert list(TimedRange(3, NO_DEADLINE)) == [0, 1, 2]
-    assert len(TimedRange(3, deadline_in(0))) == 3
+    assert len(TimedRange(3, Deadline(0))) == 3
     with pytest.raises(DeadlineExceeded, match="timed out after 0 s"):
-        iter(TimedRange(3, deadline_in(0)))
+        iter(TimedRange(3, Deadline(0)))

@@ -4,10 +4,9 @@ import signal
 
 import pytest
 
-from dscheck import pipeline
+from dscheck import limits, pipeline
 from dscheck.options import CheckOptions, Limits
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_UNKNOWN, check_exit_code
-from dscheck.search import watchdog
 
 SPEC = """protocol P
 process A:
@@ -26,16 +25,16 @@ LONG_SUM = f"sum(WHAT {' '.join(f'for {name} in {NUMBERS}' for name in 'abcde')}
 SLOW_STATE = f"{SPEC}invariant slow: {LONG_SUM} >= 0\ncheck one: expect holds\n"
 
 
-def asked(tmp_path, *texts, **limits):
+def asked(tmp_path, *texts, **given):
     for number, text in enumerate(texts):
         (tmp_path / f"{number}.dsc").write_text(text)
-    return pipeline.check_paths([tmp_path], CheckOptions(limits=Limits(**limits)))
+    return pipeline.check_paths([tmp_path], CheckOptions(limits=Limits(**given)))
 
 
 @pytest.fixture
 def at_once(monkeypatch):
-    monkeypatch.setattr(watchdog, "_GRACE_SECONDS", 0.0)
-    monkeypatch.setattr(watchdog, "_POLL_INTERVAL", 0.01)
+    monkeypatch.setattr(limits, "_GRACE_SECONDS", 0.0)
+    monkeypatch.setattr(limits, "_MAX_POLL_SECONDS", 0.01)
 
 
 @pytest.mark.usefixtures("at_once")
@@ -52,7 +51,7 @@ def test_the_time_limit_applies_to_code_that_does_not_poll(tmp_path, text):
 
 @pytest.mark.usefixtures("at_once")
 def test_a_lost_interrupt_is_raised_again(monkeypatch):
-    monkeypatch.setattr(watchdog, "_RETRY_INTERVAL", 0.05)
+    monkeypatch.setattr(limits, "_RETRY_SECONDS", 0.05)
     heard = []
 
     def goes_on() -> None:
@@ -61,18 +60,17 @@ def test_a_lost_interrupt_is_raised_again(monkeypatch):
             try:
                 while True:
                     pass
-            except watchdog.OutOfTime as interrupt:
+            except limits.OutOfTime as interrupt:
                 heard.append(interrupt)
         raise heard[-1]
 
-    with pytest.raises(watchdog.OutOfTime), watchdog.guarded(Limits(timeout=0.01)):
+    with pytest.raises(limits.OutOfTime), limits.guarded(Limits(timeout=0.01)):
         goes_on()
 
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("at_once")
-def test_the_memory_limit_holds_before_the_search(tmp_path, monkeypatch):
-    monkeypatch.setattr(watchdog, "_HEADROOM_BYTES", 1 << 20)
+def test_the_memory_limit_holds_before_the_search(tmp_path):
     (check,) = asked(tmp_path, ENDLESS, max_memory=1).checks
     assert check.reason.startswith("stopped at the memory limit")
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from dscheck.host import limits
+from dscheck.host import memory
 from dscheck.host.cgroups import cgroup_limits
-from dscheck.host.limits import default_memory_limit, memory_limit
 from dscheck.host.memory import physical_bytes
+from dscheck.limits import default_memory_limit, memory_limit
 
 MACHINE = physical_bytes()
 NONE_OF_OURS = "9:name=systemd:/\n3:cpuset:/\n"
@@ -70,12 +70,12 @@ def test_a_system_without_cgroups(tmp_path):
     ],
 )
 def test_the_default_is_three_quarters_of_the_lowest_limit(groups, address_space, limit, monkeypatch):
-    monkeypatch.setattr(limits, "cgroup_limits", lambda: groups)
-    monkeypatch.setattr(limits, "address_space_limit", lambda: address_space)
+    monkeypatch.setattr(memory, "cgroup_limits", lambda: groups)
+    monkeypatch.setattr(memory, "address_space_limit", lambda: address_space)
     assert default_memory_limit() == limit
 
 
 @pytest.mark.parametrize(("asked", "limit"), [(None, 12_000), (100, 100), (15_000, 15_000), (10**12, 15_000)])
 def test_the_limit_is_capped_at_available_memory(asked, limit, monkeypatch):
-    monkeypatch.setattr(limits, "cgroup_limits", lambda: [16_000])
+    monkeypatch.setattr(memory, "cgroup_limits", lambda: [16_000])
     assert memory_limit(asked) == limit
