@@ -6,6 +6,7 @@ clock. Such a sequence can usually repeat forever.
 
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import islice
 from random import Random
 
 from dscheck.engines.generated.stepper import GeneratedStepper
@@ -15,6 +16,7 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.record import record
+from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas, Stepper
 
 _WALKS = 20
@@ -44,7 +46,7 @@ def growth_of(system: System) -> Growth | None:
         return None
     with suppress(LimitReached), guarded(_TIME_LIMIT):
         stepper = GeneratedStepper(system, Formulas())
-        repetitions = (cycle for walk in range(_WALKS) for cycle in _repetitions(stepper, growing, Random(walk)))  # noqa: S311
+        repetitions = (cycle for seed in range(_WALKS) for cycle in _repetitions(stepper, growing, Random(seed)))  # noqa: S311
         shortest = min(repetitions, key=lambda cycle: len(cycle[1]), default=None)
         if shortest is not None:
             return _describe(system, *shortest)
@@ -53,22 +55,18 @@ def growth_of(system: System) -> Growth | None:
 
 def _repetitions(stepper: Stepper, growing: list[int], random: Random) -> Iterator[tuple[int, tuple[int, ...]]]:
     """Yield the first repeating sequence of one walk, as the growing slot and the rules of its steps."""
-    state = random.choice(stepper.initial()[0])
     path: list[tuple[State, State]] = []  # Each visited state with its bounded part.
-    rules: list[int] = []
-    for _ in range(_STEPS):
-        path.append((state, _rest(state, growing)))
-        edges = [(rule, stepper.normalise(after)) for rule, after, *_ in stepper.edges(state) if after is not None]
-        for rule, after in edges:
+    rules: list[int] = []  # The rule that led to each of them.
+    for visit in islice(walk(stepper, random.choice(stepper.initial()[0]), random), _STEPS):
+        path.append((visit.state, _rest(visit.state, growing)))
+        rules.append(visit.rule)
+        for rule, raw in visit.successors:
+            after = stepper.normalise(raw)
             rest = _rest(after, growing)
             for back, (before, same) in enumerate(reversed(path[-_MAX_REPETITION:])):
                 if rest == same and (slot := _grown(before, after, growing)) is not None:
                     yield slot, (*rules[len(rules) - back :], rule)
                     return
-        if not edges:
-            return
-        rule, state = random.choice(edges)
-        rules.append(rule)
 
 
 def _rest(state: State, growing: list[int]) -> State:

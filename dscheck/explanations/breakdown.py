@@ -8,6 +8,7 @@ import time
 from collections import Counter, defaultdict
 from contextlib import suppress
 from dataclasses import replace
+from itertools import islice
 from math import log2
 from random import Random
 
@@ -17,6 +18,7 @@ from dscheck.model.constraints import restricted_rules
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System, Variable
 from dscheck.options import Limits
+from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas
 
 _SAMPLES = 600
@@ -51,12 +53,8 @@ def _sample(system: System, depth: int) -> list[State]:
         stepper = GeneratedStepper(system, Formulas())
         initial, _ = stepper.initial()
         while initial and len(states) < _SAMPLES:
-            states.append(random.choice(initial))
-            for _step in range(depth):
-                successors = [raw for _, raw, _, _ in stepper.edges(states[-1]) if raw is not None]
-                if not successors:
-                    break
-                states.append(stepper.normalise(random.choice(successors)))
+            visits = walk(stepper, random.choice(initial), random)
+            states.extend(visit.state for visit in islice(visits, depth + 1))  # An interrupted walk counts so far.
     return states
 
 

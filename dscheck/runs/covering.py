@@ -5,7 +5,7 @@ uncovered transition and continues along uncovered ones. A Chinese postman tour 
 runs would be harder to read. Beyond the state limit, random walks look for the actions that are still missing.
 """
 
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from random import Random
@@ -15,6 +15,7 @@ from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.runs.labelled import Label, SpecRuns
+from dscheck.search.small_searches import reachable
 
 MAX_STATES = 5_000
 _WALK_STEPS_PER_STATE = 4  # the budget of all walks, as a multiple of the state limit
@@ -106,27 +107,14 @@ class _Graph:
         self._spontaneous = frozenset(spontaneous).difference(left_out)
         self._left_out = frozenset(left_out)
         self.out: dict[State, tuple[Edge, ...]] = {}
-        self.parent_edge: dict[State, Edge | None] = {}
         self.fired_at_start: dict[State, frozenset[str]] = {}
         self.unsettled: dict[str, None] = {}
-        self.complete = True
-        self._explore()
-
-    def _explore(self) -> None:
-        for state in self.runs.initial():
+        for state in runs.initial():
             self.fired_at_start |= self._settled(state, "on start")
-        todo = deque(self.fired_at_start)
-        self.parent_edge = dict.fromkeys(todo)
-        while todo:
-            state = todo.popleft()
-            self.out[state] = tuple(self._edges(state))
-            for edge in self.out[state]:
-                if edge.end not in self.parent_edge:
-                    self.parent_edge[edge.end] = edge
-                    todo.append(edge.end)
-            if len(self.parent_edge) > self._limit:
-                self.complete = False
-                return
+        self.parent_edge, _ = reachable(
+            self.fired_at_start, lambda state: [(edge, edge.end) for edge in self._expand(state)], limit
+        )
+        self.complete = len(self.parent_edge) <= limit
 
     def walk_to(self, rules: Collection[str]) -> None:
         """Extend an incomplete graph by random walks of growing length, until all rules fire or the budget is spent."""
@@ -142,6 +130,8 @@ class _Graph:
             for _ in range(min(length, budget)):
                 budget -= 1
                 edges = self._expand(state)
+                for edge in edges:
+                    self.parent_edge.setdefault(edge.end, edge)
                 missing.difference_update(*(edge.fired for edge in edges))
                 if not edges or not missing:
                     break
@@ -151,8 +141,6 @@ class _Graph:
     def _expand(self, state: State) -> tuple[Edge, ...]:
         if state not in self.out:
             self.out[state] = tuple(self._edges(state))
-            for edge in self.out[state]:
-                self.parent_edge.setdefault(edge.end, edge)
         return self.out[state]
 
     def _edges(self, state: State) -> Iterator[Edge]:

@@ -13,8 +13,6 @@ States are stored with normalised timestamps. If a cycle shifts a clock, every t
 after some rounds, because the minimum grows past it. An obligation whose key contains such a timestamp is then
 enabled only finitely often and does not constrain the cycle. On a cycle without a shift, equal keys denote the
 same obligation.
-
-Components are computed as in Tarjan, Depth-first search and linear graph algorithms, SIAM J. Comput. 1(2), 1972.
 """
 
 from array import array
@@ -23,6 +21,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from dscheck.record import mutable
+from dscheck.search.components import components
 
 _MAX_COMPONENTS = 32  # The number of nearest components in which to look for a short cycle.
 _MAX_STARTS = 16  # The number of start states to try in each component.
@@ -193,10 +192,7 @@ class _Partition:
         self.graph = graph
         self.poll = poll
         self.fair: list[Component] = []
-        size = len(graph)
-        self.part = array("q", [0]) * size  # 0 marks a state that is excluded or removed.
-        self._index = array("q", [0]) * size  # The depth-first visit number, counted across all calls.
-        self._low = array("q", [0]) * size
+        self.part = array("q", [0]) * len(graph)  # 0 marks a state that is excluded or removed.
         self._visits = 0
         self._last = 1
         for state in states:
@@ -243,65 +239,25 @@ class _Partition:
 
     def _components(self, within: Component) -> list[Component]:
         """Decompose a set of states into strongly connected components, each with a new number."""
-        graph = self.graph
+        first = self.graph.first
+        targets = self.graph.targets
+        size = len(self.graph)
         of = self.part
-        number = within.number
-        first = graph.first
-        targets = graph.targets
-        size = len(graph)
-        index = self._index
-        low = self._low
-        before = self._visits  # States numbered by earlier calls count as unvisited.
-        components: list[Component] = []
-        path: list[int] = []  # The depth-first stack.
-        steps: list[int] = []  # The next transition of each state on that stack.
-        open_: list[int] = []  # Visited states that have no component yet.
-        for root in within.states:
-            if index[root] > before:
-                continue
-            path.append(root)
-            steps.append(first[root])
-            self._visit(root, open_)
-            while path:
-                state = path[-1]
-                step = steps[-1]
-                if step < first[state + 1]:
-                    steps[-1] += 1
-                    target = targets[step]
-                    if target >= size or of[target] != number:
-                        continue
-                    if index[target] <= before:
-                        path.append(target)
-                        steps.append(first[target])
-                        self._visit(target, open_)
-                    elif index[target] < low[state]:
-                        low[state] = index[target]
-                    continue
-                path.pop()
-                steps.pop()
-                if path and low[state] < low[path[-1]]:
-                    low[path[-1]] = low[state]
-                if low[state] == index[state]:
-                    components.append(self._close(state, open_))
-        return components
 
-    def _visit(self, state: int, open_: list[int]) -> None:
-        self._visits += 1
-        if self._visits % 1024 == 0:
-            self.poll()
-        self._index[state] = self._low[state] = self._visits
-        open_.append(state)
+        def successors(state: int) -> list[int]:
+            self._visits += 1
+            if self._visits % 1024 == 0:
+                self.poll()
+            every = targets[first[state] : first[state + 1]]
+            return [target for target in every if target < size and of[target] == within.number]
 
-    def _close(self, root: int, open_: list[int]) -> Component:
-        """Pop the component whose root is `root`."""
-        self._last += 1
-        states: list[int] = []
-        while True:
-            state = open_.pop()
-            self.part[state] = self._last
-            states.append(state)
-            if state == root:
-                return Component(self._last, states)
+        result = []
+        for states in components(within.states, successors):
+            self._last += 1
+            for state in states:
+                of[state] = self._last
+            result.append(Component(self._last, states))
+        return result
 
 
 # Cycle construction

@@ -1,7 +1,6 @@
 """Construction of the complete state graph of a small model, for Graphviz or networkx."""
 
-from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from dscheck.explanations.descriptions import Describer
@@ -12,9 +11,10 @@ from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.record import record
 from dscheck.results.graph import GraphEdge, GraphTooLarge, StateGraph
+from dscheck.search.small_searches import reachable
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
-from dscheck.semantics.step import initial_states, transitions
+from dscheck.semantics.step import Transition, initial_states, transitions
 
 MAX_GRAPH_STATES = 1000
 """A drawing of more states is unreadable."""
@@ -42,32 +42,25 @@ def state_graph_of(system: System, max_states: int = MAX_GRAPH_STATES, *, of: st
     def canonical(state: State) -> State:
         return normalise(layout, state) if shifts else state
 
-    numbers: dict[State, int] = {}
-    waiting: deque[State] = deque()
-
-    def number_of(state: State) -> int:
-        if state not in numbers:
-            if len(numbers) >= max_states:
-                raise GraphTooLarge(
-                    f"{of} has more than {max_states:,} states, which is too many for a state graph",
-                    "select a smaller model with --check or --set, for example --set N=2",
-                )
-            numbers[state] = len(numbers)
-            waiting.append(state)
-        return numbers[state]
-
-    initial = tuple(dict.fromkeys(number_of(canonical(state)) for state in initial_states(system)[0]))
-    edges: list[GraphEdge] = []
-    while waiting:
-        state = waiting.popleft()
+    def steps(state: State) -> Iterator[tuple[Transition, State]]:
         for transition in transitions(system, state, layout):
-            step = formatter.describer.step(state, transition)
-            if transition.successor is None:
-                edges.append(GraphEdge(numbers[state], numbers[state], f"{step.label} fails: {step.failure}"))
-            else:
-                edges.append(GraphEdge(numbers[state], number_of(canonical(transition.successor)), step.label))
+            yield transition, state if transition.successor is None else canonical(transition.successor)
+
+    def label(state: State, transition: Transition) -> str:
+        step = formatter.describer.step(state, transition)
+        return f"{step.label} fails: {step.failure}" if transition.successor is None else step.label
+
+    states, taken = reachable(map(canonical, initial_states(system)[0]), steps, max_states)
+    if len(states) > max_states:
+        raise GraphTooLarge(
+            f"{of} has more than {max_states:,} states, which is too many for a state graph",
+            "select a smaller model with --check or --set, for example --set N=2",
+        )
+    numbers = {state: number for number, state in enumerate(states)}
+    initial = tuple(numbers[state] for state, last in states.items() if last is None)
+    edges = tuple(GraphEdge(numbers[source], numbers[target], label(source, step)) for source, step, target in taken)
     broken = {number: names for state, number in numbers.items() if (names := formatter.broken(state))}
-    return StateGraph(tuple(formatter.values(state) for state in numbers), initial, tuple(edges), broken)
+    return StateGraph(tuple(formatter.values(state) for state in numbers), initial, edges, broken)
 
 
 @record

@@ -11,6 +11,7 @@ import numpy as np
 
 from dscheck.engines.probabilistic.decision_process import DecisionProcess, Floats, Mask, Numbers
 from dscheck.engines.probabilistic.interval_iteration import Iteration, iterate_component
+from dscheck.search.components import components
 
 
 class Components(NamedTuple):
@@ -29,35 +30,16 @@ class Kernels:
     """The algorithms in Python."""
 
     def components(self, process: DecisionProcess, roots: range) -> Components:
-        """Find the strongly connected components that are reachable from `roots` (Tarjan, 1972)."""
+        """Find the strongly connected components that are reachable from `roots`."""
         first = process.first_branch[process.first_choice].tolist()
         targets = process.targets.tolist()
         numbers = [0] * process.size
         order: list[int] = []
-        low: dict[int, int] = {-1: -2}  # For each open node, the lowest position in `open_nodes` that it reaches.
-        open_nodes: list[int] = []
-        path = [(-1, -1, iter(roots))]
-        count = 0
-        while path:
-            node, position, successors = path[-1]
-            for target in successors:
-                if target in low:
-                    low[node] = min(low[node], low[target])
-                elif not numbers[target]:
-                    low[target] = len(open_nodes)
-                    path.append((target, len(open_nodes), iter(targets[first[target] : first[target + 1]])))
-                    open_nodes.append(target)
-                    break
-            else:
-                path.pop()
-                if low[node] == position:
-                    count += 1
-                    while len(open_nodes) > position:
-                        order.append(open_nodes.pop())
-                        numbers[order[-1]] = count
-                        del low[order[-1]]
-                elif path:
-                    low[path[-1][0]] = min(low[path[-1][0]], low[node])
+        found = components(roots, lambda node: targets[first[node] : first[node + 1]])
+        for number, component in enumerate(found, 1):
+            order += component
+            for node in component:
+                numbers[node] = number
         return Components(np.array(numbers, np.uint32), np.array(order, np.uint32))
 
     def attractor(self, process: DecisionProcess, seeds: Mask, *, forced: bool) -> Mask:

@@ -10,16 +10,15 @@ docs/reductions.md shows why a search that takes only such a move misses no viol
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import lru_cache
 from operator import itemgetter
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from dscheck.engines.effort import report_effort
 
 Sent = tuple[tuple[int, int], ...]  # pairs of a channel's slot and a message's number, ordered by slot
 Result = tuple[int, Sent]  # the number of a local state, and what was sent on the way there
-_Node = TypeVar("_Node", bound=Hashable)
 
 
 class MoveEffect(NamedTuple):
@@ -113,28 +112,3 @@ def _commutes(
 def _joined(sent: Sent, more: Sent, fifo: bool) -> Sent:
     """Return the contents of the channels after two moves."""
     return tuple(sorted(sent + more, key=itemgetter(0) if fifo else None))
-
-
-def on_cycles(edges: Iterable[tuple[_Node, _Node]]) -> set[tuple[_Node, _Node]]:
-    """Return the edges that lie within a strongly connected component (Kosaraju's algorithm)."""
-    forward, backward = defaultdict(list), defaultdict(list)
-    for source, target in edges:
-        forward[source].append(target)
-        backward[target].append(source)
-    seen: set[_Node] = set()
-    order = [node for root in list(forward) for node in _postorder(root, forward.__getitem__, seen)]
-    seen.clear()
-    component = {node: root for root in reversed(order) for node in _postorder(root, backward.__getitem__, seen)}
-    return {(node, target) for node in order for target in forward[node] if component[node] == component[target]}
-
-
-def _postorder(root: _Node, following: Callable[[_Node], list[_Node]], seen: set[_Node]) -> Iterator[_Node]:
-    """Yield the unseen nodes in depth-first postorder."""
-    stack = [(root, False)]
-    while stack:
-        node, is_left = stack.pop()
-        if is_left:
-            yield node
-        elif node not in seen:
-            seen.add(node)
-            stack += [(node, True), *((child, False) for child in following(node))]

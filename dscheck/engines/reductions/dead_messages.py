@@ -8,7 +8,7 @@ engines need no support for this reduction.
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import compress
+from itertools import compress, islice
 from operator import ne
 from random import Random
 
@@ -28,6 +28,7 @@ from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Exp
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Definition, Property, Rule, System, Variable
 from dscheck.record import record
+from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.operators import MEANINGS
@@ -91,16 +92,17 @@ def _finds_ineffective_delivery(system: System, steps: int) -> bool:
     stepper, random = GeneratedStepper(replace(system, properties=()), Formulas()), Random(0)  # noqa: S311
     arrivals = {at for at, rule in enumerate(system.rules) if rule.kind in {"arrival", "discard"} and not rule.is_fault}
     slots = layout_of(system).slots
-    initial = following = stepper.initial()[0]
-    for step in range(steps if initial else 0):
-        report_effort(len(slots))  # a step of the whole system costs about one try per slot
-        state = random.choice(following if following and step % _MAX_RUN_LENGTH else initial)
-        edges = [(rule, after) for rule, after, _, _ in stepper.edges(state) if after is not None]
-        for after in (after for rule, after in edges if rule in arrivals):
-            changed = list(compress(range(len(state)), map(ne, state, after)))
-            if len(changed) == 1 and slots[changed[0]][0].role == "channel":
-                return True
-        following = [after for _, after in edges]
+    initial = stepper.initial()[0]
+    taken = 0
+    while initial and taken < steps:
+        length = min(steps - taken, _MAX_RUN_LENGTH - taken % _MAX_RUN_LENGTH)
+        for _, state, successors in islice(walk(stepper, random.choice(initial), random), length):
+            taken += 1
+            report_effort(len(slots))  # a step of the whole system costs about one try per slot
+            for after in (after for rule, after in successors if rule in arrivals):
+                changed = list(compress(range(len(state)), map(ne, state, after)))
+                if len(changed) == 1 and slots[changed[0]][0].role == "channel":
+                    return True
     return False
 
 

@@ -18,7 +18,7 @@ from dscheck.engines.effort import report_effort
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.precedence import Move, Precedence
 from dscheck.engines.reductions.applicability import require_local_analysis
-from dscheck.engines.reductions.commuting import MoveEffect, Result, on_cycles, prioritised_states
+from dscheck.engines.reductions.commuting import MoveEffect, Result, prioritised_states
 from dscheck.engines.reductions.local_states import Local, LocalAnalysis, Process, local_guard
 from dscheck.engines.reductions.visibility import Observation, entry, local_parts, needs_silence, observation_of
 from dscheck.model.analysis.failures import FailureAnalysis
@@ -28,6 +28,7 @@ from dscheck.model.domains import Bag, Domain, Message, Value, element_of, holds
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System
+from dscheck.search.components import on_cycles
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 
