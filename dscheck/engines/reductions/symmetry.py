@@ -109,7 +109,7 @@ def in_one_order(system: System, sets: Collection[str], explore: Callable[[Syste
 
 def _refuse_loops_that_hide_failures(system: System, sets: Collection[str]) -> None:
     """Refuse loops in which one iteration can mask another's failure, by a `require` or by undoing an overflow."""
-    failures = FailureAnalysis(system.definitions, trusts_domains=False)
+    failures = FailureAnalysis(system.definitions, by_labels=True)
     for rule in system.rules:
         for loop in effects_in(rule.body):
             if isinstance(loop, ForEach) and iteration_order_depends_on(loop.over.domain, sets):
@@ -159,7 +159,7 @@ def _with_strict_quantifiers(system: System, sets: Collection[str]) -> System:
 
 def _failures_depend_on_order(system: System, sets: Collection[str]) -> bool:
     """Return whether the order of the processes can affect whether or how something fails."""
-    failures = FailureAnalysis(system.definitions, trusts_domains=False)
+    failures = FailureAnalysis(system.definitions, by_labels=True)
     return any(
         failures.can_fail(part)
         for part in parts_of((*system.rules, *system.properties, *system.definitions.values()))

@@ -16,16 +16,17 @@ from dscheck.model.system import Definition
 class FailureAnalysis:
     """Decides what can fail, and remembers the result for each subexpression."""
 
-    def __init__(self, definitions: Mapping[str, Definition] | None, *, trusts_domains: bool = True) -> None:
+    def __init__(self, definitions: Mapping[str, Definition] | None, *, by_labels: bool = False) -> None:
         """Choose the precision.
 
         Args:
             definitions: Those of the system. With None, as during the lowering, every `Invoke` can fail.
-            trusts_domains: Whether domains and literals may rule out a failure, as they do for `x % 2`. Otherwise
-                every node that carries a `Failure` can fail.
+            by_labels: Whether to go only by the `Failure` labels on nodes. This is coarser for operators, as in
+                `x % 2`, and finer for definitions, whose labels are ignored: `silence` and `quiet` copy guards with
+                their labels, but are constructed never to fail.
         """
         self._definitions = definitions
-        self._trusts_domains = trusts_domains
+        self._by_labels = by_labels
         # The key is the identity. The entry keeps the expression alive, so that no other one gets that identity.
         self._known: dict[int, tuple[Expression, bool]] = {}
 
@@ -41,18 +42,18 @@ class FailureAnalysis:
         """Return whether running the effects may fail in some state."""
         return any(
             isinstance(effect, Assert)
-            or (isinstance(effect, Choose) and not (self._trusts_domains and _has_elements(effect.over)))
+            or (isinstance(effect, Choose) and (self._by_labels or not _has_elements(effect.over)))
             or any(map(self.can_fail, children_of(effect)))
             for effect in effects_in(effects)
         )
 
     def _is_partial(self, part: Expression) -> bool:
         """Return whether a node can fail although its operands have values."""
+        if self._by_labels:
+            return isinstance(part, Apply | Collected | Narrow) and part.failure is not None
         match part:
             case Invoke(name):
                 return self._definitions is None or self.can_fail(self._definitions[name].body)
-            case Apply() | Collected() | Narrow() if not self._trusts_domains:
-                return part.failure is not None
             case Apply():
                 return is_fallible(part)
             case Collected(kind):
