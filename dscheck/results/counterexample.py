@@ -48,6 +48,16 @@ def upgrade_label(label: str) -> str:
     return re.sub(r"(from |, )liar (?=\w)", r"\1Byzantine ", label)
 
 
+def is_same_label(one: str, other: str) -> bool:
+    """Compare step labels regardless of the order of their choices. Saved tests may list nested ones inside out."""
+
+    def by_name(choices: re.Match[str]) -> str:
+        return str(sorted(re.split(r", (?=\w+ = )", choices[1]), key=lambda choice: choice.partition(" ")[0]))
+
+    pattern = r" \((\w+ = .*)\)"
+    return re.sub(pattern, by_name, one) == re.sub(pattern, by_name, other)
+
+
 def heard_text(events: Iterable[MessageEvent]) -> str:
     """Describe the messages that a handler receives: `Echo(a) from Node[0], Byzantine Node[3]`."""
     senders: dict[str, list[str]] = {}

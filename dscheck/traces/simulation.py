@@ -116,9 +116,9 @@ def _chosen(compiled: Steps, state: State, random: Random) -> tuple[Actor, Trans
         return None
     actor, rule, edge = random.choice(possible)
     if not has_probabilistic_choice(compiled.system.rules[rule].body):
-        return actor, compiled.told(rule, edge)
+        return actor, compiled.decoded(rule, edge)
     depth = len(compiled.system.rules[rule].parameters)
-    label = compiled.told(rule, edge).bindings[:depth]
+    label = compiled.decoded(rule, edge).bindings[:depth]
     branches = [
         choice
         for choice in rule_transitions(compiled.system, rule, state)

@@ -12,17 +12,17 @@ from typing import NamedTuple
 import numpy as np
 
 from dscheck.engines.probabilistic.decision_process import Mask, Numbers
+from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_logging
 from dscheck.model.analysis.traversal import has_probabilistic_choice
-from dscheck.model.domains import Int, List, Tuple, element_of
-from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read, tuple_of
+from dscheck.model.domains import Int
+from dscheck.model.effects import Choose, Effect, Write
+from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import Rule, System, Variable
+from dscheck.model.system import Rule, System
 from dscheck.search.stepper import Formulas, StepperFactory
 from dscheck.semantics.fairness import KeyedObligation
 from dscheck.semantics.normalise import clocks_of, shifted_clocks
 
-_LOG = Read("choices made", (), List(Tuple(()), None))
 _NO_WEIGHT = Literal(0, Int(0, 0))
 _REPORT_INTERVAL = 4096  # states
 
@@ -84,9 +84,9 @@ def record_in_python(
     """
     logging = replace(
         system,
-        variables=(*system.variables, Variable(_LOG.variable, (), _LOG.domain)),
-        initial=(*system.initial, Write(_LOG.variable, (), Literal((), _LOG.domain))),
-        rules=tuple(logging_rule(rule, _append_to_variable) for rule in system.rules),
+        variables=(*system.variables, LOG),
+        initial=(*system.initial, Write(LOG.name, (), Literal((), LOG.domain))),
+        rules=tuple(logging_rule(rule, append_to_log) for rule in system.rules),
     )
     layout = layout_of(logging)
     clocks = clocks_of(layout)
@@ -105,7 +105,7 @@ def record_in_python(
         goals.append(bool(stepper.answer(0, (*state, ()))))
         edges, obligations = ([], []) if goals[-1] else stepper.fair_edges((*state, ()))
         degrees.append(len(edges))
-        for (rule, raw, counts, _), owed in zip(edges, obligations, strict=True):
+        for (rule, raw, counts, _), its_obligations in zip(edges, obligations, strict=True):
             assert raw is not None, "the safety search found no failing step"
             normal = stepper.normalise(raw)
             successor = normal[:-1]
@@ -113,7 +113,7 @@ def record_in_python(
             if len(numbers) > len(states):
                 states.append(successor)
             shifted = 0 if raw == normal else shifted_clocks(layout, clocks, raw)
-            label = EdgeLabel(rule, raw[-1], counts or (), owed, shifted)
+            label = EdgeLabel(rule, raw[-1], counts or (), its_obligations, shifted)
             label_numbers.append(labels.setdefault(label, len(labels)))
     report(len(states), 0)
     return RecordedGraph(
@@ -131,26 +131,8 @@ def record_in_python(
 def logging_rule(rule: Rule, append: Callable[[Expression], Effect]) -> Rule:
     """Instrument a rule if it makes a probabilistic choice. `append` gives the effect that logs a pair."""
 
-    def logging_block(effects: Effects) -> Effects:
-        return tuple(map(logging_effect, effects))
+    def log(what: Logged, values: tuple[Expression, ...]) -> Effect:
+        pair = (what.weight or _NO_WEIGHT, *values) if isinstance(what, Choose) else (_NO_WEIGHT, tuple_of(values))
+        return append(tuple_of(pair))
 
-    def logging_effect(effect: Effect) -> Effect:
-        match effect:
-            case Choose(name, over, body, _, weight):
-                entry = append(tuple_of((weight or _NO_WEIGHT, Bound(name, element_of(over.domain)))))
-                return replace(effect, body=(entry, *logging_block(body)))
-            case If(_, then, otherwise):
-                return replace(effect, then=logging_block(then), otherwise=logging_block(otherwise))
-            case ForEach(body=body) | LetIn(body=body):
-                return replace(effect, body=logging_block(body))
-        return effect
-
-    if not has_probabilistic_choice(rule.body):
-        return rule
-    parameters = tuple_of(Bound(parameter.name, parameter.domain) for parameter in rule.parameters)
-    return replace(rule, body=(append(tuple_of((_NO_WEIGHT, parameters))), *logging_block(rule.body)))
-
-
-def _append_to_variable(pair: Expression) -> Write:
-    entry = Apply("list", (pair,), List(pair.domain, None))
-    return Write(_LOG.variable, (), Apply("concatenate", (_LOG, entry), _LOG.domain))
+    return with_logging(rule, log, notes=False) if has_probabilistic_choice(rule.body) else rule

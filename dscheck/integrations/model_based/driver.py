@@ -18,7 +18,7 @@ from dscheck.integrations.model_based.roles import Roles, WrongAdapter, roles_of
 from dscheck.integrations.model_based.stale_runs import AnotherWay, is_spontaneous, require_run_of_spec
 from dscheck.model.layout import State
 from dscheck.options import setting_texts
-from dscheck.results.counterexample import Counterexample, upgrade_label
+from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
 from dscheck.runs.labelled import Label, SpecRuns
 from dscheck.source import contents_with_references
 from dscheck.traces.conformance.checker import conforms
@@ -367,7 +367,7 @@ def drive(
         for number, text in enumerate(map(upgrade_label, labels), 1):
             if ends_in_failure and number == len(labels) and driver.do_failing(text):
                 break
-            label = next((label for label in driver.enabled() if label.text == text), None)
+            label = next((label for label in driver.enabled() if is_same_label(label.text, text)), None)
             if label is None:
                 if is_spontaneous(runs, roles, text):
                     continue

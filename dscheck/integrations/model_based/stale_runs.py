@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from dscheck.integrations.model_based.roles import Roles
 from dscheck.model.layout import State
+from dscheck.results.counterexample import is_same_label
 from dscheck.runs.labelled import SpecRuns
 
 _MAX_STATES = 20_000
@@ -56,7 +57,9 @@ def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Sequence[str], *, s
             for label in runs.labels(state)
             if label.rule in roles.driven and label.successor is not None and not label.torn
         ]
-        states = {label.successor for label in enabled if label.text == text and label.successor is not None}
+        states = {
+            label.successor for label in enabled if is_same_label(label.text, text) and label.successor is not None
+        }
         if not states:
             if settled:
                 require_run_of_spec(runs, roles, steps[:number], settled=False)

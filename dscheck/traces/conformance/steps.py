@@ -1,24 +1,21 @@
 """Transitions labelled with their parameters, choices and messages, computed by any engine.
 
-An engine's edge only has a rule and a successor state. The rules are therefore instrumented to append their
-labels to an auxiliary variable. It is emptied before each step, so the state space is unchanged.
+An engine's edge only has a rule and a successor state. The rest is decoded from a log (`model.analysis.step_log`).
 """
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 
-from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Tuple, Value, element_of
-from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Note, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
+from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_logging
+from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Value, element_of
+from dscheck.model.effects import Choose, Note, Write
+from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas, StepperFactory
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition, transitions
 from dscheck.traces.known_parameters import with_known
-
-_LABEL_VARIABLE = "log book"
-_ENTRIES = List(Tuple(()), None)  # entries have different types, and their domain is never inspected
 
 Process = tuple[str, int]  # process set and index
 Actor = Process | None  # None for the network
@@ -68,13 +65,13 @@ class Steps:
         """Use the engine `make`, or the slower reference semantics if it is None."""
         self.system = system
         self.engine = make
-        self._tags: list[Note | Choose | Rule] = []
+        self._tags: list[Logged] = []
         self._width = len(layout_of(system).slots)
         self._found: dict[tuple[int, frozenset[int]], _RuleStepper] = {}
 
     def of(self, actor: Actor, state: State, rules: frozenset[int] | None = None) -> list[Transition]:
         """Return the enabled transitions of an actor in a deterministic order, optionally only for some rules."""
-        return [self.told(rule, edge) for rule, edge in self.edges(actor, state, rules)]
+        return [self.decoded(rule, edge) for rule, edge in self.edges(actor, state, rules)]
 
     def edges(
         self, actor: Actor, state: State, rules: frozenset[int] | None = None
@@ -92,12 +89,11 @@ class Steps:
         Args:
             rule: an index into `System.rules`.
             known: candidate values by parameter position. Candidate messages must be in their channel; other
-                values are
-                skipped if they are out of range.
+                values are skipped if they are out of range.
         """
         if all(known.values()):
             for edge in self._edges(rule, state, known):
-                yield self.told(rule, edge)
+                yield self.decoded(rule, edge)
 
     def _edges(self, rule: int, state: State, known: Mapping[int, frozenset[Value]]) -> Iterable[Edge | Transition]:
         key = (rule, frozenset(known))
@@ -105,7 +101,7 @@ class Steps:
             self._found[key] = _RuleStepper(self, rule, tuple(sorted(known)))
         return self._found[key].edges(state, known)
 
-    def told(self, rule: int, edge: Edge | Transition) -> Transition:
+    def decoded(self, rule: int, edge: Edge | Transition) -> Transition:
         """Decode an edge to a labelled transition."""
         if isinstance(edge, Transition):
             return replace(edge, rule=rule, successor=None if edge.successor is None else edge.successor[: self._width])
@@ -153,38 +149,15 @@ class Steps:
             found.append(None)
         return tuple(found)
 
-    # Instrumentation
+    def instrumented(self, rule: Rule) -> Rule:
+        """Make a rule log its label. Each entry is an index into `_tags`, followed by the logged values."""
 
-    def noting(self, rule: Rule) -> Rule:
-        """Instrument a rule to record its label."""
-        entry = self._entry(rule, tuple(Bound(parameter.name, parameter.domain) for parameter in rule.parameters))
-        return replace(rule, body=(*self._block(rule.body), entry))
+        def log(what: Logged, values: tuple[Expression, ...]) -> Write:
+            number = len(self._tags)
+            self._tags.append(what)
+            return append_to_log(tuple_of((Literal(number, Int(number, number)), *values)))
 
-    def _block(self, effects: Effects) -> Effects:
-        return tuple(instrumented for effect in effects for instrumented in self._effect(effect))
-
-    def _effect(self, effect: Effect) -> Iterator[Effect]:
-        match effect:
-            case Note(_, message, sender, receiver):
-                yield self._entry(effect, (message, sender, receiver))
-            case Choose(name, over, body):
-                chosen = self._entry(effect, (Bound(name, element_of(over.domain)),))
-                # The entry goes last, because every `require` must precede all writes.
-                yield replace(effect, body=(*self._block(body), chosen))
-            case If(_, then, otherwise):
-                yield replace(effect, then=self._block(then), otherwise=self._block(otherwise))
-            case ForEach(body=body) | LetIn(body=body):
-                yield replace(effect, body=self._block(body))
-            case _:
-                yield effect
-
-    def _entry(self, what: Note | Choose | Rule, values: tuple[Expression, ...]) -> Write:
-        number = len(self._tags)
-        self._tags.append(what)
-        parts = (Literal(number, Int(number, number)), *values)
-        shape = Tuple(tuple(part.domain for part in parts))
-        line = Apply("list", (Apply("tuple", parts, shape),), List(shape, None))
-        return Write(_LABEL_VARIABLE, (), Apply("concatenate", (Read(_LABEL_VARIABLE, (), _ENTRIES), line), _ENTRIES))
+        return with_logging(rule, log, notes=True)
 
 
 class _RuleStepper:
@@ -199,8 +172,8 @@ class _RuleStepper:
             self._system = with_known(system, rule, known)
             self._layout = layout_of(self._system)
         else:
-            booked = replace(system, variables=(*system.variables, Variable(_LABEL_VARIABLE, (), _ENTRIES)))
-            self._stepper = steps.engine(with_known(booked, steps.noting(rule), known), Formulas())
+            with_log = replace(system, variables=(*system.variables, LOG))
+            self._stepper = steps.engine(with_known(with_log, steps.instrumented(rule), known), Formulas())
 
     def edges(self, state: State, known: Mapping[int, frozenset[Value]]) -> Iterable[Edge | Transition]:
         values = [known[at] for at in self._known]
