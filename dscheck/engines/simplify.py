@@ -175,7 +175,7 @@ class Simplifier:
         inner = dict(known)
         kept: list[tuple[str, Expression]] = []
         for name, value in values:
-            if is_atom(value):
+            if is_atom(value):  # It may be duplicated or dropped; any other value is evaluated exactly once.
                 inner[name] = value
             else:
                 fresh = self._fresh(name)
@@ -194,7 +194,7 @@ class Simplifier:
             if right.value == (kind == "and"):
                 # x and true, x or false are x; x implies false is its negation
                 return left if kind != "implies" else Apply("not", (left,), Bool())
-            if not self.can_fail(left):
+            if not self.can_fail(left):  # `right` decides the result, but a failure of `left` comes first.
                 return Literal(kind != "and", Bool())
         return Connective(kind, left, right, Bool())
 

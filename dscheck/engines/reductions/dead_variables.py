@@ -163,6 +163,8 @@ class _Liveness:
                     self.reader = rule.name
                     del following[phase]
                     break
+        # Greatest fixed point: a phase is dead if no step reads the value there, and every step that keeps the value
+        # leads to a dead phase.
         while live := [phase for phase, later in following.items() if not later <= following.keys()]:
             del following[live[0]]
         return list(following)

@@ -181,6 +181,8 @@ class LocalAnalysis:
         self.sent = {slot: dict.fromkeys(message for state in initial for message in state[slot]) for slot in channels}
         self.blank: list[Value] = [() if slot in self.sent else value for slot, value in enumerate(initial[0])]
         self._tables = [_Table(process, initial) for process in self.processes]
+        # Local states, sent messages and shown values only grow. At the fixed point, by induction on executions,
+        # every reachable state of the system projects to them.
         new = True
         while new:
             new = sum(self._walk(table) for table in self._tables) > 0

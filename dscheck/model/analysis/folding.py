@@ -2,6 +2,9 @@
 
 A branch that the constants disable, such as `if BUG:` with `BUG = false`, belongs to another variant of the spec
 and is not reported as dead code.
+
+Folding ignores failures: `1 / x == 1 and false` folds to false although it can fail. Code generation must preserve
+them, and uses `engines.simplify`, which also needs the operators of the reference semantics from a higher layer.
 """
 
 import operator
