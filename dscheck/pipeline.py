@@ -487,7 +487,7 @@ def show_generated(path: Path, options: CheckOptions, engine: str) -> str:
 
 def show_reductions(path: Path, options: CheckOptions) -> str:
     """Describe which reductions apply to the first selected check, and why the others do not."""
-    from dscheck.engines.reductions.driver import describe_reductions
+    from dscheck.engines.reductions.registry import describe_reductions
 
     system = _first_system(path, options)
     return "\n".join(describe_reductions(system, partial(_why_ordered, system.source)))

@@ -7,7 +7,7 @@ shortest, comes from breadth-first search.
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.engines.restarts import FINISHED, merge, with_notes
+from dscheck.engines.merging import FINISHED, merge, with_notes
 from dscheck.limits import SearchEnd, end_of
 from dscheck.model.system import System
 from dscheck.options import Limits, SearchMode

@@ -9,14 +9,14 @@ from typing import NoReturn
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.effort import listening
+from dscheck.engines.merging import FINISHED, not_searched
 from dscheck.engines.precedence import Precedence
-from dscheck.engines.reductions.driver import Analyses, Reducing
+from dscheck.engines.reductions.partial_order_passes import StopAt
 from dscheck.engines.reductions.permutations import Symmetry
-from dscheck.engines.reductions.second_pass import StopAt
+from dscheck.engines.reductions.registry import Analyses, Reducing
 from dscheck.engines.reductions.symmetry import with_canonical_byzantine
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import Request
-from dscheck.engines.restarts import FINISHED, not_searched
 from dscheck.host.memory import resident_bytes
 from dscheck.limits import SearchEnd, end_of, guarded
 from dscheck.model.system import System

@@ -6,8 +6,8 @@ from typing import NamedTuple
 from dscheck.diagnostics import Refused
 from dscheck.engines.errors import CheckpointError, InterpreterLimit
 from dscheck.engines.interpreter import InterpreterStepper
+from dscheck.engines.merging import merge, with_notes
 from dscheck.engines.request import Request
-from dscheck.engines.restarts import merge, with_notes
 from dscheck.limits import end_of, guarded
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration

@@ -18,9 +18,9 @@ from typing import TYPE_CHECKING
 
 from dscheck.engines.effort import listening
 from dscheck.engines.guide import Guide
+from dscheck.engines.merging import FINISHED, merge, with_notes
 from dscheck.engines.registry import engine_named, run_search
 from dscheck.engines.request import MIN_PACED_LEVEL, GraphRecorder, Level, Request
-from dscheck.engines.restarts import FINISHED, merge, with_notes
 from dscheck.limits import OutOfMemory, SearchEnd, end_of
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions, SearchMode, reductions_in

@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from dscheck.diagnostics import Refused
+from dscheck.engines.merging import with_notes
 from dscheck.engines.native.walks import walks
-from dscheck.engines.restarts import with_notes
 from dscheck.explanations.shortening import Finding, Shrinker
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax

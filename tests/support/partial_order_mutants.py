@@ -4,7 +4,8 @@ import inspect
 import sys
 import textwrap
 
-from dscheck.engines.reductions import commuting, partial_order, second_pass, visibility
+from dscheck.engines.reductions import commuting, partial_order, visibility
+from dscheck.engines.reductions import partial_order_passes as second_pass
 
 _FIRST, _FIND = commuting.prioritised_states, partial_order._LocalGraph.find_first
 MISTAKES = {

@@ -7,10 +7,10 @@ from typing import Any, Protocol, TypeVar
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.errors import TakesLong
+from dscheck.engines.merging import FINISHED, greatest_depths
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, symmetry
-from dscheck.engines.reductions.second_pass import StopAt, explore_with_partial_order
-from dscheck.engines.restarts import FINISHED, greatest_depths
+from dscheck.engines.reductions.partial_order_passes import StopAt, explore_with_partial_order
 from dscheck.limits import guarded
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System

@@ -134,7 +134,7 @@ def _waits_for_others(system: System, rule: Rule) -> bool:
 def _shared(system: System, rule: Rule) -> set[str]:
     """Return the variables outside its process and the network that a rule's parameters or body access."""
     written = {write.variable for write in writes_in(rule.body) if not is_own(write.indices)}
-    used = written | foreign_reads(system, (*(parameter.over for parameter in rule.parameters), rule.body))
+    used = written | foreign_reads(system, (rule.parameters, rule.body))
     return {
         variable.name
         for variable in system.variables
@@ -239,9 +239,7 @@ class _LocalGraph:
             if rule.process == process.name and _can_overtake(system, rule)
         }
         self._waiting = {at for at, rule in rules.items() if _waits_for_others(system, rule)}
-        read = foreign_reads(system, tuple((rule.parameters, rule) for rule in rules.values())) & _fault_variables(
-            system
-        )
+        read = foreign_reads(system, tuple(rules.values())) & _fault_variables(system)
         around = [at for at, (of, _) in enumerate(slots) if of.role == "budget" or of.name in read]
         around = [slot for slot in around if slot not in process.own]
         self._slots = [*process.own, *around]
@@ -268,7 +266,7 @@ class _LocalGraph:
         """
         slots = layout_of(self._system).slots
         blank = self._analysis.blank
-        crashes = written_by(tuple(rule.body for rule in self._system.rules if rule.kind == "crash"))
+        crashes = {name for rule in self._system.rules if rule.kind == "crash" for name in written_by(rule.body)}
         max_crashes = sum(blank[at] for at, (of, _) in enumerate(slots) if of.role == "budget" and of.name in crashes)
         up_slots = [slot for slot in around if slots[slot][0].role == "up"]
         for count in range(min(max_crashes, len(up_slots)) + 1):

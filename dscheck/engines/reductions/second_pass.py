@@ -7,10 +7,10 @@ interleavings, which are explored only until those are found.
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from dscheck.engines.merging import not_searched
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions.dead_messages import stuttering_invariants
 from dscheck.engines.reductions.partial_order import Order, coverage_mask
-from dscheck.engines.restarts import not_searched
 from dscheck.limits import SearchEnd, end_of
 from dscheck.model.domains import Bool
 from dscheck.model.expressions import Apply, Expression

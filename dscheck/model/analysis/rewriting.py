@@ -20,7 +20,8 @@ def rewritten(expression: Expression, change: Callable[[Expression], Expression 
     if replacement is not None:
         return replacement
     parts: dict[str, Any] = {}
-    for name in inner_fields(expression.__class__):
+    kind: type = type(expression)
+    for name in inner_fields(kind):
         value = getattr(expression, name)
         if type(value) in EXPRESSION_CLASSES:
             if (part := rewritten(value, change)) is not value:

@@ -7,10 +7,10 @@ from typing import Any, get_args
 
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Require
 from dscheck.model.expressions import Bound, Collected, Connective, Expression, Let, Literal, Quantified
-from dscheck.model.system import Definition, Property, Rule
+from dscheck.model.system import Definition, Parameter, Property, Rule
 
 # What can be traversed. A None stands for an absent optional part.
-Tree = Expression | Effect | Rule | Property | Definition | tuple["Tree", ...] | None
+Tree = Expression | Effect | Rule | Parameter | Property | Definition | tuple["Tree", ...] | None
 
 EXPRESSION_CLASSES = frozenset(get_args(Expression))
 # Fairness obligations are skipped because they are evaluated only to label transitions.
@@ -27,7 +27,8 @@ def inner_fields(kind: type) -> tuple[str, ...]:
 
 def children_of(whole: Expression | Effect) -> Iterator[Expression]:
     """Yield the direct subexpressions of a node. The nested blocks of an effect are not included."""
-    for name in inner_fields(whole.__class__):
+    kind: type = type(whole)
+    for name in inner_fields(kind):
         value = getattr(whole, name)
         for child in value if type(value) is tuple else (value,):
             if type(child) in EXPRESSION_CLASSES:

@@ -26,8 +26,7 @@ def shared_variables(system: System) -> tuple[str, ...]:
 
 def variables_accessed(system: System, rule: Rule) -> frozenset[str]:
     """Return the variables that a rule may read or write."""
-    ranges = tuple(parameter.over for parameter in rule.parameters)
-    return read_by(system, (rule.guard, ranges, rule.body)) | written_by(rule.body)
+    return read_by(system, (rule.parameters, rule.guard, rule.body)) | written_by(rule.body)
 
 
 class _Footprint:

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 import pytest
+from dscheck.engines.reductions.registry import describe_reductions
 
-from dscheck.engines.reductions.driver import describe_reductions
 from dscheck.engines.strategy import answer
 from tests.support.reduced import agree, compared, systems
 

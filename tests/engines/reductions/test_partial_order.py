@@ -5,10 +5,10 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from dscheck.engines.reductions.registry import describe_reductions
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.reductions import partial_order
-from dscheck.engines.reductions.driver import describe_reductions
 from dscheck.engines.strategy import answer
 from dscheck.options import Limits
 from dscheck.semantics.replay import replay
