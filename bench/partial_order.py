@@ -14,7 +14,8 @@ from pathlib import Path
 from dscheck.diagnostics import Refused
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions import dead_messages, dead_variables
-from dscheck.engines.strategy import ANALYSES, answer
+from dscheck.engines.strategy import explore_system
+from dscheck.engines.strategy.pacing import ANALYSES
 from dscheck.language.analysis import read_spec
 from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.layout import layout_of
@@ -73,7 +74,7 @@ def main() -> None:
         for plan in plans_of(checked, {}):
             system = lower(checked, plan.configuration)
             if not any(prop.instances for prop in system.properties):
-                statistics = answer(system, limits=limits, reduce="none").statistics
+                statistics = explore_system(system, limits=limits, reduce="none").statistics
                 if statistics.complete and statistics.states > 500:
                     sizes[statistics.states] = plan.name, system
         if sizes:

@@ -12,7 +12,7 @@ import statistics
 import time
 from pathlib import Path
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -34,7 +34,7 @@ def system_of(check: str) -> System:
 def timed(system: System, engine: str) -> tuple[Exploration, float]:
     """One exploration, compiling included, and its CPU seconds."""
     started = time.process_time()
-    exploration = answer(system, engine)
+    exploration = explore_system(system, engine)
     return exploration, time.process_time() - started
 
 

@@ -15,8 +15,9 @@ from typing import TYPE_CHECKING
 
 from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.engines.errors import CheckpointError, PlaceError, usable_disk
+from dscheck.engines.merging import with_notes
 from dscheck.engines.registry import UnknownEngine, engine_named, generated_text
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.host.parallel import run_in_parallel
 from dscheck.inputs import find_specs, overrides_of, sources
 from dscheck.internal_errors import InternalErrorCollector
@@ -29,7 +30,7 @@ from dscheck.model.constraints import constrained
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, plans_of, unused_override_warnings
 from dscheck.model.system import System
-from dscheck.options import CheckOptions, Limits
+from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.progress import Observer, Progress, quiet
 from dscheck.record import record
 from dscheck.results.graph import GraphTooLarge, StateGraph
@@ -61,6 +62,7 @@ from dscheck.version import version
 
 if TYPE_CHECKING:
     from dscheck.engines.checkpoints import CheckpointFolder, SpecOrError
+    from dscheck.engines.probabilistic.native_recording import ChoiceRecorder
 
 MAX_WARNINGS = 20
 SKIPPED = "skipped: interrupted before it started"
@@ -68,7 +70,7 @@ _REPORTED_BY_CALLER = (CheckpointError, GraphTooLarge, PlaceError, UnknownEngine
 
 
 def check_paths(
-    paths: Sequence[Path | str], options: CheckOptions, *, observer: Observer = quiet, copies: int = 0
+    paths: Sequence[Path | str], options: CheckOptions, *, observer: Observer = quiet, forked_workers: int = 0
 ) -> Report:
     """Check the specs in files, in directories and on standard input (`-`).
 
@@ -76,13 +78,13 @@ def check_paths(
         paths: The inputs.
         options: The selected checks, overrides and limits.
         observer: Receives progress reports.
-        copies: The number of forked workers for small files. It must be 0 if this process has other threads.
+        forked_workers: The number of forked workers for small files. It must be 0 if this process has other threads.
     """
     found, skipped = find_specs(paths)
     inputs = list(sources(found))
     with _checkpoints(inputs, options) as folder:
         is_alone = folder is not None or options.native.cluster is not None
-        report = _check_sources(inputs, options, observer, folder, copies=0 if is_alone else copies)
+        report = _check_sources(inputs, options, observer, folder, forked_workers=0 if is_alone else forked_workers)
     return replace(report, skipped=skipped)
 
 
@@ -136,7 +138,7 @@ def _check_sources(
     folder: "CheckpointFolder | None",
     *,
     blocks_only: bool = False,
-    copies: int = 0,
+    forked_workers: int = 0,
 ) -> Report:
     if options.native.disk is not None and options.native.cluster is None:
         usable_disk(options.native.disk)  # Fail now instead of when memory is full.
@@ -148,16 +150,22 @@ def _check_sources(
         if isinstance(source, tuple):
             path, diagnostic = source
             return FileResult(path, "", None, diagnostics=(diagnostic,))
-        place = None if folder is None else partial(folder.of_check, number + 1)
-        faults = InternalErrorCollector(_REPORTED_BY_CALLER)
+        checkpoint_of = None if folder is None else partial(folder.of_check, number + 1)
+        internal_errors = InternalErrorCollector(_REPORTED_BY_CALLER)
         result = FileResult(source.path, "", source)
-        with faults.catching():
+        with internal_errors.catching():
             result = _check_file(
-                source, options, observer, place, faults, stopped=stopped.is_set(), blocks_only=blocks_only
+                source,
+                options,
+                observer,
+                checkpoint_of,
+                internal_errors,
+                stopped=stopped.is_set(),
+                blocks_only=blocks_only,
             )
         if any(item.interrupted for item in result.questions):
             stopped.set()
-        return replace(result, diagnostics=(*faults.errors, *result.diagnostics))
+        return replace(result, diagnostics=(*internal_errors.errors, *result.diagnostics))
 
     def speculate(number: int) -> FileResult | None:
         """Check a file in a worker. Errors and unknown results are left to the parent process."""
@@ -166,14 +174,16 @@ def _check_sources(
         wrong = any(diagnostic.severity is Severity.ERROR for diagnostic in result.diagnostics)
         return None if wrong or any(item.met is None for item in result.questions) else result
 
-    return Report(version(), tuple(run_in_parallel(len(files), check_source, speculate, copies, stopped)))
+    return Report(version(), tuple(run_in_parallel(len(files), check_source, speculate, forked_workers, stopped)))
 
 
 def check_text(source_text: str, options: CheckOptions, *, path: str = "<text>", observer: Observer = quiet) -> Report:
     """Check a spec given as text. `path` is the name used in reports."""
     source = SourceFile.of_bytes(path, source_text.encode())
-    faults = InternalErrorCollector((Exception,))
-    return Report(version(), (_check_file(source, options, observer, None, faults, stopped=False, blocks_only=False),))
+    internal_errors = InternalErrorCollector((Exception,))
+    return Report(
+        version(), (_check_file(source, options, observer, None, internal_errors, stopped=False, blocks_only=False),)
+    )
 
 
 def check_names(path: Path | str) -> tuple[tuple[str, int], ...]:
@@ -185,15 +195,15 @@ def check_names(path: Path | str) -> tuple[tuple[str, int], ...]:
     """
     checked = read_spec(SourceFile.read(Path(path)))
     plans = [(plan.name, plan.line) for plan in plans_of(checked, {}, scenarios=True)]
-    return tuple(sorted((*plans, *_block_places(checked)), key=lambda place: place[1]))
+    return tuple(sorted((*plans, *_block_lines(checked)), key=lambda entry: entry[1]))
 
 
 def block_names(path: Path | str) -> tuple[tuple[str, int], ...]:
     """Return the names and lines of a file's schedules and timing blocks. Errors are as for `check_names`."""
-    return tuple(_block_places(read_spec(SourceFile.read(Path(path)))))
+    return tuple(_block_lines(read_spec(SourceFile.read(Path(path)))))
 
 
-def _block_places(checked: CheckedSpec) -> Iterator[tuple[str, int]]:
+def _block_lines(checked: CheckedSpec) -> Iterator[tuple[str, int]]:
     for name, block in checked.blocks.items():
         yield name, checked.source.line_of(block.span)
 
@@ -209,8 +219,8 @@ def _check_file(
     source: SourceFile,
     options: CheckOptions,
     observer: Observer,
-    place: _CheckpointPath | None,
-    faults: InternalErrorCollector,
+    checkpoint_of: _CheckpointPath | None,
+    internal_errors: InternalErrorCollector,
     *,
     stopped: bool,
     blocks_only: bool,
@@ -225,7 +235,7 @@ def _check_file(
         timed = any(isinstance(block, syntax.Timing) for block in checked.blocks.values())
         remarks = () if blocks_only or timed else unused_override_warnings(checked, overrides, chosen)
         # Lower all checks first, so that an invalid setting is reported before any search starts.
-        ready = tuple(_lower_all(checked, chosen, options, faults, stopped=stopped))
+        ready = tuple(_lower_all(checked, chosen, options, internal_errors, stopped=stopped))
     except SpecError as error:
         return FileResult(source.path, "", error.source, diagnostics=error.diagnostics)
     except KeyboardInterrupt as interrupt:  # The results of earlier files are still reported.
@@ -236,8 +246,10 @@ def _check_file(
     selected = chosen_blocks(checked, options, with_proofs=bool(chosen))
     blocks = tuple(answer_blocks(checked, selected, constants, options, observer, stopped=stopped))
     stopped = stopped or any(block.interrupted for block in blocks)
-    answers = {block.name: block for block in blocks}
-    results = tuple(_check_all(checked, ready, answers, options, observer, place, faults, stopped=stopped))
+    blocks_by_name = {block.name: block for block in blocks}
+    results = tuple(
+        _check_all(checked, ready, blocks_by_name, options, observer, checkpoint_of, internal_errors, stopped=stopped)
+    )
     if options.strict:
         results, blocks = tuple(map(strictly, results)), tuple(map(strictly, blocks))
     warnings = _at_most(MAX_WARNINGS, checked.warnings)
@@ -263,12 +275,17 @@ class _LoweredCheck:
 
 
 def _lower_all(
-    checked: CheckedSpec, plans: Iterable[Plan], options: CheckOptions, faults: InternalErrorCollector, *, stopped: bool
+    checked: CheckedSpec,
+    plans: Iterable[Plan],
+    options: CheckOptions,
+    internal_errors: InternalErrorCollector,
+    *,
+    stopped: bool,
 ) -> Iterator[_LoweredCheck]:
     """Lower every check, or raise a `SpecError` if one is invalid."""
     for plan in plans:
         start_time = time.monotonic()
-        with faults.catching(checked.source, plan.line, propagate=(SpecError,)):
+        with internal_errors.catching(checked.source, plan.line, propagate=(SpecError,)):
             system: System | CheckResult
             try:
                 if stopped:
@@ -297,8 +314,8 @@ def _check_all(
     blocks: Mapping[str, BlockResult],
     options: CheckOptions,
     observer: Observer,
-    place: _CheckpointPath | None,
-    faults: InternalErrorCollector,
+    checkpoint_of: _CheckpointPath | None,
+    internal_errors: InternalErrorCollector,
     *,
     stopped: bool,
 ) -> Iterator[CheckResult]:
@@ -311,8 +328,8 @@ def _check_all(
         if stopped:
             yield with_resume_command(skipped_result(checked, plan, options, SKIPPED, KeyboardInterrupt()), options)
             continue
-        native = replace(options.native, checkpoint=None if place is None else place(number, plan.name))
-        with faults.catching(checked.source, plan.line):
+        native = replace(options.native, checkpoint=None if checkpoint_of is None else checkpoint_of(number, plan.name))
+        with internal_errors.catching(checked.source, plan.line):
             try:
                 result = _check(
                     checked, plan, system, blocks, replace(options, native=native), observer, lowered.seconds
@@ -322,6 +339,51 @@ def _check_all(
                 result = skipped_result(checked, plan, options, reason, interrupt)
             stopped = result.interrupted
             yield with_resume_command(result, options)
+
+
+# Running one check
+
+
+@record
+class _RunningCheck:
+    """A check that is being run.
+
+    Attributes:
+        limits: The caller's limits, with the check's own depth.
+        observer: Receives progress reports, and adds the names of the file and the check.
+        proofs: The results of the timing blocks that prove its assumptions.
+        start_time: By `time.monotonic`, moved back by `lowering_seconds`. The timeout counts from then.
+    """
+
+    checked: CheckedSpec
+    plan: Plan
+    system: System
+    options: CheckOptions
+    limits: Limits
+    observer: Observer
+    proofs: Mapping[str, BlockResult]
+    lowering_seconds: float
+    start_time: float
+
+    def remaining_limits(self) -> Limits:
+        return self.limits.after(time.monotonic() - self.start_time)
+
+    def stops_at(self) -> Callable[[str], bool]:
+        """Return whether a violation of the named property decides the check."""
+        return awaited(self.plan.expectation, self.system.assumed)
+
+    def follow_up(self, variant: System, goal: str) -> Exploration:
+        """Search a variant of the system until the property `goal` is violated."""
+        return explore_system(
+            constrained(variant),
+            self.options.engine,
+            # It follows a complete search, so a limit on the depth has served its purpose.
+            replace(self.remaining_limits(), max_depth=None),
+            lambda name: name == goal,
+            self.observer,
+            replace(self.options.native, checkpoint=None),
+            self.options.reduce,
+        )
 
 
 def _check(
@@ -334,111 +396,134 @@ def _check(
     spent: float,
 ) -> CheckResult:
     """Run one check, which has already used `spent` seconds. `blocks` has the results that its assumptions need."""
-    limits = limits_of(plan, options.limits)
-    proofs = _proofs(checked, plan, system, blocks, options)
-    if plan.scenario is not None:
-        from dscheck.verdicts.opening import Opener
-        from dscheck.verdicts.scenarios import check_scenario
-
-        rerun = replay_command(checked, plan, options)
-        with guarded(limits):
-            result = check_scenario(plan, system, rerun, Opener(checked, plan, options, rerun).command)
-        return with_proofs(result, system, proofs, blocks)
-    searched = constrained(system)
 
     def report_progress(progress: Progress) -> None:
         observer(replace(progress, file=checked.source.path, check=plan.name))
 
+    limits = limits_of(plan, options.limits)
+    proofs = _proofs(checked, plan, system, blocks, options)
+    check = _RunningCheck(
+        checked, plan, system, options, limits, report_progress, proofs, spent, time.monotonic() - spent
+    )
+    if plan.scenario is not None:
+        return with_proofs(_check_scenario(check), system, proofs, blocks)
     if plan.every and options.at_random is None:
-        from dscheck.verdicts.parameterized import for_every_size
-
-        return for_every_size(checked, plan, options, report_progress)
+        return _check_by_proof(check)
     if any(block.met is False for block in proofs.values()):
         return refuted_result(checked, plan, system, options, proofs)
-    start_time = time.monotonic() - spent
-
-    def follow_up(variant: System, goal: str) -> Exploration:
-        # It follows a complete search, so a limit on the depth has served its purpose.
-        remaining = replace(limits.after(time.monotonic() - start_time), max_depth=None)
-        native = replace(options.native, checkpoint=None)
-        return answer(
-            constrained(variant),
-            options.engine,
-            remaining,
-            lambda name: name == goal,
-            report_progress,
-            native,
-            options.reduce,
-        )
-
-    recorder = None
-    if any(prop.kind in {"chance", "mean"} for prop in system.properties):
-        from dscheck.verdicts.probabilistic import recorder_for
-
-        recorder = recorder_for(system, plan.expectation)
-    stops = awaited(plan.expectation, system.assumed)
     if options.at_random is None:
-        exploration = answer(
-            searched,
-            options.engine,
-            limits.after(spent),
-            stops,
-            report_progress,
-            options.native,
-            options.reduce,
-            explain=options.explain,
-            search=replace(options.search, needs_shortest=expected_steps(plan.expectation) is not None),
-            recorder=recorder,
-        )
-        if exploration.has_unproven_lengths:
-            from dscheck.explanations.shortening import with_shortened_runs
-
-            exploration = with_shortened_runs(searched, exploration, limits.after(time.monotonic() - start_time))
-        exploration = with_initial_tightness(system, exploration, follow_up)
-        exploration = with_restart_assumptions(system, exploration, follow_up)
-        if any(stops(assumption.name) for assumption in system.assumed):
-            from dscheck.verdicts.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
-
-            exploration = with_late_releases(system, exploration, follow_up)
-            remaining = limits.after(time.monotonic() - start_time)
-            exploration = with_suppressed_timeouts(system, exploration, follow_up, remaining)
-        if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
-            exploration = with_constant_mappings(system, exploration, follow_up)
-            lower_probe = partial(lower, checked, plan.configuration)
-            if not plan.prefix:  # The probes would start from the initial states.
-                exploration = with_hidden_branches(system, exploration, lower_probe, follow_up)
+        result = _check_by_search(check)
     else:
-        from dscheck.verdicts.random_runs import at_random, without_unjudged_length
-
-        runs = replace(
-            options.at_random, depth=min(options.at_random.depth, limits.max_depth or options.at_random.depth)
-        )
-        exploration = at_random(searched, runs, limits.after(spent), stops)
-        expectation, exploration = without_unjudged_length(plan.expectation, exploration)
-        plan = replace(plan, expectation=expectation)
-    exploration = replace(exploration, notes=(*exploration.notes, *map(system.asymmetry_note, system.asymmetric)))
-    exploration = without_releases(after_pruning(system, exploration), system.assumed)
-    exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
-    judgement = judge(plan.expectation, exploration, limits, system.assumed, proofs)
-    more: Sequence[Violation] = ()
-    if options.counterexamples > 1:
-        from dscheck.verdicts.alternative_counterexamples import find_alternatives
-
-        exploration, more = find_alternatives(
-            searched, exploration, replace(options, limits=limits.after(spent)), report_progress
-        )
-    result = result_of(checked, plan, system, options, exploration, judgement, more)
-    if any(isinstance(prop, syntax.Chance | syntax.Mean) for prop in checked.properties.values()):
-        from dscheck.verdicts.probabilistic import with_chances
-
-        elapsed = spent + result.statistics.seconds
-        result = with_chances(result, system, plan.expectation, limits, elapsed, report_progress, recorder)
-    graph = None
+        result = _check_by_random_runs(check, options.at_random)
     if options.graph:
         from dscheck.verdicts.reachable_states import state_graph_of
 
-        graph = state_graph_of(system, of=plan.name)
-    return replace(with_proofs(result, system, proofs, blocks), graph=graph)
+        result = replace(result, graph=state_graph_of(system, of=plan.name))
+    return with_proofs(result, system, proofs, blocks)
+
+
+def _check_scenario(check: _RunningCheck) -> CheckResult:
+    """Execute the steps of a scenario."""
+    from dscheck.verdicts.opening import Opener
+    from dscheck.verdicts.scenarios import check_scenario
+
+    rerun = replay_command(check.checked, check.plan, check.options)
+    opener = Opener(check.checked, check.plan, check.options, rerun)
+    with guarded(check.limits):
+        return check_scenario(check.plan, check.system, rerun, opener.command)
+
+
+def _check_by_proof(check: _RunningCheck) -> CheckResult:
+    """Prove a check for every number of processes."""
+    from dscheck.verdicts.parameterized import for_every_size
+
+    return for_every_size(check.checked, check.plan, check.options, check.observer)
+
+
+def _check_by_random_runs(check: _RunningCheck, runs: RandomRuns) -> CheckResult:
+    """Sample executions, which can show a violation or a witness but prove nothing."""
+    from dscheck.verdicts.random_runs import at_random, without_unjudged_length
+
+    searched = constrained(check.system)
+    runs = replace(runs, depth=min(runs.depth, check.limits.max_depth or runs.depth))
+    exploration = at_random(searched, runs, check.remaining_limits(), check.stops_at())
+    expectation, exploration = without_unjudged_length(check.plan.expectation, exploration)
+    check = replace(check, plan=replace(check.plan, expectation=expectation))
+    return _with_chances(check, _compare_with_expectation(check, searched, exploration), None)
+
+
+def _check_by_search(check: _RunningCheck) -> CheckResult:
+    """Explore the state space."""
+    options, expectation = check.options, check.plan.expectation
+    searched = constrained(check.system)
+    recorder = None
+    if any(prop.kind in {"chance", "mean"} for prop in check.system.properties):
+        from dscheck.verdicts.probabilistic import recorder_for
+
+        recorder = recorder_for(check.system, expectation)
+    exploration = explore_system(
+        searched,
+        options.engine,
+        check.remaining_limits(),
+        check.stops_at(),
+        check.observer,
+        options.native,
+        options.reduce,
+        explain=options.explain,
+        search=replace(options.search, needs_shortest=expected_steps(expectation) is not None),
+        recorder=recorder,
+    )
+    if exploration.has_unproven_lengths:
+        from dscheck.explanations.shortening import with_shortened_runs
+
+        exploration = with_shortened_runs(searched, exploration, check.remaining_limits())
+    exploration = _with_follow_up_searches(check, exploration)
+    return _with_chances(check, _compare_with_expectation(check, searched, exploration), recorder)
+
+
+def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> Exploration:
+    """Add what only a search of a variant of the system shows, mostly about assumptions and vacuity."""
+    system, plan, stops_at = check.system, check.plan, check.stops_at()
+    exploration = with_initial_tightness(system, exploration, check.follow_up)
+    exploration = with_restart_assumptions(system, exploration, check.follow_up)
+    if any(stops_at(assumption.name) for assumption in system.assumed):
+        from dscheck.verdicts.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
+
+        exploration = with_late_releases(system, exploration, check.follow_up)
+        exploration = with_suppressed_timeouts(system, exploration, check.follow_up, check.remaining_limits())
+    if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
+        exploration = with_constant_mappings(system, exploration, check.follow_up)
+        if not plan.prefix:  # The probes would start from the initial states.
+            lower_probe = partial(lower, check.checked, plan.configuration)
+            exploration = with_hidden_branches(system, exploration, lower_probe, check.follow_up)
+    return exploration
+
+
+def _compare_with_expectation(check: _RunningCheck, searched: System, exploration: Exploration) -> CheckResult:
+    """Turn the exploration of `searched`, which is the system with its constraint, into the result of the check."""
+    system, plan, options = check.system, check.plan, check.options
+    exploration = with_notes(exploration, *map(system.asymmetry_note, system.asymmetric))
+    exploration = without_releases(after_pruning(system, exploration), system.assumed)
+    exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
+    judgement = judge(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
+    alternatives: Sequence[Violation] = ()
+    if options.counterexamples > 1:
+        from dscheck.verdicts.alternative_counterexamples import find_alternatives
+
+        exploration, alternatives = find_alternatives(
+            searched, exploration, replace(options, limits=check.limits.after(check.lowering_seconds)), check.observer
+        )
+    return result_of(check.checked, plan, system, options, exploration, judgement, alternatives)
+
+
+def _with_chances(check: _RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
+    """Compute the probabilities and means of the spec, on the graph of `recorder` if the search has recorded one."""
+    if not any(isinstance(prop, syntax.Chance | syntax.Mean) for prop in check.checked.properties.values()):
+        return result
+    from dscheck.verdicts.probabilistic import with_chances
+
+    elapsed = check.lowering_seconds + result.statistics.seconds
+    return with_chances(result, check.system, check.plan.expectation, check.limits, elapsed, check.observer, recorder)
 
 
 def _proofs(

@@ -185,7 +185,7 @@ def check(
     confirm = cross_checker(options)
 
     def run_checks(observer: Observer) -> Report:
-        report = pipeline.check_paths(files, options, observer=observer, copies=extra_workers)
+        report = pipeline.check_paths(files, options, observer=observer, forked_workers=extra_workers)
         return confirm(require_names(report, checks, pipeline.check_names, "check"))
 
     return _watch(files, lambda: run_and_report(run_checks, flags)) if watch else run_and_report(run_checks, flags)

@@ -20,25 +20,25 @@ class ReducedStepper:
     shifts = True
 
     def __init__(
-        self, whole: Stepper, system: System, symmetry: Symmetry, precedences: Sequence[Precedence] = ()
+        self, unreduced: Stepper, system: System, symmetry: Symmetry, precedences: Sequence[Precedence] = ()
     ) -> None:
-        """Reduce the stepper `whole` by `symmetry` and by the ample-set tables `precedences`."""
-        self._whole = whole
+        """Reduce the stepper `unreduced` by `symmetry` and by the ample-set tables `precedences`."""
+        self._unreduced = unreduced
         self._system = system
         self._symmetry = symmetry
         self._precedences = precedences
-        self._definition = InterpreterStepper(system, Formulas())
-        self.edges_to = whole.edges_to
-        self.fair_edges = whole.fair_edges
-        self.violations = whole.violations
-        self.always = whole.always
-        self.answer = whole.answer
-        self.step_violations = whole.step_violations
-        self.step_holds = whole.step_holds
+        self._interpreter = InterpreterStepper(system, Formulas())
+        self.edges_to = unreduced.edges_to
+        self.fair_edges = unreduced.fair_edges
+        self.violations = unreduced.violations
+        self.always = unreduced.always
+        self.answer = unreduced.answer
+        self.step_violations = unreduced.step_violations
+        self.step_holds = unreduced.step_holds
 
     def initial(self) -> tuple[list[State], list[Failed]]:
         """See `Stepper`."""
-        return self._symmetry.initial, self._whole.initial()[1]
+        return self._symmetry.initial, self._unreduced.initial()[1]
 
     def normalise(self, raw: State) -> State:
         """See `Stepper`."""
@@ -46,19 +46,20 @@ class ReducedStepper:
 
     def edges(self, state: State) -> list[Edge]:
         """See `Stepper`."""
+        # One enabled prioritised move, with all its outcomes, is an ample set: see `reductions.partial_order`.
         for process in self._precedences:
             for move in process.moves.get(tuple([state[slot] for slot in process.slots]), ()):
                 if move.channel < 0 or move.message in state[move.channel]:
                     instances = move.instances(self._system, process.number)
                     if edges := [
-                        edge for instance in instances for edge, _ in self._definition.edges_by(state, instance)
+                        edge for instance in instances for edge, _ in self._interpreter.edges_by(state, instance)
                     ]:
                         return edges
-        return self._whole.edges(state)
+        return self._unreduced.edges(state)
 
     def branches_taken(self) -> bytes:
         """See `Stepper`."""
-        return bytes(map(max, self._whole.branches_taken(), self._definition.branches_taken()))
+        return bytes(map(max, self._unreduced.branches_taken(), self._interpreter.branches_taken()))
 
     def with_real_processes(self, result: Exploration) -> Exploration:
         """Return the result with the real process IDs restored in all its runs.
@@ -84,13 +85,13 @@ class ReducedStepper:
             if state is None or wanted.successor is None:
                 steps.append(wanted)
                 break
-            for ids in self._renamings(state, wanted, wanted.successor):
+            for ids in self._permutations(state, wanted, wanted.successor):
                 now = {name: [ids[name][index] for index in before] for name, before in now.items()}
             state = wanted.successor
             steps.append(wanted._replace(successor=self._symmetry.renamed(state, inverse(now))))
         return Schedule(schedule.initial, tuple(steps))
 
-    def _renamings(self, state: State, wanted: ScheduledStep, successor: State) -> list[NewIds]:
+    def _permutations(self, state: State, wanted: ScheduledStep, successor: State) -> list[NewIds]:
         """Return the permutations that canonicalised the successor of a step."""
         for (rule, raw, counts, _), _ in self.edges_to(state, successor):
             if rule == wanted.rule and raw is not None and wanted.counts in {None, counts}:

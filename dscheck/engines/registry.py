@@ -32,14 +32,14 @@ class UnknownEngine(Exception):
     """No engine has the given name."""
 
 
-def _reference_stepper(system: System, formulas: Formulas) -> Stepper:
+def _generated_stepper(system: System, formulas: Formulas) -> Stepper:
     from dscheck.engines.generated.stepper import GeneratedStepper
 
     return GeneratedStepper(system, formulas)
 
 
 ENGINES: tuple[EngineEntry, ...] = (
-    EngineEntry("reference", _reference_stepper, "compiled to Python"),
+    EngineEntry("reference", _generated_stepper, "compiled to Python"),
     EngineEntry("native", None, "the C runtime, on all cores"),
     EngineEntry("definition", InterpreterStepper, "the reference semantics, slow"),
 )

@@ -4,14 +4,14 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
-from dscheck.engines.guide import Guide
 from dscheck.engines.precedence import Precedence
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.options import Limits, NativeOptions
+from dscheck.options import Limits, NativeOptions, SearchMode
 from dscheck.progress import Observer
 from dscheck.record import record
-from dscheck.search.queries import Queries
+from dscheck.search.exploration import Exploration
+from dscheck.search.queries import Queries, queries_of
 
 if TYPE_CHECKING:
     from dscheck.engines.native.bytecode.compiler import Compiled
@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from dscheck.engines.reductions.permutations import Symmetry
 
 MIN_PACED_LEVEL = 1_000  # states; a search need not pause for a `Pacer` before smaller levels
+SHORTEST_STATES = 5_000_000  # how far breadth-first search looks for a shorter counterexample
 
 
 class Level(NamedTuple):
@@ -29,18 +30,65 @@ class Level(NamedTuple):
 
 
 class Pacer(Protocol):
-    """Does other work between the levels of a search. Both methods return whether to abandon the search."""
+    """Does other work between the levels of a search. Both methods return whether to abandon the search.
 
-    def between_levels(self, levels: Iterator[Level], poll: Callable[[], None]) -> bool:
+    Attributes:
+        needs_restart: whether one of them has returned True, so that no further pass should begin.
+    """
+
+    needs_restart: bool
+
+    def between_levels(self, levels: Iterator[Level], poll: Callable[[], None], *, is_symmetric: bool) -> bool:
         """Take control of a search, which continues by itself afterwards.
 
         Args:
             levels: each `next` lets the search run until its next pause. The iterator ends with the search.
             poll: reports progress, and raises if a limit is reached. It should be called often.
+            is_symmetric: whether the search permutes states, which makes its transitions slower.
         """
 
     def at_full_memory(self) -> bool:
         """Do the remaining work, before the search restarts in the compact store."""
+
+
+class Guide:
+    """The state of guided search across the restarts of one check.
+
+    Attributes:
+        is_alone: whether guided search currently runs instead of breadth-first search.
+        is_exhausted: whether it has run alone and reached every state.
+        has_found: whether it has decided the check.
+        cutoff: the number of states at which breadth-first search stops after that, if any.
+        notes: sentences for the report.
+    """
+
+    def __init__(self, mode: SearchMode, system: System, limits: Limits, stop_at: Callable[[str], bool]) -> None:
+        self.mode = mode
+        self.is_alone = False
+        self.is_exhausted = False
+        self.has_found = False
+        is_limited = limits.max_depth is not None or limits.max_states is not None
+        self.cutoff = None if mode.needs_shortest or is_limited else SHORTEST_STATES
+        self.notes: list[str] = []
+        self._system = system
+        self._stop_at = stop_at
+        self._searches = 0
+
+    def decisive_properties(self) -> set[str]:
+        """Return the properties whose violation decides the check. Those that reductions add never do."""
+        return set(filter(self._stop_at, queries_of(self._system).kinds))
+
+    def next_seed(self) -> int:
+        """Return the seed of the next guided search, so that a restart does not repeat the previous one."""
+        self._searches += 1
+        return (self.mode.seed + (self._searches - 1) * 2**32) % 2**64
+
+    def record_guided(self, result: Exploration) -> None:
+        """Take note of a guided search whose findings are reported."""
+        if names := sorted(self.decisive_properties() & result.violations.keys()):
+            self.has_found = True
+            effort = f"{result.statistics.states:,} states, with seed {self.mode.seed}"
+            self.notes = [f"guided search found a counterexample to {', '.join(names)} after {effort}"]
 
 
 class GraphRecorder(Protocol):

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from dscheck.diagnostics import Complaint
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.formulas import FORMULA, with_formula
 from dscheck.explorer.position import Position
@@ -40,7 +40,7 @@ def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str
         if position.failed:
             raise Complaint("the run cannot continue after a failed step", "go back")
         system = starting_in(system, [position.state])
-    exploration = answer(system, limits=limits, stop_at=target.name.__eq__, reduce="none")
+    exploration = explore_system(system, limits=limits, stop_at=target.name.__eq__, reduce="none")
     violation = exploration.violations.get(target.name)
     if violation is None:
         if target.name in exploration.unjudged:

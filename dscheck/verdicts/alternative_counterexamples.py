@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.model.lowering.context import FALSE
 from dscheck.model.system import System
@@ -29,7 +29,7 @@ def find_alternatives(
         limits = options.limits.after(time.monotonic() - start_time)
         # Reductions assume that a delivery consumes its message, which a banned rule does not.
         reduce = "none" if name == DEADLOCK else options.reduce
-        return answer(variant, options.engine, limits, name.__eq__, observer, native, reduce)
+        return explore_system(variant, options.engine, limits, name.__eq__, observer, native, reduce)
 
     for name, first in exploration.violations.items():
         violations, note = _alternatives(system, first, options.counterexamples - 1, partial(search, name))

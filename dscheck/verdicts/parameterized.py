@@ -15,7 +15,7 @@ from dscheck.engines.parameterized.inference.learning import NotProved, infer_in
 from dscheck.engines.parameterized.logic import Untranslatable
 from dscheck.engines.parameterized.obligations import Clause, Obligations, in_words
 from dscheck.engines.parameterized.translation import translations
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.limits import LimitReached, SearchEnd, guarded
@@ -204,7 +204,7 @@ class _Check:
             system = lower(self._checked, settings)
             limits = options.limits.after(time.monotonic() - self._start_time)
             limits = replace(limits, max_states=min(states, limits.max_states or states))
-            exploration = answer(
+            exploration = explore_system(
                 system, options.engine, limits, awaited(self._plan.expectation), self._observer, reduce=options.reduce
             )
             if exploration.end is SearchEnd.INTERRUPTED:

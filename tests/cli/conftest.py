@@ -35,7 +35,7 @@ def answer(monkeypatch):
     def install(report, progress=()):
         asked = Asked([], None)
 
-        def check_paths(paths, options, *, observer=quiet, copies=0):
+        def check_paths(paths, options, *, observer=quiet, forked_workers=0):
             asked.paths, asked.options = list(paths), options
             for each in progress:
                 observer(each)

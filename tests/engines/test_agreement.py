@@ -5,7 +5,7 @@ import pytest
 from dscheck.engines.generated import lines
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.registry import ENGINES, EngineEntry, stepper_of
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.search.exploration import Exploration
@@ -68,13 +68,13 @@ def test_engines_give_the_transitions_of_the_reference_semantics(entry: EngineEn
 @pytest.mark.parametrize("entry", OTHERS, ids=lambda entry: entry.name)
 def test_engines_give_the_results_of_the_reference_semantics(entry: EngineEntry, name: str) -> None:
     limits = Limits(max_states=MOST)
-    expected = answer(SYSTEMS[name], "definition", limits)
-    assert found(answer(SYSTEMS[name], entry.name, limits)) == found(expected)
+    expected = explore_system(SYSTEMS[name], "definition", limits)
+    assert found(explore_system(SYSTEMS[name], entry.name, limits)) == found(expected)
 
 
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_the_counterexamples_of_the_fastest_engine_replay(name: str) -> None:
-    exploration = answer(SYSTEMS[name], limits=Limits(max_states=MOST))
+    exploration = explore_system(SYSTEMS[name], limits=Limits(max_states=MOST))
     schedules = [violation.schedule for violation in exploration.violations.values()]
     for schedule in (*schedules, *exploration.witnesses.values()):
         assert len(replay(SYSTEMS[name], schedule).steps) == len(schedule.steps)

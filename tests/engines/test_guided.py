@@ -7,10 +7,11 @@ from dataclasses import replace
 import pytest
 
 import dscheck
-from dscheck.engines import guide
 from dscheck.engines.native.guided import scheduling
-from dscheck.engines.request import Request
-from dscheck.engines.strategy import Plan, answer
+from dscheck.engines.request import Guide, Request
+from dscheck.engines.strategy import explore_system
+from dscheck.engines.strategy.guided import search_guided
+from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.explanations.shortening import with_shortened_runs
 from dscheck.options import Limits, NativeOptions, SearchMode
 from dscheck.report.serialization.reports import report_as_json
@@ -41,7 +42,7 @@ SMALL = DEEP.replace("Noise[12]", "Noise[1]").replace("action climb", "action cl
 
 @pytest.fixture(autouse=True)
 def _small_thresholds(monkeypatch):
-    monkeypatch.setattr(guide, "SHORTEST_STATES", 1_000)
+    monkeypatch.setattr("dscheck.engines.request.SHORTEST_STATES", 1_000)
     monkeypatch.setattr(scheduling, "LARGE", 1_000)
     monkeypatch.setattr(scheduling, "STATES_PER_GUIDED_STATE", 1)
 
@@ -93,7 +94,7 @@ def test_an_expected_length_needs_proof(steps, met):
     ("mode", "limits"), [(SearchMode(needs_shortest=True), Limits()), (SearchMode(), Limits(max_depth=50))]
 )
 def test_there_is_no_cutoff_when_the_length_matters(mode, limits):
-    assert guide.Guide(mode, system_of(SMALL), limits, bool).cutoff is None
+    assert Guide(mode, system_of(SMALL), limits, bool).cutoff is None
 
 
 def test_finding_nothing_is_unknown_but_witnesses_count():
@@ -134,13 +135,14 @@ def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):
     for seed in seeds:
         system = system_of(random_spec(seed, list(FEATURE_SETS.values())[seed % len(FEATURE_SETS)]))
         system = replace(system, properties=tuple(prop for prop in system.properties if prop.limit is None))
-        expected = answer(system, limits=Limits(max_states=3_000), reduce=reduce)
+        expected = explore_system(system, limits=Limits(max_states=3_000), reduce=reduce)
         if not expected.statistics.complete or "reachable" in map(expected.kinds.get, expected.unjudged):
             continue
-        alone = guide.Guide(SearchMode("guided", seed), system, Limits(), lambda _: False)
-        alone.is_alone = True
-        request = Request(system, "native", Limits(), lambda _: False, None, NativeOptions(), time.monotonic())
-        actual = with_shortened_runs(system, Plan(replace(request, guide=alone)).guided(reduce), Limits())
+        alone = Guide(SearchMode("guided", seed), system, Limits(), lambda _: False)
+        request = Request(
+            system, "native", Limits(), lambda _: False, None, NativeOptions(), time.monotonic(), guide=alone
+        )
+        actual = with_shortened_runs(system, search_guided(request, alone, reduce, AutoReductions(request)), Limits())
         assert actual.violations.keys() == expected.violations.keys(), seed
         assert actual.witnesses.keys() == expected.witnesses.keys(), seed
         assert actual.statistics.states == expected.statistics.states, seed

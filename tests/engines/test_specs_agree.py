@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from dscheck.engines.registry import EngineEntry
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -31,4 +31,4 @@ def test_engines_agree_on_specs(entry: EngineEntry, path: Path, name: str) -> No
     checked = read_spec(SourceFile.read(path))
     plan = next(plan for plan in plans_of(checked, {}) if plan.name == name)
     system = lower(checked, plan.configuration)
-    assert found(answer(system, entry.name, MOST)) == found(answer(system, "definition", MOST))
+    assert found(explore_system(system, entry.name, MOST)) == found(explore_system(system, "definition", MOST))

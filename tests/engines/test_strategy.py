@@ -4,10 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from dscheck.engines import reduced_search, strategy
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native import explore, supervisor
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system, pacing, reduced, restarts
 from dscheck.limits import OutOfTime
 from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.runtime.errors import CompilerProblem
@@ -20,43 +19,43 @@ RING = system_of((PEERS / "cr.dsc").read_text(), N=8)  # only partial-order redu
 @pytest.fixture
 def eager(monkeypatch):
     """Scale the plan down to small models."""
-    monkeypatch.setattr(strategy, "SMALL", 100)
-    monkeypatch.setattr(strategy, "SETUP_TRIES", 0)
-    monkeypatch.setattr(strategy, "TRANSITIONS_PER_TRY", 1)
+    monkeypatch.setattr(restarts, "SMALL", 100)
+    monkeypatch.setattr(pacing, "SETUP_TRIES", 0)
+    monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 1)
 
 
-def test_a_small_check_is_one_unreduced_search():
-    result = answer(RING, explain=True)
-    same(result, answer(RING, reduce="none"))
+def test_a_small_check_is_one_unreduced():
+    result = explore_system(RING, explain=True)
+    same(result, explore_system(RING, reduce="none"))
     assert result.notes == ()
 
 
 @pytest.mark.parametrize(("store", "workers", "partitions"), [("auto", 1, 1), ("fingerprint", 3, 1), ("compact", 2, 3)])
 def test_a_successful_analysis_restarts_the_search_in_every_store(store, workers, partitions, eager):
     with machine(partitions=partitions):
-        result = answer(RING, native=NativeOptions(store=store, workers=workers), explain=True)
-    same(result, answer(RING, reduce="all"))
+        result = explore_system(RING, native=NativeOptions(store=store, workers=workers), explain=True)
+    same(result, explore_system(RING, reduce="all"))
     assert "plan: reduction `order` applies, so the search restarts" in result.notes
 
 
 def test_an_analysis_that_the_search_does_not_pay_for_is_dropped(eager, monkeypatch):
-    monkeypatch.setattr(strategy, "TRANSITIONS_PER_TRY", 10**6)
-    same(answer(RING), answer(RING, reduce="values"))
+    monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 10**6)
+    same(explore_system(RING), explore_system(RING, reduce="values"))
 
 
 def test_a_full_memory_finishes_the_analyses(eager, monkeypatch):
-    monkeypatch.setattr(strategy, "TRANSITIONS_PER_TRY", 10**6)
+    monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 10**6)
     larger = system_of((PEERS / "cr.dsc").read_text(), N=9)
     with machine(3):
-        result = answer(larger, native=NativeOptions(workers=1, store="plain"))
-    same(result, answer(larger, reduce="all"))
+        result = explore_system(larger, native=NativeOptions(workers=1, store="plain"))
+    same(result, explore_system(larger, reduce="all"))
 
 
 def test_a_checkpoint_remembers_the_chosen_reductions(eager, monkeypatch, tmp_path):
     options = NativeOptions(checkpoint=tmp_path)
-    first = answer(RING, native=options)
-    monkeypatch.setattr(strategy, "TRANSITIONS_PER_TRY", 10**6)
-    resumed = answer(RING, native=options)
+    first = explore_system(RING, native=options)
+    monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 10**6)
+    resumed = explore_system(RING, native=options)
     same(resumed, first)
     assert resumed.notes == first.notes
 
@@ -67,22 +66,22 @@ def test_progress_is_reported_during_an_analysis_and_ctrl_c_ends_it(eager, monke
             raise KeyboardInterrupt
 
     monkeypatch.setattr(supervisor, "_REPORT_INTERVAL", 0)
-    result = answer(RING, observer=interrupt_analysis)
+    result = explore_system(RING, observer=interrupt_analysis)
     assert result.end == "interrupted"
     assert result.statistics.states > 1_000
 
 
 @pytest.mark.parametrize("has_begun", [False, True])
 def test_a_timeout_after_a_restart_keeps_violations_and_counts(has_begun, eager, monkeypatch):
-    run_search = reduced_search.run_search
+    run_search = reduced.run_search
 
     def time_out(request):
         if has_begun:
             return run_search(replace(request, limits=Limits(timeout=0)))
         raise OutOfTime
 
-    monkeypatch.setattr(reduced_search, "run_search", time_out)
-    result = answer(system_of(COUNTERS + "invariant early: A[0].x < 2\n"))
+    monkeypatch.setattr(reduced, "run_search", time_out)
+    result = explore_system(system_of(COUNTERS + "invariant early: A[0].x < 2\n"))
     assert (result.end, result.statistics.states, result.violations["early"].length) == ("timeout", 100, 2)
     assert (result.outcomes["early"], result.outcomes["copied"]) == ("violated", "unknown")
 
@@ -93,11 +92,11 @@ def test_the_reference_engine_takes_over_without_the_runtime(engine, tmp_path, m
         raise CompilerProblem("there is no compiler")
 
     monkeypatch.setattr(explore, "runtime_library", missing)
-    result = answer(ricart_agrawala(2), engine)
+    result = explore_system(ricart_agrawala(2), engine)
     assert result.notes == ("the reference engine was used instead of the native engine: there is no compiler",)
-    same(result, answer(ricart_agrawala(2), "reference"))
+    same(result, explore_system(ricart_agrawala(2), "reference"))
     with pytest.raises(CheckpointError, match="only the native engine"):
-        answer(ricart_agrawala(2), engine, native=NativeOptions(checkpoint=tmp_path))
+        explore_system(ricart_agrawala(2), engine, native=NativeOptions(checkpoint=tmp_path))
 
 
 @pytest.mark.parametrize("store", ["tree", "fingerprint"])

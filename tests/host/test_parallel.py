@@ -50,7 +50,7 @@ from dscheck.report.text.as_text import report_as_text
 from dscheck.pipeline import check_paths
 
 def told(copies):
-    return re.sub(r"[0-9.]+ s\\b", "", report_as_text(check_paths(sys.argv[1:], CheckOptions(), copies=copies)))
+    return re.sub(r"[0-9.]+ s\\b", "", report_as_text(check_paths(sys.argv[1:], CheckOptions(), forked_workers=copies)))
 
 print(told(0), told(2), sep="\\0", end="")
 """

@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck.diagnostics import SpecError
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from tests.support.reduced import compared, systems
 
 NAMED = """protocol Named
@@ -39,7 +39,7 @@ faults:
     byzantine up to 1 of Node
 invariant loyal: honest(general)
 """)
-    assert "loyal" in answer(system).violations
+    assert "loyal" in explore_system(system).violations
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -51,5 +51,5 @@ def test_assignment(of, initial, statement, after, engine):
     fails = after.isalpha()
     text = SPEC.format(type=of, initial=initial, statement=statement, after=initial if fails else after)
     checked = read_spec(SourceFile("spec", text))
-    found = answer(lower(checked, plans_of(checked, {})[0].configuration), engine)
+    found = explore_system(lower(checked, plans_of(checked, {})[0].configuration), engine)
     assert list(found.violations) == ([after] if fails else [])

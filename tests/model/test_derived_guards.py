@@ -6,7 +6,7 @@ from textwrap import indent
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
@@ -108,6 +108,6 @@ def test_the_guard_predicts_the_body(first):
 @pytest.mark.parametrize("engine", ["auto", "reference"])
 @pytest.mark.parametrize("seed", range(60))
 def test_engines_explore_the_same_states_without_the_guard(seed, engine):
-    results = [answer(system, engine, Limits(max_depth=3)) for system in with_and_without_guard(Random(seed))]
+    results = [explore_system(system, engine, Limits(max_depth=3)) for system in with_and_without_guard(Random(seed))]
     guarded, unguarded = ((result.statistics.states, result.fired, set(result.violations)) for result in results)
     assert guarded == unguarded

@@ -5,7 +5,7 @@ from itertools import islice
 import pytest
 
 from dscheck.diagnostics import SpecError
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
@@ -84,7 +84,7 @@ def test_only_steps_that_send_to_a_full_channel_block(body, order):
     ],
 )
 def test_only_a_channel_that_may_overflow_is_violated(full, fault, violated):
-    found = answer(system(full, "send Ping to others", answer="pass", fault=fault))
+    found = explore_system(system(full, "send Ping to others", answer="pass", fault=fault))
     assert next(iter(found.violations), None) == violated
 
 
@@ -94,7 +94,7 @@ def test_initial_sends_cannot_block():
         "    on Pong:", "    on start:\n        send Ping to Node\n        send Ping to Node\n    on Pong:"
     )
     checked = read_spec(SourceFile("spec", text))
-    assert list(answer(lower(checked, plans_of(checked, {})[0].configuration)).violations) == ["capacity"]
+    assert list(explore_system(lower(checked, plans_of(checked, {})[0].configuration)).violations) == ["capacity"]
 
 
 LONG_LOOPS = {
@@ -118,19 +118,19 @@ def test_quiescence_knows_whether_a_long_loop_blocks(loop, fits):
     (start,) = initial_states(lowered)[0]
     assert evaluate(lowered.rules[0].guard, scope_of(lowered, start).bind("self", 0)) == fits
     for engine in ("auto", "reference"):
-        assert (answer(lowered, engine, Limits(max_depth=1)).statistics.states > 1) == fits
+        assert (explore_system(lowered, engine, Limits(max_depth=1)).statistics.states > 1) == fits
 
 
 @pytest.mark.slow
 def test_generated_python_falls_back_for_deeply_nested_guards():
     body = "for i in 1..32:\n            if n != i:\n                n += 1\n                send Ping to friend"
     lowered = system("block", answer=body, fault="\nfaults:\n    crash up to 1 of Node\ninvariant busy: not quiet")
-    assert list(answer(lowered, "reference", Limits(max_depth=1)).violations) == ["busy"]
+    assert list(explore_system(lowered, "reference", Limits(max_depth=1)).violations) == ["busy"]
 
 
 def test_a_guard_that_is_too_large_is_refused_only_if_quiescence_needs_it():
     long_loop = "for i in 1..50:\n            n += 1\n            send Ping to friend"
-    assert answer(system("block", long_loop)).statistics.transitions == 0
+    assert explore_system(system("block", long_loop)).statistics.transitions == 0
     with pytest.raises(SpecError) as refused:
         system("block", long_loop, fault="\nreachable settled: quiet")
     assert refused.value.diagnostics[0].code == "DS0505"

@@ -3,7 +3,7 @@
 import pytest
 
 from dscheck import Outcome
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.model.lowering import persistent_messages
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -54,7 +54,7 @@ def outcomes(text):
     checks = "".join(
         f"check {each}: only = {each}, deadlock = false expect holds\n" for each in ("same", "ends", "goes_on", "rests")
     )
-    return [answer(each).outcomes for each in systems(text + checks + "check stuck: only = {} expect holds\n")]
+    return [explore_system(each).outcomes for each in systems(text + checks + "check stuck: only = {} expect holds\n")]
 
 
 @pytest.mark.parametrize("order", ORDERS)
@@ -104,7 +104,7 @@ def test_the_engines_count_the_same(seed):
     network, faults = TROUBLES[seed % len(TROUBLES)]
     network += "\n    order fifo" * (seed % 4 == 1)
     (system,) = systems(text_of(handlers, faults + ASKED + PROGRESS * (seed % 5 != 3), network=network))
-    found = [answer(system, engine, reduce="none") for engine in ("reference", "auto", "native")]
+    found = [explore_system(system, engine, reduce="none") for engine in ("reference", "auto", "native")]
     assert len({(each.statistics.states, each.statistics.transitions, *each.outcomes.values()) for each in found}) == 1
     assert not found[-1].notes or any(each.each for each in handlers)  # `quiet` may go through sets of senders
 
@@ -115,7 +115,7 @@ def test_a_handler_that_runs_once_needs_no_receipts(seed, monkeypatch):
     text = text_of(handlers, LIAR + ASKED + PROGRESS) + "check all: expect holds\n"
     (fewer,) = systems(text)
     monkeypatch.setattr(persistent_messages, "runs_once", lambda *_: False)
-    assert answer(fewer).outcomes == answer(*systems(text)).outcomes
+    assert explore_system(fewer).outcomes == explore_system(*systems(text)).outcomes
 
 
 @pytest.mark.parametrize("seed", seeds(5, 100))

@@ -7,7 +7,7 @@ import pytest
 
 import dscheck
 from dscheck import Outcome
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.options import Limits
 from tests.support import oracle
@@ -44,7 +44,7 @@ process Nobody:
 
 def verdicts(text, engine="auto"):
     """Return whether each property holds, or None if the spec is too large."""
-    result = answer(system_of(text), engine, Limits(max_states=MAX_STATES))
+    result = explore_system(system_of(text), engine, Limits(max_states=MAX_STATES))
     if result.end is not SearchEnd.EXHAUSTED:
         return None
     assert Outcome.UNKNOWN not in result.outcomes.values(), text

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.model.system import LIVENESS_KINDS
 from dscheck.options import Limits
@@ -40,7 +40,7 @@ def agree(text: str) -> dict[str, Outcome] | None:
             else:
                 expected[item.name] = Outcome.VIOLATED if True in answers else Outcome.HOLDS
     for engine in ENGINES:
-        found = answer(system, engine)
+        found = explore_system(system, engine)
         assert found.end is SearchEnd.EXHAUSTED
         assert {name: found.outcomes[name] for name in expected} == expected, f"{engine}\n{text}"
         for violation in found.violations.values():
@@ -72,6 +72,6 @@ def test_lassos_are_confirmed_with_advancing_clocks(seed: int) -> None:
     """The oracle does not handle clocks, but every reported lasso is replayed and checked for fairness."""
     text = random_liveness_spec(seed, Features(failing=False, stamps=True, timers=True, depth=1))
     system = system_of(text)
-    found = answer(system, "reference", Limits(max_states=400))
+    found = explore_system(system, "reference", Limits(max_states=400))
     for violation in found.violations.values():
         counterexample_of(system, violation)

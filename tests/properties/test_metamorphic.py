@@ -10,7 +10,7 @@ from random import Random
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.keywords import HARD_KEYWORDS, VALUES
 from tests.support.agreement import assert_same_observations, observations, system_of
 from tests.support.generator import EVERYTHING, random_formulas, random_spec
@@ -145,7 +145,7 @@ def outcomes(text):
     """The valuations in which a run can end after the body has run, and the bounds that are violated."""
     system = system_of(text)
     ends = {fact.source for fact in observations(system, inf) if fact.property == "ended" and fact.truth}
-    return ends, set(answer(system, "reference", reduce="none").violations)
+    return ends, set(explore_system(system, "reference", reduce="none").violations)
 
 
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=50))

@@ -5,7 +5,7 @@ from math import inf
 import pytest
 
 import dscheck
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.options import Limits
 from dscheck.source import examples_folder
 from tests.support import oracle
@@ -32,7 +32,7 @@ def targets(edges):
 def assert_shortest_violation(text, name, expected):
     system = system_of(text)
     for engine, reductions in SEARCHES:
-        violation = answer(system, engine, Limits(), reduce=reductions).violations.get(name)
+        violation = explore_system(system, engine, Limits(), reduce=reductions).violations.get(name)
         assert (violation and violation.length) == expected, f"{engine}, {reductions}\n{text}"
 
 

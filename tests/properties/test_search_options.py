@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 import dscheck
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.options import Limits
 from tests.support.agreement import system_of
@@ -104,7 +104,7 @@ def verdicts(model, checks, **options):
 
 def shortest_violations(model):
     """For each declared property and for deadlock: the settings that select it, and its counterexample or None."""
-    whole = answer(system_of(model), "reference", Limits(max_states=MAX_STATES), reduce="none")
+    whole = explore_system(system_of(model), "reference", Limits(max_states=MAX_STATES), reduce="none")
     has_failure = whole.unjudged or any(violation.failed for violation in whole.violations.values())
     if whole.end is not SearchEnd.EXHAUSTED or has_failure:
         return {}

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.diagnostics import SpecError
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
@@ -54,7 +54,7 @@ def test_the_numbers_are_those_of_the_comments(path: Path, engine: str) -> None:
         return
     found: list[dict[str, object]] = []
     for system, wanted in zip(systems_of(source), expected, strict=True):
-        seen = answer(system, engine)
+        seen = explore_system(system, engine)
         everything = {
             "states": seen.statistics.states,
             "transitions": seen.statistics.transitions,

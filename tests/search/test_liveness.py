@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
@@ -51,7 +51,7 @@ def system_of(text: str) -> System:
 
 
 def explored(text: str, limits: Limits | None = None) -> Exploration:
-    return answer(system_of(text), "reference", limits)
+    return explore_system(system_of(text), "reference", limits)
 
 
 def test_a_truncated_search_does_not_prove_progress() -> None:
@@ -103,7 +103,7 @@ def test_an_undefined_formula_is_reported_and_not_checked() -> None:
 def test_only_fair_runs_that_close_are_confirmed(loop: Loop) -> None:
     """The run goes once around: told rightly it is confirmed, told as another lasso it is not."""
     system = system_of(TURNS)
-    violation = answer(system, "reference").violations["left"]
+    violation = explore_system(system, "reference").violations["left"]
     assert violation.loop == Loop(0, 0, 0)
     assert violation.length == 2
     wrong = replace(violation, loop=loop)
@@ -116,7 +116,7 @@ def test_only_fair_runs_that_close_are_confirmed(loop: Loop) -> None:
 
 def test_the_counterexample_explains_each_fairness_obligation() -> None:
     system = system_of(TURNS)
-    told = counterexample_of(system, answer(system, "reference").violations["left"])
+    told = counterexample_of(system, explore_system(system, "reference").violations["left"])
     assert {reason.text: reason.value for reason in told.fairness} == {
         "A one": "taken in step 1",
         "A two": "taken in step 2",
@@ -125,5 +125,5 @@ def test_the_counterexample_explains_each_fairness_obligation() -> None:
 
 
 def test_the_native_engine_agrees_or_falls_back() -> None:
-    found = answer(system_of(TURNS), "native")
+    found = explore_system(system_of(TURNS), "native")
     assert found.outcomes["left"] is Outcome.VIOLATED

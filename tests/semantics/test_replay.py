@@ -5,7 +5,7 @@ from itertools import pairwise
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.model.expressions import Failure
 from dscheck.model.layout import layout_of
 from dscheck.semantics.evaluate import Failed, evaluate, scope_of
@@ -19,7 +19,7 @@ BROKEN = ricart_agrawala(2, tie_break=False)
 
 @pytest.fixture(scope="module")
 def schedule() -> Schedule:
-    return answer(BROKEN).violations["mutex"].schedule
+    return explore_system(BROKEN).violations["mutex"].schedule
 
 
 def test_a_run_has_raw_states_whose_clocks_only_grow(schedule: Schedule) -> None:
@@ -63,7 +63,7 @@ def test_a_wrong_initial_state_is_not_confirmed(schedule: Schedule) -> None:
 
 def test_nothing_follows_a_step_that_failed() -> None:
     of = ZOO["failing guard"]
-    failing = answer(of).violations["division"].schedule
+    failing = explore_system(of).violations["division"].schedule
     assert replay(of, failing).steps[-1].failed is not None
     with pytest.raises(NotConfirmed):
         replay(of, replace(failing, steps=(*failing.steps, ScheduledStep(1, failing.initial))))
@@ -71,7 +71,7 @@ def test_nothing_follows_a_step_that_failed() -> None:
 
 def test_a_step_that_should_fail_otherwise_is_not_confirmed() -> None:
     of = ZOO["failing guard"]
-    failing = answer(of).violations["division"].schedule
+    failing = explore_system(of).violations["division"].schedule
     other = Failed(replace(failing.steps[-1].failed.failure, message="another"), "")
     with pytest.raises(NotConfirmed):
         replay(of, changed(failing, -1, failed=other))
@@ -80,7 +80,7 @@ def test_a_step_that_should_fail_otherwise_is_not_confirmed() -> None:
 def test_the_last_step_is_one_that_breaks_the_step_property() -> None:
     of = ZOO["loops in branches"]
     steady = next(each for each in of.properties if each.name == "steady")
-    found = answer(of).violations["steady"].schedule
+    found = explore_system(of).violations["steady"].schedule
 
     def breaks(before: tuple, after: tuple) -> bool:
         return not evaluate(steady.condition, scope_of(of, after, before))
@@ -92,5 +92,5 @@ def test_the_last_step_is_one_that_breaks_the_step_property() -> None:
 
 
 def test_an_initial_state_that_failed_has_no_run() -> None:
-    violation = answer(ZOO["failing initial state"]).violations["range"]
+    violation = explore_system(ZOO["failing initial state"]).violations["range"]
     assert replay(ZOO["failing initial state"], violation.schedule).states == ()

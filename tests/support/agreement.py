@@ -3,7 +3,7 @@
 from math import inf
 from typing import NamedTuple
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.limits import SearchEnd
@@ -56,7 +56,7 @@ def agrees_with_oracle(text, max_states, searches=(("reference", "none"),)):
         return False
     limit = 20 * max_states  # dscheck also stores the variables of Byzantine processes
     for engine, reductions in searches:
-        result = answer(system, engine, Limits(max_states=limit), reduce=reductions)
+        result = explore_system(system, engine, Limits(max_states=limit), reduce=reductions)
         _assert_same_verdicts(result, graph, f"--engine {engine} --reduce {reductions}\n{text}")
         if reductions == "none":
             _assert_same_counts(result.statistics, graph, f"--engine {engine}\n{text}")

@@ -11,7 +11,7 @@ import pytest
 from dscheck.engines.native import checkpoint, job
 from dscheck.engines.native.partitioned import search as partitioned_search
 from dscheck.engines.native.partitioned.worker_pool import LocalPool
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.limits import memory_limit
@@ -84,13 +84,16 @@ def generated() -> list[System]:
 
 
 def _suits(system: System) -> bool:
-    found = answer(system, limits=Limits(max_states=5_000, max_depth=40), reduce="none").statistics
-    return found.complete and found.states >= 100 and not answer(system, "native").notes
+    found = explore_system(system, limits=Limits(max_states=5_000, max_depth=40), reduce="none").statistics
+    return found.complete and found.states >= 100 and not explore_system(system, "native").notes
 
 
 def as_plainly(system: System, found: Exploration, **more) -> None:
     """Assert that counts and verdicts equal those of the plain store, and that every run replays."""
-    same(found, answer(system, "native", native=NativeOptions(workers=1, store="plain"), **{"reduce": "none"} | more))
+    same(
+        found,
+        explore_system(system, "native", native=NativeOptions(workers=1, store="plain"), **{"reduce": "none"} | more),
+    )
     confirm_runs(system, found)
 
 
@@ -130,7 +133,7 @@ def checks_of_specs() -> tuple[tuple[Path, str], ...]:
 def shallow(system: System) -> Limits:
     """Limit a search to the level of its 3,000th state, and to nine levels, since the reference engine is slow."""
     return Limits(
-        max_depth=answer(system, limits=Limits(max_depth=9, max_states=3_000), reduce="none").statistics.depth
+        max_depth=explore_system(system, limits=Limits(max_depth=9, max_states=3_000), reduce="none").statistics.depth
     )
 
 

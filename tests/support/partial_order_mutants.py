@@ -4,10 +4,10 @@ import inspect
 import sys
 import textwrap
 
-from dscheck.engines.reductions import commuting, partial_order, visibility
-from dscheck.engines.reductions import partial_order_passes as second_pass
+from dscheck.engines.reductions import commuting, partial_order, partial_order_passes, visibility
 
 _FIRST, _FIND = commuting.prioritised_states, partial_order._LocalGraph.find_first
+_REDUCTION = partial_order_passes.PartialOrderReduction
 MISTAKES = {
     "results are not compared": (commuting._commutes, "not in ends", "in ()"),
     "a failure is overtaken": (commuting._commutes, "if fails:", "if False:"),
@@ -19,15 +19,19 @@ MISTAKES = {
     "a queue is a bag": (commuting._joined, "if fifo else", "if False else"),
     "messages go round": (partial_order._end_cycles, "in circling", "in ()"),
     "guards see nothing": (partial_order.check_applicable, ", *_seen_by_rules(system)", ""),
-    "standing still is right": (second_pass.explore_with_partial_order, "stuttering_invariants(steps)", "()"),
+    "standing still is right": (_REDUCTION.analyse.__func__, "stuttering_invariants(steps)", "()"),
     "properties see nothing": (partial_order.check_applicable, "*_seen_by_properties(system), ", ""),
     "a negation keeps the slope": (visibility._slopes, "(-1,)", "(1,)"),
     "old and new are one": (visibility.local_parts, "}) == 1", "}) >= 1"),
     "an action ends the silence": (partial_order._LocalGraph.candidates, "_silence_matters(self._system)", "False"),
-    "a violation is not shortened": (second_pass.explore_with_partial_order, "return whole\n", "return result\n"),
+    "a violation is not shortened": (
+        partial_order_passes._with_shortest_counterexamples,
+        "return whole\n",
+        "return result\n",
+    ),
     "a witness is not sought": (
-        second_pass.explore_with_partial_order,
-        "_with_witnesses(system, result, explore)",
+        _REDUCTION._with_coverage_and_witnesses,
+        "_with_witnesses(self.unreduced, result, explore)",
         "result",
     ),
 }
@@ -41,4 +45,4 @@ def make(mistake, monkeypatch):
     if hasattr(function, "cache_clear"):
         monkeypatch.setattr(sys.modules[function.__module__], function.__name__, made[function.__name__])
         return
-    monkeypatch.setattr(function, "__code__", made[function.__name__].__code__)
+    monkeypatch.setattr(function, "__code__", inspect.unwrap(made[function.__name__]).__code__)

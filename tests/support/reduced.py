@@ -2,7 +2,7 @@
 
 from random import Random
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
@@ -19,8 +19,8 @@ def systems(text):
 
 def compared(system, reduce, most=None, **how):
     """Assert that the unreduced and the reduced search agree, and return both results."""
-    whole = answer(system, reduce="none", limits=Limits(max_states=most))
-    less = answer(system, reduce=reduce, limits=Limits(max_states=most), **how)
+    whole = explore_system(system, reduce="none", limits=Limits(max_states=most))
+    less = explore_system(system, reduce=reduce, limits=Limits(max_states=most), **how)
     if whole.end is SearchEnd.EXHAUSTED:
         assert less.end is whole.end
         assert dict(less.outcomes) == dict(whole.outcomes)

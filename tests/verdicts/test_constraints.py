@@ -3,7 +3,7 @@
 import pytest
 
 import dscheck
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.model.constraints import constrained
 from dscheck.options import Limits
 from dscheck.verdicts.counterexamples import counterexample_of
@@ -95,7 +95,7 @@ def test_the_oracle_agrees(seeds):
         system = system_of(text)
         for reduce in ("none", "all") if graph.is_complete else ():
             result = after_pruning(
-                system, answer(constrained(system), "native", Limits(max_states=9999), reduce=reduce)
+                system, explore_system(constrained(system), "native", Limits(max_states=9999), reduce=reduce)
             )
             lengths = {name: counterexample_of(system, run).length for name, run in result.violations.items()}
             assert lengths == graph.violated, text

@@ -99,6 +99,7 @@ class Supervisor:
         self.limits = request.limits
         self.pacer = request.pacer
         self.is_analysing = False
+        self._is_symmetric = request.symmetry is not None and bool(request.symmetry.sizes)
         self._observer = request.observer
         self._started = request.start_time
         self._last_report = time.monotonic()
@@ -132,7 +133,9 @@ class Supervisor:
 
     def drive(self, levels: Iterator[ReportStruct], poll: Callable[[], None]) -> bool:
         """Exhaust `levels`, which yields at each pause of a search. Return False if the pacer abandons the search."""
-        is_abandoned = self.pacer is not None and self.pacer.between_levels(self._paced(levels), poll)
+        is_abandoned = self.pacer is not None and self.pacer.between_levels(
+            self._paced(levels), poll, is_symmetric=self._is_symmetric
+        )
         self.is_analysing = False
         if not is_abandoned:
             deque(levels, maxlen=0)

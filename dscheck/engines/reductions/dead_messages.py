@@ -8,16 +8,20 @@ engines need no support for this reduction.
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import compress, islice
 from operator import ne
 from random import Random
+from typing import Self
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.effort import report_effort
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.engines.merging import FINISHED, greatest_depths
 from dscheck.engines.reductions.applicability import require_local_analysis
 from dscheck.engines.reductions.conditions import Comparison, comparisons, covering
+from dscheck.engines.reductions.interface import Context, Explore, Problem, lift_runs
 from dscheck.engines.reductions.local_states import Label, LocalAnalysis, Process, Tables
 from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
 from dscheck.model.analysis.rewriting import without_old
@@ -28,10 +32,14 @@ from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Exp
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Definition, Property, Rule, System, Variable
 from dscheck.record import record
+from dscheck.search.exploration import Exploration
+from dscheck.search.queries import DEADLOCK
 from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.operators import MEANINGS
+from dscheck.semantics.replay import Schedule, ScheduledStep
+from dscheck.semantics.step import rule_transitions
 
 STUTTER_PREFIX = "a step that changes nothing and "  # The name prefix of the generated stuttering checks.
 _TRIES_PER_STEP = 250  # The random pre-check takes one step for this many units of the analysis budget.
@@ -308,3 +316,102 @@ def _sweep(
         for number, _ in dead
     )
     return (ForEach(_MESSAGE, where, body),)
+
+
+# Searching the reduced system
+
+
+@record
+class DeadMessageElimination:
+    """The `Reduction` that removes dead messages.
+
+    A run of the reduced system is a run of the original one without some deliveries that change nothing else. No
+    invariant and no guard of a process reads the network (`check_applicable`), so only three things can observe those
+    deliveries: step properties, deadlock and coverage. `lift` deals with them in this order.
+    """
+
+    name = "dead"
+    problem: Problem
+    dead: tuple[DeadMessages, ...]
+    reduced: System
+
+    @classmethod
+    def analyse(cls, problem: Problem, context: Context) -> Self:
+        """See `Reduction`."""
+        system = problem.system
+        check_applicable(system)  # It depends on the properties, unlike the cached analysis.
+        analyse = partial(dead_messages, system, context.max_tries)
+        dead = context.cache.get((cls.name, system.rules), analyse, context.limits())
+        return cls(problem, dead, eliminate(system, dead))
+
+    def apply(self) -> Problem:
+        """See `Reduction`."""
+        return replace(self.problem, system=self.reduced)
+
+    def lift(self, result: Exploration, explore: Explore) -> Exploration:
+        """See `Reduction`."""
+        system = self.problem.system
+        auxiliary = {name for name in result.outcomes if name.startswith(STUTTER_PREFIX)}
+        if auxiliary & (result.violations.keys() | result.unjudged.keys()):
+            return explore(self.problem)  # An omitted delivery may violate a step property.
+        if DEADLOCK in result.violations:
+            # The original system must deliver the dead messages first, so its shortest deadlock may be a different one,
+            # or lie beyond the depth limit. Omitting deliveries makes no run longer, so the reduced depths are valid.
+            unreduced = explore(self.problem)
+            if DEADLOCK in unreduced.violations or unreduced.end in FINISHED:
+                return unreduced
+            result = replace(result, end=unreduced.end, depths=greatest_depths(result, unreduced))
+        result = self._with_omitted_coverage(_with_real_deadlock(system, lift_runs(system, self.reduced, result)))
+        # Before a branch is reported as never taken, the messages that might take it must really be delivered.
+        written = [span is not None for spans in system.branches for span in spans or (None, None)]
+        branches = result.branches
+        never_taken = {at for at, was in enumerate(branches) if written[at] and not was and branches[at ^ 1]}
+        safe = tuple(entry for entry in self.dead if never_taken.isdisjoint(entry.later))
+        if result.statistics.complete and safe != self.dead:
+            if not safe:
+                return explore(self.problem)
+            narrower = DeadMessageElimination(self.problem, safe, eliminate(system, safe))
+            return narrower.lift(explore(narrower.apply()), explore)
+        return replace(
+            result,
+            outcomes={name: outcome for name, outcome in result.outcomes.items() if name not in auxiliary},
+            kinds={name: kind for name, kind in result.kinds.items() if name not in auxiliary},
+            notes=(*result.notes, *describe(self.dead)),
+        )
+
+    def _with_omitted_coverage(self, result: Exploration) -> Exploration:
+        """Replace the branch that `eliminate` adds for each class by the coverage of the omitted delivery."""
+        original_branches = len(self.problem.system.branches)
+        fired, branches = list(result.fired), bytearray(result.branches[: 2 * original_branches])
+        for number, entry in enumerate(self.dead, start=original_branches):
+            if result.branches[2 * number]:
+                rule, taken = entry.shown
+                fired[rule] += 1
+                for index in taken:
+                    branches[index] = 1
+        return replace(result, fired=tuple(fired), branches=bytes(branches))
+
+
+def _with_real_deadlock(system: System, result: Exploration) -> Exploration:
+    """Extend the run to a deadlock, if there is one, by the deliveries of the dead messages."""
+    if (deadlock := result.violations.get(DEADLOCK)) is None:
+        return result
+    run = replace(
+        deadlock.schedule, steps=(*deadlock.schedule.steps, *_remaining_deliveries(system, deadlock.schedule))
+    )
+    return replace(result, violations={**result.violations, DEADLOCK: replace(deadlock, schedule=run)})
+
+
+def _remaining_deliveries(system: System, schedule: Schedule) -> Iterator[ScheduledStep]:
+    """Yield the deliveries that remain after a run. None of them has an effect."""
+    state = schedule.steps[-1].successor if schedule.steps else schedule.initial
+    arrivals = [
+        number for number, rule in enumerate(system.rules) if rule.kind in {"arrival", "discard"} and not rule.is_fault
+    ]
+    while state is not None:
+        following = (transition for rule in arrivals for transition in rule_transitions(system, rule, state))
+        taken = next(following, None)
+        if taken is None:
+            return
+        state = taken.successor
+        yield ScheduledStep(taken.rule, state, taken.weights(system))

@@ -7,9 +7,13 @@ dead variables are bisimilar.
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
+from typing import Self
 
 from dscheck.diagnostics import Refused
+from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_safety_only
+from dscheck.engines.reductions.interface import Context, Explore, Problem, lift_runs
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, written_by
@@ -21,6 +25,7 @@ from dscheck.model.lowering.context import BOOL, TRUE, disjunction
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import show
 from dscheck.record import record
+from dscheck.search.exploration import Exploration
 from dscheck.semantics.operators import MEANINGS
 
 _UNKNOWN, _SOME = object(), object()  # Abstract values: any value, and any value except `none`.
@@ -258,3 +263,33 @@ def with_resets(system: System, dead: Sequence[DeadVariable]) -> System:
                 yield If(entry.condition, (Write(entry.variable.name, (own,), entry.first),), ())
 
     return replace(system, rules=tuple(replace(rule, body=(*rule.body, *resets(rule))) for rule in system.rules))
+
+
+@record
+class DeadVariableReduction:
+    """The `Reduction` that resets dead variables.
+
+    A dead variable is overwritten before anything reads it, so a state and its reset are bisimilar: the same rules
+    fire with the same bindings, and all formulas agree. Only the values in the runs must be restored.
+    """
+
+    name = "values"
+    problem: Problem
+    dead: Sequence[DeadVariable]
+    reduced: System
+
+    @classmethod
+    def analyse(cls, problem: Problem, context: Context) -> Self:
+        """See `Reduction`."""
+        system = problem.system
+        dead = context.cache.get((cls.name, system), partial(find_dead_variables, system), context.limits())
+        return cls(problem, dead, with_resets(system, dead))
+
+    def apply(self) -> Problem:
+        """See `Reduction`."""
+        return replace(self.problem, system=self.reduced)
+
+    def lift(self, result: Exploration, _explore: Explore) -> Exploration:
+        """See `Reduction`."""
+        result = lift_runs(self.problem.system, self.reduced, result)
+        return with_notes(result, *(variable.text for variable in self.dead))

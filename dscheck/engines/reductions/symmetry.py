@@ -1,12 +1,14 @@
-"""Decides when symmetry reduction applies, and keeps it from hiding failures that depend on the order of IDs."""
+"""Symmetry reduction: when it applies, and how it avoids hiding failures that depend on the order of IDs."""
 
-from collections.abc import Callable, Collection, Iterator
-from contextlib import suppress
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from math import factorial, prod
+from typing import Self
 
 from dscheck.diagnostics import Refused
+from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_safety_only
+from dscheck.engines.reductions.interface import Context, Explore, Problem
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import max_elements
 from dscheck.model.analysis.read_sets import read_by
@@ -17,6 +19,7 @@ from dscheck.model.effects import Choose, Effect, ForEach, Require, Write
 from dscheck.model.expressions import Apply, Collected, Expression, Literal, Quantified
 from dscheck.model.lowering.context import BOOL, negation
 from dscheck.model.system import BYZANTINE_CHOICE, System
+from dscheck.record import record
 from dscheck.search.exploration import Exploration
 
 
@@ -42,37 +45,85 @@ def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
     return tuple(orders)
 
 
-def with_canonical_byzantine(system: System, explore: Callable[[System], Exploration]) -> Exploration:
-    """Explore only the initial states in which the Byzantine processes have the highest IDs.
+@record
+class SymmetryReduction:
+    """The `Reduction` that lets the engine store one canonical representative of all permutations of a state.
 
-    The set of Byzantine processes never changes, so every omitted execution is a permutation of an explored one.
-    This also holds for infinite executions.
+    The type checker ensures that the rules and properties treat the processes of a symmetric set equally, so permuted
+    states have permuted successors and the same outcomes. The one exception is failures: see `with_strict_failures`.
+    The engine restores the real process IDs in its runs.
     """
 
-    def narrowed(effect: Effect) -> Effect:
-        match effect:
-            case Choose(name, Literal(every) as over) if name in {
-                BYZANTINE_CHOICE + set_name for set_name in system.symmetric
-            }:
-                size = system.processes[name.removeprefix(BYZANTINE_CHOICE)]
-                last = frozenset(frozenset(range(size - len(subset), size)) for subset in every)
-                return replace(effect, over=replace(over, value=last))
-        return effect
+    name = "symmetry"
+    system: System
+    reduced: Problem
 
-    initial = tuple(map(narrowed, system.initial))
-    sets = [
-        effect.name.removeprefix(BYZANTINE_CHOICE)
-        for effect in initial
-        if isinstance(effect, Choose) and effect not in system.initial
-    ]
-    if sets:
-        with suppress(Refused):
-            exploration = in_one_order(replace(system, initial=initial), sets, explore)
-            return replace(
-                exploration,
-                notes=(*exploration.notes, "by symmetry, only the highest IDs are chosen as Byzantine processes"),
-            )
-    return explore(system)
+    @classmethod
+    def analyse(cls, problem: Problem, context: Context) -> Self:
+        """See `Reduction`."""
+        sets = symmetric_sets(problem.system, context.min_permutations or 2)
+        strict = with_strict_failures(problem.system, sets)
+        return cls(problem.system, replace(problem, system=strict, symmetric_sets=sets))
+
+    def apply(self) -> Problem:
+        """See `Reduction`."""
+        return self.reduced
+
+    def lift(self, result: Exploration, _explore: Explore) -> Exploration:
+        """See `Reduction`."""
+        sets = self.reduced.symmetric_sets
+        refuse_order_dependent_failure(self.system, sets, result)
+        return with_notes(result, f"symmetry reduction: one state stands for all permutations of {' and '.join(sets)}")
+
+
+@record
+class CanonicalByzantine:
+    """The `Reduction` to those initial states in which the Byzantine processes have the highest IDs.
+
+    The set of Byzantine processes never changes, so every omitted execution is a permutation of an explored one.
+    This also holds for infinite executions. `--reduce auto` uses it where the engine does not reduce.
+    """
+
+    name = "byzantine"
+    system: System
+    sets: Sequence[str]
+    reduced: Problem
+
+    @classmethod
+    def analyse(cls, problem: Problem, _context: Context) -> Self:
+        """See `Reduction`."""
+        if problem.symmetric_sets or problem.precedences:
+            raise Refused("the engine reduces this search")
+        system = problem.system
+        initial = tuple(_with_highest_byzantine_ids(system, effect) for effect in system.initial)
+        sets = [
+            effect.name.removeprefix(BYZANTINE_CHOICE)
+            for effect in initial
+            if isinstance(effect, Choose) and effect not in system.initial
+        ]
+        if not sets:
+            raise Refused("no symmetric process may be Byzantine")
+        return cls(system, sets, replace(problem, system=with_strict_failures(replace(system, initial=initial), sets)))
+
+    def apply(self) -> Problem:
+        """See `Reduction`."""
+        return self.reduced
+
+    def lift(self, result: Exploration, _explore: Explore) -> Exploration:
+        """See `Reduction`."""
+        refuse_order_dependent_failure(self.system, self.sets, result)
+        return with_notes(result, "by symmetry, only the highest IDs are chosen as Byzantine processes")
+
+
+def _with_highest_byzantine_ids(system: System, effect: Effect) -> Effect:
+    match effect:
+        case Choose(name, Literal(every) as over) if name in {
+            BYZANTINE_CHOICE + set_name for set_name in system.symmetric
+        }:
+            size = system.processes[name.removeprefix(BYZANTINE_CHOICE)]
+            last = frozenset(frozenset(range(size - len(subset), size)) for subset in every)
+            return replace(effect, over=replace(over, value=last))
+    return effect
 
 
 def describe_sets(system: System, why_ordered: Callable[[str], str]) -> Iterator[str]:
@@ -91,20 +142,24 @@ def describe_sets(system: System, why_ordered: Callable[[str], str]) -> Iterator
             yield f"the processes of {name} are symmetric{' under rotation' if name in system.rings else ''}"
 
 
-def in_one_order(system: System, sets: Collection[str], explore: Callable[[System], Exploration]) -> Exploration:
-    """Run a search that sees the processes of `sets` in only one order.
+def with_strict_failures(system: System, sets: Collection[str]) -> System:
+    """Prepare a system for a search that sees the processes of `sets` in only one order.
 
-    An expression counts as failing if it fails in some order. An unreduced search finds that in a permuted state.
+    An expression then fails if it fails in some order, which an unreduced search finds in a permuted state. So a
+    search without failures misses none. Any result must pass `refuse_order_dependent_failure`.
 
     Raises:
         Refused: Only an unreduced search can determine what fails.
     """
     _refuse_loops_that_hide_failures(system, sets)
-    exploration = explore(_with_strict_quantifiers(system, sets))
-    fails = exploration.unjudged or any(violation.failed is not None for violation in exploration.violations.values())
+    return _with_strict_quantifiers(system, sets)
+
+
+def refuse_order_dependent_failure(system: System, sets: Collection[str], result: Exploration) -> None:
+    """Raise `Refused` if a search of `with_strict_failures(system, sets)` has a failure that `system` may not have."""
+    fails = result.unjudged or any(violation.failed is not None for violation in result.violations.values())
     if fails and _failures_depend_on_order(system, sets):
         raise Refused("a failure may depend on the order of the processes")
-    return exploration
 
 
 def _refuse_loops_that_hide_failures(system: System, sets: Collection[str]) -> None:

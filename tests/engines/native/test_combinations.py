@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.options import Limits, NativeOptions
 from tests.support.generator import FEATURE_SETS, random_spec
@@ -73,16 +73,16 @@ def search(system, setup, reduce, folder, limits=None):
     )
     with machine(partitions=3 if setup.store == "cluster" else 1):
         if setup.is_resumed:
-            half = answer(system, "native", limits, reduce=reduce).statistics.states // 2
-            answer(system, "native", Limits(max_states=half + 1), native=options, reduce=reduce)
-        return answer(system, "native", limits, native=options, reduce=reduce)
+            half = explore_system(system, "native", limits, reduce=reduce).statistics.states // 2
+            explore_system(system, "native", Limits(max_states=half + 1), native=options, reduce=reduce)
+        return explore_system(system, "native", limits, native=options, reduce=reduce)
 
 
 def agree(system, setups, reductions, folder, limits=None):
     """Counts equal those of the reference engine with the same reductions, and verdicts those without any."""
-    unreduced = answer(system, "reference", limits, reduce="none")
+    unreduced = explore_system(system, "reference", limits, reduce="none")
     for reduce in reductions:
-        expected = unreduced if reduce == "none" else answer(system, "reference", limits, reduce=reduce)
+        expected = unreduced if reduce == "none" else explore_system(system, "reference", limits, reduce=reduce)
         for setup in setups:
             result = search(system, setup, reduce, folder, limits)
             assert result.engine == "native"
@@ -139,7 +139,7 @@ def test_shipped_specs(path, name, tmp_path):
 def agree_in_random_setups(system, seed, folder, reductions=REDUCTIONS[1:]):
     system = without_graph(system)
     chance = random.Random(seed)
-    small = answer(system, limits=Limits(max_states=500), reduce="none").statistics
+    small = explore_system(system, limits=Limits(max_states=500), reduce="none").statistics
     limits = None if small.complete else Limits(max_depth=max(1, min(small.depth, 30)))
     reductions = reductions if small.complete else ["values,symmetry"]
     agree(system, chance.sample(SETUPS, 2), ["none", chance.choice(reductions)], folder, limits)

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from dscheck.engines.native.job import collision_assumption
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.limits import SearchEnd, memory_limit_text
 from dscheck.model.lower import lower
@@ -39,7 +39,7 @@ def told(way: NativeOptions) -> str:
 
 
 def natively(system: System, way: NativeOptions, **more) -> Exploration:
-    exploration = answer(system, "native", native=way, reduce="none", **more)
+    exploration = explore_system(system, "native", native=way, reduce="none", **more)
     notes = [each for each in exploration.notes if not each.startswith("the plain store was used")]
     assert (exploration.engine, notes) == ("native", [])
     return exploration
@@ -50,7 +50,7 @@ def natively(system: System, way: NativeOptions, **more) -> Exploration:
 def test_results_agree_with_the_reference(name: str, way: NativeOptions) -> None:
     limits = LIMITS.get(name)
     native = natively(SYSTEMS[name], way, limits=limits)
-    same(native, answer(SYSTEMS[name], "reference", limits))
+    same(native, explore_system(SYSTEMS[name], "reference", limits))
     for schedule in (*(each.schedule for each in native.violations.values()), *native.witnesses.values()):
         assert len(replay(SYSTEMS[name], schedule).steps) == len(schedule.steps)
 
@@ -65,9 +65,9 @@ def test_specs_agree_with_the_reference(path: Path, name: str) -> None:
     """The search stops where `dscheck check` would, and the reference semantics confirms each counterexample."""
     plan, system = lowered(path, name)
     limits, stop_at = shallow(system), awaited(plan.expectation)
-    native = answer(system, "native", limits, stop_at, native=NativeOptions(workers=2), reduce="none")
+    native = explore_system(system, "native", limits, stop_at, native=NativeOptions(workers=2), reduce="none")
     assert (native.engine, native.notes) == ("native", ())
-    same(native, answer(system, "reference", limits, stop_at, reduce="none"))
+    same(native, explore_system(system, "reference", limits, stop_at, reduce="none"))
     for violation in native.violations.values():
         assert counterexample_of(system, violation).length == violation.length
 
@@ -91,7 +91,7 @@ def test_limits_end_the_search_and_nothing_holds() -> None:
 
 def test_a_memory_limit_below_the_process_size_is_reported() -> None:
     limits = Limits(max_memory=1)
-    exploration = answer(ricart_agrawala(2), "native", limits, native=NativeOptions(workers=1))
+    exploration = explore_system(ricart_agrawala(2), "native", limits, native=NativeOptions(workers=1))
     assert (exploration.engine, exploration.end) == ("native", SearchEnd.MAX_MEMORY)
     assert "holds" not in {exploration.outcomes[name] for name in ("mutex", "cost")}
     assert (exploration.statistics.states, exploration.statistics.complete) == (0, False)
@@ -119,7 +119,10 @@ def test_progress_is_reported_and_ctrl_c_keeps_partial_results() -> None:
 def test_the_search_stops_after_the_level_of_a_violation() -> None:
     system = SYSTEMS["Ricart-Agrawala without tie break"]
     for stop_at in (lambda name: name == "mutex", lambda name: name == "clocks grow", lambda _: True):
-        same(natively(system, NativeOptions(workers=2), stop_at=stop_at), answer(system, "reference", stop_at=stop_at))
+        same(
+            natively(system, NativeOptions(workers=2), stop_at=stop_at),
+            explore_system(system, "reference", stop_at=stop_at),
+        )
 
 
 # --- assumptions and notes -------------------------------------------------------------------------------------------
@@ -141,7 +144,7 @@ def test_a_large_coefficient_falls_back_to_the_reference() -> None:
         "bound b: 4294967296 * fired(go) <= 8\n"
     )
     checked = read_spec(SourceFile("<text>", text))
-    exploration = answer(lower(checked, plans_of(checked, {})[0].configuration), "native")
+    exploration = explore_system(lower(checked, plans_of(checked, {})[0].configuration), "native")
     assert exploration.violations["b"].length == 1
     assert exploration.engine == "reference"
     assert exploration.notes[0].endswith("`b` multiplies a counter by more than 2,147,483,647")
@@ -167,7 +170,7 @@ def test_an_undefined_formula_is_reported_regardless_of_its_level(engine: str, f
     """A goal or a deadlock is found before or after a state in which a formula is undefined."""
     checked = read_spec(SourceFile.of_bytes("one", (IN_ONE_LEVEL + final + "\n").encode()))
     system = lower(checked, plans_of(checked, {})[0].configuration)
-    exploration = answer(system, engine)
+    exploration = explore_system(system, engine)
     assert exploration.engine == engine
     assert {name: len(run.steps) for name, run in exploration.witnesses.items()} == {"early": 1, "late": 1}
     assert set(exploration.unjudged) == {"early", "late"} | ({"deadlock"} if final else set())
@@ -180,7 +183,7 @@ def test_ulimit_leaves_room_for_all_arrays() -> None:
     before = resource.getrlimit(resource.RLIMIT_AS)
     resource.setrlimit(resource.RLIMIT_AS, (4 << 30, before[1]))
     try:
-        exploration = answer(ricart_agrawala(2), "native", native=NativeOptions(workers=1))
+        exploration = explore_system(ricart_agrawala(2), "native", native=NativeOptions(workers=1))
         assert "`ulimit -v` allows 4,295 MB" in memory_limit_text()
     finally:
         resource.setrlimit(resource.RLIMIT_AS, before)

@@ -9,7 +9,7 @@ import pytest
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.request import Request
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import LimitReached, SearchEnd
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions
@@ -24,7 +24,7 @@ SMALL = ROOT / "tests" / "cases" / "semantics"
 
 
 def natively(system: System, limits: Limits | None = None, stop_at=lambda _: False) -> Exploration:
-    result = answer(system, "auto", limits, stop_at, reduce="none")
+    result = explore_system(system, "auto", limits, stop_at, reduce="none")
     assert result.engine == "native"
     return result
 
@@ -32,7 +32,7 @@ def natively(system: System, limits: Limits | None = None, stop_at=lambda _: Fal
 def agree(system: System, limits: Limits | None = None, stop_at=lambda _: False) -> None:
     """Assert that the results equal the reference engine's, and that the reference semantics replays every run."""
     found = natively(system, limits, stop_at)
-    same(found, answer(system, "reference", limits, stop_at, reduce="none"))
+    same(found, explore_system(system, "reference", limits, stop_at, reduce="none"))
     for schedule in (*(each.schedule for each in found.violations.values()), *found.witnesses.values()):
         assert len(replay(system, schedule).steps) == len(schedule.steps)
 
@@ -234,9 +234,9 @@ def test_integers_of_up_to_64_bits_stay_native():
 
 def test_larger_integers_go_to_the_reference_engine():
     system = system_of(LARGE_INTEGERS, STEP=10**9)
-    result = answer(system)
+    result = explore_system(system)
     assert "more than 64 bits" in result.notes[0]
-    same(result, answer(system, "reference"))
+    same(result, explore_system(system, "reference"))
 
 
 def test_long_lists_stay_native():

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from dscheck.engines.native import liveness
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions
@@ -70,9 +70,9 @@ def lock(clients: int, work: int, *more: str) -> System:
 )
 def test_semantics_cases(path: Path) -> None:
     for system in systems_of(SourceFile.read(path)):
-        expected = answer(system, "reference")
+        expected = explore_system(system, "reference")
         for way in WAYS:
-            found = answer(system, "native", native=way)
+            found = explore_system(system, "native", native=way)
             assert (found.engine, found.notes) == ("native", ())
             assert summary(found) == summary(expected)
             confirmed(system, found)
@@ -84,9 +84,9 @@ def test_generated_specs(name: str, seeds: range) -> None:
     compared = 0
     for seed in seeds:
         system = system_of(random_liveness_spec(seed, FEATURE_SETS[name]))
-        expected = answer(system, "reference", Limits(max_states=1_000), reduce="none")
+        expected = explore_system(system, "reference", Limits(max_states=1_000), reduce="none")
         for way in WAYS if expected.end is SearchEnd.EXHAUSTED else ():
-            result = answer(system, "native", native=way, reduce="none")
+            result = explore_system(system, "native", native=way, reduce="none")
             assert summary(result) == summary(expected), (seed, way)
             confirmed(system, result)
             compared += 1
@@ -96,10 +96,10 @@ def test_generated_specs(name: str, seeds: range) -> None:
 def test_lassos_do_not_depend_on_the_number_of_workers() -> None:
     asked = ("eventually worked: exists c in Client: c.done == 3", "always eventually free: Coordinator.holder == none")
     system = lock(2, 12, *asked)
-    expected = answer(system, "reference")
+    expected = explore_system(system, "reference")
     assert confirmed(system, expected) == 2
     for workers in (1, 2, 5):
-        found = answer(system, "native", native=NativeOptions(workers=workers))
+        found = explore_system(system, "native", native=NativeOptions(workers=workers))
         assert summary(found) == summary(expected)
         assert confirmed(system, found) == 2
 
@@ -109,11 +109,11 @@ def test_lassos_do_not_depend_on_the_number_of_workers() -> None:
 
 def test_an_incomplete_search_finds_only_lassos_of_expanded_states() -> None:
     system = lock(2, 3, "eventually worked: exists c in Client: c.done == 3")
-    whole = answer(system, "native")
+    whole = explore_system(system, "native")
     assert (whole.outcomes["worked"], whole.outcomes["served"]) == (Outcome.VIOLATED, Outcome.HOLDS)
     for limits in (Limits(max_states=300), Limits(max_depth=9)):
         for way in WAYS:
-            found = answer(system, "native", limits, native=way)
+            found = explore_system(system, "native", limits, native=way)
             assert found.end is not SearchEnd.EXHAUSTED
             assert found.outcomes["served"] is Outcome.UNKNOWN
             assert found.outcomes["worked"] in {Outcome.VIOLATED, Outcome.UNKNOWN}
@@ -125,7 +125,7 @@ def test_a_run_may_stutter_at_the_depth_limit() -> None:
     text += "eventually two: A.n == 2\nfinal: true\ncheck all expect violates two\n"
     (system,) = systems_of(SourceFile.of_bytes("once", text.encode()))
     for way in WAYS:
-        found = answer(system, "native", Limits(max_depth=1), native=way)
+        found = explore_system(system, "native", Limits(max_depth=1), native=way)
         assert found.end is SearchEnd.EXHAUSTED
         assert found.outcomes["two"] is Outcome.VIOLATED
 
@@ -155,7 +155,7 @@ def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch)
         return check_limits(self, search)
 
     monkeypatch.setattr(liveness.Supervisor, "check_limits", interrupted)
-    found = answer(lock(2, 5), "native")
+    found = explore_system(lock(2, 5), "native")
     assert asked
     assert found.end is ends[kind]
     assert {found.outcomes[name] for name in ("served", "idle", "mutex")} == {Outcome.UNKNOWN}
@@ -187,13 +187,13 @@ def test_a_real_interrupt_waits_for_c() -> None:
 def test_a_missing_lasso_is_an_internal_error(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(liveness.Search, "lasso", lambda *_: (liveness.Status.RUNNING, liveness.LassoStruct(found=2)))
     with pytest.raises(NotConfirmed, match="but has no counterexample"):
-        answer(lock(2, 2), "native")
+        explore_system(lock(2, 2), "native")
 
 
 def test_no_memory_for_cycles_is_a_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     """`liveness_driver.c` tests that C returns this status."""
     monkeypatch.setattr(liveness.Search, "lasso", lambda *_: (liveness.Status.MAX_MEMORY, liveness.LassoStruct()))
-    found = answer(lock(2, 2), "native")
+    found = explore_system(lock(2, 2), "native")
     assert found.end is SearchEnd.MAX_MEMORY
     assert found.outcomes["served"] is Outcome.UNKNOWN
 

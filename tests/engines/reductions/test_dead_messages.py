@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from dscheck.diagnostics import Refused
-from dscheck.engines import strategy
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions.dead_messages import dead_messages, eliminate
 from dscheck.engines.reductions.local_states import LocalAnalysis
+from dscheck.engines.strategy import explore_system, pacing, restarts
 from dscheck.model.layout import layout_of
 from dscheck.options import NativeOptions
 from dscheck.search.stepper import Formulas
@@ -126,10 +126,10 @@ def test_the_states_are_the_unreduced_ones_without_dead_messages():
 
 @pytest.mark.parametrize(("small", "tries", "states"), [(300, 250_000, 53), (24_345, 250_000, 24_345)])
 def test_only_large_searches_are_reduced_automatically(small, tries, states, monkeypatch):
-    monkeypatch.setattr(strategy, "SMALL", small)
-    monkeypatch.setattr(strategy, "ANALYSES", [("dead", tries)])
+    monkeypatch.setattr(restarts, "SMALL", small)
+    monkeypatch.setattr(pacing, "ANALYSES", [("dead", tries)])
     (system,) = systems(ELECTION)
-    assert strategy.answer(system, "reference").statistics.states == states
+    assert explore_system(system, "reference").statistics.states == states
 
 
 def test_the_analysis_is_skipped_if_every_sampled_delivery_has_an_effect(monkeypatch):
@@ -159,7 +159,7 @@ WAYS = [
 @pytest.mark.parametrize(("name", "options"), WAYS)
 def test_every_engine_eliminates_the_same_messages(name, options):
     (system,) = systems(ELECTION)
-    found = strategy.answer(system, name, native=options, reduce="dead")
+    found = explore_system(system, name, native=options, reduce="dead")
     assert (found.statistics.states, found.statistics.transitions, found.statistics.depth) == (276, 972, 6)
 
 

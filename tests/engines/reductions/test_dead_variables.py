@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-from dscheck.engines.reductions.registry import describe_reductions
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.reductions.registry import describe_reductions
+from dscheck.engines.strategy import explore_system
 from tests.support.reduced import agree, compared, systems
 
 SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
@@ -51,7 +51,7 @@ def test_a_value_is_reset_where_nothing_reads_it_again(more, asked, note, states
 @pytest.mark.parametrize("engine", ["definition", "reference", "native"])
 def test_every_engine_resets_the_same(engine):
     (system,) = systems(TEMPLATE.format(more="", asked=""))
-    assert answer(system, engine, reduce="values").statistics.states == 5
+    assert explore_system(system, engine, reduce="values").statistics.states == 5
 
 
 def test_each_variable_is_listed_with_its_reason():

@@ -5,11 +5,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from dscheck.engines.reductions.registry import describe_reductions
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.reductions import partial_order
-from dscheck.engines.strategy import answer
+from dscheck.engines.reductions.registry import describe_reductions
+from dscheck.engines.strategy import explore_system
 from dscheck.options import Limits
 from dscheck.semantics.replay import replay
 from tests.support import generator, voting
@@ -96,7 +96,7 @@ def test_prioritised_steps_are_reported():
     ],
 )
 def test_an_inapplicable_reduction_gives_its_reason(more, options, reason):
-    found = answer(ricart_agrawala(2, more), reduce="order", **options)
+    found = explore_system(ricart_agrawala(2, more), reduce="order", **options)
     assert found.statistics.complete
     assert found.notes[-1].startswith("reduction `order` was not applied")
     assert found.notes[-1].endswith(reason)
@@ -105,21 +105,21 @@ def test_an_inapplicable_reduction_gives_its_reason(more, options, reason):
 @pytest.mark.parametrize("asked", ["invariant late: not", "reachable late:"])
 def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large(asked):
     system = ricart_agrawala(more=f"{asked} (forall p in Node: p.used == 1 and p.place == idle)")
-    found = answer(system, reduce="values,order", limits=Limits(max_states=900))
+    found = explore_system(system, reduce="values,order", limits=Limits(max_states=900))
     replay(system, found.witnesses.get("late") or found.violations["late"].schedule)
     assert "not all interleavings were explored, so shorter runs may exist" in found.notes
 
 
 @pytest.mark.slow
 def test_ricart_agrawala_with_five_nodes():
-    found = answer(ricart_agrawala(5), reduce="all")
+    found = explore_system(ricart_agrawala(5), reduce="all")
     assert (found.statistics.complete, found.statistics.states, found.violations) == (True, 2_119_869, {})
 
 
 def smaller(candidates, reduce, most=5_000):
     """Assert that the small systems give the same results when reduced. Return how many have fewer states."""
     limits = Limits(max_states=most, max_depth=100)
-    small = (each for each in candidates if answer(each, reduce="none", limits=limits).statistics.complete)
+    small = (each for each in candidates if explore_system(each, reduce="none", limits=limits).statistics.complete)
     pairs = (compared(each, reduce) for each in small)
     return sum(less.statistics.states < whole.statistics.states for whole, less in pairs)
 

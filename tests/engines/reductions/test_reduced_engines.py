@@ -4,8 +4,7 @@ from itertools import combinations
 
 import pytest
 
-from dscheck.engines import strategy
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system, restarts
 from dscheck.options import REDUCTIONS, STORES, Limits, NativeOptions
 from tests.engines.reductions.test_partial_order import ROOT, ricart_agrawala
 from tests.engines.reductions.test_symmetry import PEERS, TWO_SETS
@@ -60,19 +59,19 @@ def test_partial_order_reduction():
 
 @pytest.mark.parametrize("name", ["auto", "reference", "definition", "native"])
 def test_a_large_search_is_reduced_automatically(name, monkeypatch):
-    monkeypatch.setattr(strategy, "SMALL", 100)
-    assert answer(central_lock(5), name).statistics.states == 66
+    monkeypatch.setattr(restarts, "SMALL", 100)
+    assert explore_system(central_lock(5), name).statistics.states == 66
 
 
 def test_several_workers_agree():
     (system,) = systems(POINTING.replace("5] KIND", "7] ring").replace("3", "5"))
-    one, four = (answer(system, reduce="symmetry", native=NativeOptions(workers=many)) for many in (1, 4))
+    one, four = (explore_system(system, reduce="symmetry", native=NativeOptions(workers=many)) for many in (1, 4))
     assert counts(one) == counts(four)
     assert one.statistics.states == 1 + (7 * 6 + 21 * 6**2 + 35 * 6**3 + 35 * 6**4 + 21 * 6**5) // 7
 
 
 def is_small(system, most):
-    return answer(system, reduce="none", limits=Limits(max_states=most, max_depth=100)).statistics.complete
+    return explore_system(system, reduce="none", limits=Limits(max_states=most, max_depth=100)).statistics.complete
 
 
 @pytest.mark.slow

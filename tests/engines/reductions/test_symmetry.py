@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.model.domains import Bag, Id, List, Map, Message, Optional, Record, Set, order_key
 from dscheck.model.layout import layout_of
 from dscheck.options import CheckOptions
@@ -199,7 +199,7 @@ faults:
     byzantine up to 1 of Node
 final: true
 """)
-    assert answer(system).violations.keys() == {"division"}
+    assert explore_system(system).violations.keys() == {"division"}
 
 
 @pytest.mark.parametrize("keeps", ["self", "self if who == none else who"])
@@ -227,7 +227,7 @@ def test_order_dependent_constructs_are_shown(asked, told, tmp_path):
 def test_independent_processes_are_sorted(name, size, states):
     text = (PEERS / f"{name}.dsc").read_text("utf-8").replace("= 3 in", f"= {size} in")
     (system,) = systems(text)
-    assert answer(system, reduce="symmetry").statistics.states == states
+    assert explore_system(system, reduce="symmetry").statistics.states == states
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,7 @@ from dscheck.engines.errors import PlaceError
 from dscheck.engines.native.partitioned import cluster
 from dscheck.engines.native.partitioned.cluster import RayPool
 from dscheck.engines.native.partitioned.ray_startup import NO_ACCELERATORS, connect, without_metadata_probe
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system
 from dscheck.host.memory import resident_bytes
 from dscheck.options import Limits, NativeOptions
 
@@ -35,7 +35,7 @@ LARGER = COUNTERS.replace("0..19", "0..39").replace("x < 19", "x < 39") + "check
 
 
 def explored(system=SYSTEM, address="local:2", limits=None, **options):
-    return answer(system, limits=limits, reduce="none", native=NativeOptions(cluster=address, **options))
+    return explore_system(system, limits=limits, reduce="none", native=NativeOptions(cluster=address, **options))
 
 
 def in_round(monkeypatch, number, act):

@@ -15,14 +15,13 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.cli.progress import progress_line
-from dscheck.engines import strategy
 from dscheck.engines.errors import CheckpointError, PlaceError, TakesLong
 from dscheck.engines.native import supervisor
 from dscheck.engines.native.partitioned import search as partitioned_search
 from dscheck.engines.native.partitioned.partition import Partition
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerLost
 from dscheck.engines.reductions import dead_messages, partial_order
-from dscheck.engines.strategy import answer
+from dscheck.engines.strategy import explore_system, pacing, restarts
 from dscheck.limits import OutOfMemory, SearchEnd
 from dscheck.options import Limits, NativeOptions
 from tests.support.native import (
@@ -44,7 +43,7 @@ SYSTEM = system_of(COUNTERS)
 
 
 def explored(system=SYSTEM, limits=None, store="compact", workers=2, **options):
-    return answer(
+    return explore_system(
         system, "native", limits, reduce="none", native=NativeOptions(store=store, workers=workers, **options)
     )
 
@@ -107,28 +106,28 @@ def test_a_hopeless_model_reaches_the_compact_store_only_with_a_limit(text, why)
 
 
 def test_all_reductions_are_tried_before_the_compact_store(monkeypatch):
-    monkeypatch.setattr(strategy, "SMALL", 100)
+    monkeypatch.setattr(restarts, "SMALL", 100)
     with machine(3, pool=lambda *_, partitions: pytest.fail("the compact store was opened")):
-        found = answer(system_of(BEATS), limits=Limits(max_states=10**9), native=NativeOptions(workers=2))
+        found = explore_system(system_of(BEATS), limits=Limits(max_states=10**9), native=NativeOptions(workers=2))
     assert found.end is SearchEnd.EXHAUSTED
     monkeypatch.setattr(supervisor, "_REPORT_INTERVAL", 0)
     heard = []
     with machine(3):
-        found = answer(SYSTEM, observer=heard.append, native=NativeOptions(workers=2))
+        found = explore_system(SYSTEM, observer=heard.append, native=NativeOptions(workers=2))
     as_plainly(SYSTEM, found)
     assert ["compact" in progress_line(replace(heard[at], states=1)) for at in (0, -1)] == [False, True]
 
 
 def test_the_compact_store_is_tried_after_reductions_fill_the_memory(monkeypatch):
     def full(_system, tries):
-        raise TakesLong("many tries") if tries == strategy.ANALYSES[0][1] else OutOfMemory
+        raise TakesLong("many tries") if tries == pacing.ANALYSES[0][1] else OutOfMemory
 
-    monkeypatch.setattr(strategy, "SMALL", 100)
+    monkeypatch.setattr(restarts, "SMALL", 100)
     monkeypatch.setattr(partial_order, "order_of", full)
     monkeypatch.setattr(dead_messages, "check_applicable", lambda _: None)
     monkeypatch.setattr(dead_messages, "dead_messages", full)
     with machine(3):
-        found = answer(SYSTEM, native=NativeOptions(workers=2))
+        found = explore_system(SYSTEM, native=NativeOptions(workers=2))
     as_plainly(SYSTEM, found)
 
 
@@ -179,7 +178,7 @@ def test_an_unevaluated_liveness_formula_leaves_failures_unknown():
 def test_reductions_work_on_disk(reduce, tmp_path):
     text = (PEERS / "central.dsc").read_text() + "invariant short: len(Coordinator.queue) < 5\n"
     system = system_of(text, N=7)
-    found = answer(system, native=NativeOptions(store="compact", disk=tmp_path), reduce=reduce)
+    found = explore_system(system, native=NativeOptions(store="compact", disk=tmp_path), reduce=reduce)
     as_plainly(system, found, reduce=reduce)
     assert any("MB were kept in" in note for note in found.notes)
     assert any("symmetry reduction" in note for note in found.notes)
@@ -196,7 +195,7 @@ def test_limits_are_those_of_the_plain_store(partitions):
             assert (found.statistics.states, found.end) == (most, end)
         assert explored(limits=Limits(timeout=0)).end is SearchEnd.TIMEOUT
         for more in ({"limits": Limits(max_depth=0)}, {"limits": Limits(max_depth=76)}, {"stop_at": bool}):
-            as_plainly(SYSTEM, answer(SYSTEM, native=NativeOptions(store="tree"), **more), **more)
+            as_plainly(SYSTEM, explore_system(SYSTEM, native=NativeOptions(store="tree"), **more), **more)
 
 
 def test_ctrl_c_reports_partial_results():
@@ -205,7 +204,7 @@ def test_ctrl_c_reports_partial_results():
             raise KeyboardInterrupt
 
     endless = system_of(COUNTERS.replace("0..19", "0..255").replace("x < 19", "x < 255"))
-    found = answer(endless, observer=hears, native=NativeOptions(store="compact"))
+    found = explore_system(endless, observer=hears, native=NativeOptions(store="compact"))
     assert (found.end, found.violations["apart"].length, found.outcomes["copied"]) == ("interrupted", 50, "unknown")
 
 
@@ -319,7 +318,7 @@ def test_unusable_disks_and_clusters_are_reported(words, said, capsys, monkeypat
     ],
 )
 def test_reductions_after_a_full_memory_preserve_verdicts(spec, check, monkeypatch):
-    monkeypatch.setattr(strategy, "SMALL", 100)
+    monkeypatch.setattr(restarts, "SMALL", 100)
     with machine(3):
         report = dscheck.check(Path(__file__).parents[4] / "specs" / f"{spec}.dsc", checks=check, workers=1)
     assert report.checks[0].met, str(report)

@@ -8,6 +8,7 @@ from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.queries import queries_of
 
+# A search that ends so has done all that was asked of it, and a restart would add nothing.
 FINISHED = frozenset({SearchEnd.EXHAUSTED, SearchEnd.FOUND, SearchEnd.MAX_DEPTH})
 
 
@@ -58,3 +59,8 @@ def not_searched(system: System, like: Exploration, end: SearchEnd) -> Explorati
 def with_notes(result: Exploration, *notes: str) -> Exploration:
     """Return `result` with further notes."""
     return replace(result, notes=(*result.notes, *notes))
+
+
+def with_findings(breadth_first: Exploration, guided: Exploration) -> Exploration:
+    """Add the counterexamples and witnesses of a guided search to an unfinished breadth-first search."""
+    return replace(merge(guided, breadth_first), statistics=breadth_first.statistics, notes=breadth_first.notes)

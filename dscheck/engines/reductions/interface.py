@@ -1,0 +1,141 @@
+"""The interface of a reduction: `analyse` a problem, `apply` the analysis, and `lift` the result of the search.
+
+The contract is on the lifted result, since `apply` alone may lose something that `lift` recovers by searching again.
+Every outcome in it that is not `unknown` is the outcome of the unreduced search, every run is a run of the original
+system, and `depths` claims nothing that the original system does not satisfy.
+"""
+
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+from typing import Any, Protocol, Self, TypeVar
+
+from dscheck.diagnostics import Refused
+from dscheck.engines.errors import TakesLong
+from dscheck.engines.precedence import Precedence
+from dscheck.limits import guarded
+from dscheck.model.layout import layout_of
+from dscheck.model.system import System
+from dscheck.options import Limits
+from dscheck.record import record
+from dscheck.search.exploration import Exploration
+from dscheck.semantics.normalise import normalise
+from dscheck.semantics.replay import NotConfirmed, Schedule, replay
+from dscheck.semantics.step import rule_transitions
+
+_Result = TypeVar("_Result")
+
+
+@record
+class Problem:
+    """The part of a search that reductions change.
+
+    Attributes:
+        stop_at: whether a violation of the named property ends the search after its level.
+        symmetric_sets: the process sets that the engine permutes.
+        precedences: the moves that the engine prioritises.
+    """
+
+    system: System
+    stop_at: Callable[[str], bool]
+    symmetric_sets: Sequence[str] = ()
+    precedences: Sequence[Precedence] = ()
+
+
+Explore = Callable[[Problem], Exploration]  # searches with the reductions that come after the caller
+
+
+class AnalysisCache:
+    """The results of the slow analyses of one check."""
+
+    def __init__(self) -> None:
+        self._results: list[tuple[object, Any]] = []  # systems are not hashable
+
+    def get(self, key: object, analyse: Callable[[], _Result], limits: Limits) -> _Result:
+        """Return the result of `analyse`, which is called only if no equal key has one.
+
+        The key must contain everything that the result depends on and that differs between the passes of a check.
+
+        Raises:
+            Refused: the analysis failed, now or before. After `TakesLong` it may be tried again.
+        """
+        result: _Result | Refused | None = next((result for known, result in self._results if known == key), None)
+        if result is None:
+            try:
+                with guarded(limits):
+                    result = analyse()
+            except TakesLong:
+                raise
+            except Refused as refusal:
+                result = Refused(str(refusal))  # without the traceback, which holds the tables of the analysis
+            self._results.append((key, result))
+        if isinstance(result, Refused):
+            raise Refused(str(result))
+        return result
+
+
+@record
+class Context:
+    """What an analysis may depend on beside the problem.
+
+    Attributes:
+        wanted: names from `options.REDUCTIONS`.
+        limits: returns the limits with the time that is left.
+        max_tries: the budget of the dead-message analysis (see `effort`); None for no limit.
+        min_permutations: with fewer, symmetry only fixes which processes are Byzantine. None if the user has named
+            the reductions: then symmetry is applied in full or not at all.
+    """
+
+    wanted: Collection[str]
+    limits: Callable[[], Limits]
+    cache: AnalysisCache
+    max_tries: int | None = None
+    min_permutations: int | None = None
+
+
+class Reduction(Protocol):
+    """A reduction that has been analysed for one problem. `name` is a class attribute."""
+
+    name: str
+
+    @classmethod
+    def analyse(cls, problem: Problem, context: Context, /) -> Self:
+        """Find out what can be reduced, or raise `Refused` with the reason why nothing can."""
+
+    def apply(self) -> Problem:
+        """Return the reduced problem."""
+
+    def lift(self, result: Exploration, explore: Explore, /) -> Exploration:
+        """Turn the result of the reduced problem into one of the original problem, calling `explore` if necessary.
+
+        Raises:
+            Refused: the result shows that the reduction does not apply after all, so it must be discarded.
+            NotConfirmed: a run of the reduced system is not a run of the original one.
+        """
+
+
+def lift_runs(system: System, reduced: System, result: Exploration) -> Exploration:
+    """Replace the runs of `reduced` in a result by the runs of `system` that have the same labels.
+
+    Both systems must have the same initial states, and their rules in the same order.
+    """
+    return replace(
+        result,
+        violations={
+            name: replace(violation, schedule=_lift_run(system, reduced, violation.schedule))
+            for name, violation in result.violations.items()
+        },
+        witnesses={name: _lift_run(system, reduced, run) for name, run in result.witnesses.items()},
+    )
+
+
+def _lift_run(system: System, reduced: System, schedule: Schedule) -> Schedule:
+    run = replay(reduced, schedule)
+    state, steps = run.initial, []
+    for wanted, label in zip(schedule.steps, run.steps, strict=True):
+        possible = () if state is None else rule_transitions(system, label.rule, state)
+        taken = next((transition for transition in possible if transition.bindings == label.bindings), None)
+        if taken is None:
+            raise NotConfirmed(f"{system.rules[label.rule].name} depends on something that a reduction removed")
+        state = taken.successor
+        steps.append(wanted._replace(successor=None if state is None else normalise(layout_of(system), state)))
+    return Schedule(schedule.initial, tuple(steps))

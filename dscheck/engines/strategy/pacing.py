@@ -1,0 +1,138 @@
+"""The reductions that `--reduce auto` has chosen, and the pace at which it analyses the others.
+
+An analysis may take longer than the search that it would shorten, so it runs between the levels of that search and
+spends only what the search has earned. Both are measured in counts: tries (see `effort`) and transitions.
+"""
+
+import sys
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from dscheck.engines.effort import listening
+from dscheck.engines.reductions.interface import AnalysisCache, Context
+from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
+from dscheck.engines.strategy.reduced import refusals_of, showing_progress
+from dscheck.limits import OutOfMemory
+from dscheck.options import Limits
+
+# The reductions that need an analysis, each with the tries after which that is given up.
+# With a budget, the dead-message analysis begins only if random walks meet a delivery without effect.
+ANALYSES = (("dead", 2_000_000), ("order", None), ("dead", None))
+SETUP_TRIES = 10_000  # the cost of beginning an analysis
+TRANSITIONS_PER_TRY = 200  # that take about as long as one try
+SYMMETRIC_TRANSITIONS_PER_TRY = 80
+
+
+class AutoReductions:
+    """The choice of reductions for one check, which survives its restarts. It is the `Pacer` of its searches.
+
+    Attributes:
+        chosen: the reductions for the next search. They only grow, and none of them has a pending analysis.
+        needs_restart: whether one was added since the current search began.
+        cache: the results of the analyses, so that a search does not repeat the one that caused its restart.
+        decisions: sentences for `--verbose`.
+    """
+
+    def __init__(self, request: Request) -> None:
+        self.chosen = ["values", "symmetry"]
+        self.needs_restart = False
+        self.cache = AnalysisCache()
+        self.decisions: list[str] = []
+        self._request = request
+        self._pending = list(ANALYSES)
+
+    def load(self) -> bool:
+        """Choose the reductions that the checkpoint has saved. Return False if it has none, or there is none."""
+        folder = self._request.options.checkpoint
+        if folder is None:
+            return False
+        from dscheck.engines.checkpoints import read_plan
+
+        if saved := read_plan(folder):
+            self.chosen = saved
+            self._pending = [analysis for analysis in ANALYSES if analysis[0] not in saved]
+        return bool(saved)
+
+    def save(self) -> None:
+        """Record a restart in the checkpoint, if there is one. That deletes the states of the earlier searches."""
+        if folder := self._request.options.checkpoint:
+            from dscheck.engines.checkpoints import write_plan
+
+            write_plan(folder, self.chosen)
+
+    def rule_out(self, name: str) -> None:
+        """Cancel the pending analyses of a reduction."""
+        self._pending = [analysis for analysis in self._pending if analysis[0] != name]
+
+    def analyse_next(self) -> None:
+        """Run the next pending analysis, if there is one, without pacing."""
+        if self._pending:
+            with showing_progress(self._request):
+                self._analyse(self._request.remaining_limits())
+
+    def between_levels(self, levels: Iterator[Level], poll: Callable[[], None], *, is_symmetric: bool) -> bool:
+        """See `Pacer`. Run the pending analyses as the search pays for them, until one succeeds."""
+        credit = _Credit(levels, poll, SYMMETRIC_TRANSITIONS_PER_TRY if is_symmetric else TRANSITIONS_PER_TRY)
+        try:
+            while self._pending:
+                credit.spend(SETUP_TRIES, 0)
+                with listening(credit.spend):  # `poll` watches the memory
+                    if self._analyse(replace(self._request.remaining_limits(), max_memory=sys.maxsize)):
+                        return True
+        except _SearchEnded:
+            pass  # The unfinished analysis stays pending, and nothing of it is cached.
+        return False
+
+    def at_full_memory(self) -> bool:
+        """See `Pacer`. Run all pending analyses."""
+        self.decisions.append("the memory is full, so the remaining analyses run to their end")
+        already_chosen = len(self.chosen)
+        while self._pending:
+            self.analyse_next()
+        return len(self.chosen) > already_chosen
+
+    def _analyse(self, limits: Limits) -> bool:
+        """Choose the next pending reduction if it applies on top of the chosen ones. Return whether it does."""
+        name, max_tries = self._pending[0]
+        context = Context([*self.chosen, name], lambda: limits, self.cache, max_tries)
+        try:
+            refusal = refusals_of(self._request, context).get(name)
+        except OutOfMemory:
+            refusal = "the analysis ran out of memory"
+        del self._pending[0]
+        if refusal is not None:
+            self.decisions.append(f"reduction `{name}` does not apply: {refusal}")
+            return False
+        self.decisions.append(f"reduction `{name}` applies, so the search restarts")
+        self.chosen.append(name)
+        self.rule_out(name)
+        self.needs_restart = True
+        return True
+
+
+class _SearchEnded(Exception):
+    """The search ended before it had paid for the analysis."""
+
+
+class _Credit:
+    """The tries that a search has earned. When they are used up, the search runs until it has earned more."""
+
+    def __init__(self, levels: Iterator[Level], poll: Callable[[], None], transitions_per_try: int) -> None:
+        self._levels = (level for level in levels if level.size >= MIN_PACED_LEVEL)
+        self._poll = poll
+        self._transitions_per_try = transitions_per_try
+        self._largest_level = 0
+        self._earned = 0
+        self._spent = 0
+
+    def spend(self, tries: int, foreseen: int) -> None:
+        """See `effort.report_effort`."""
+        self._spent += tries
+        while self._earned < self._spent + foreseen:
+            level = next(self._levels, None)
+            if level is None:
+                raise _SearchEnded
+            if level.size > self._largest_level:  # shrinking levels mean that the end is near
+                self._largest_level = level.size
+                self._earned = level.transitions // self._transitions_per_try
+        self._poll()

@@ -1,0 +1,156 @@
+"""Searching with a given list of reductions, on any engine and in any store."""
+
+import time
+from collections.abc import Collection, Sequence
+from contextlib import AbstractContextManager
+from dataclasses import replace
+from functools import partial
+
+from dscheck.diagnostics import Refused
+from dscheck.engines.effort import listening
+from dscheck.engines.merging import FINISHED, not_searched, with_notes
+from dscheck.engines.reductions.interface import AnalysisCache, Context, Problem, Reduction
+from dscheck.engines.registry import run_search
+from dscheck.engines.request import Request
+from dscheck.host.memory import resident_bytes
+from dscheck.limits import SearchEnd, end_of, guarded
+from dscheck.progress import Progress
+from dscheck.search.exploration import Exploration
+
+_REPORT_INTERVAL = 0.2  # seconds
+
+
+def search_with_requested(request: Request, names: Sequence[str], cache: AnalysisCache) -> Exploration:
+    """Search with the reductions that the user has named. A note says why one of them does not apply."""
+    if not names:
+        return run_search(request)
+    search = ReducedSearch(request, names, cache)
+    result = search.run()
+    return with_notes(result, *(f"reduction `{name}` was not applied: {why}" for name, why in search.refusals.items()))
+
+
+class ReducedSearch:
+    """One search with the `wanted` reductions that apply, and the further passes that these ask for.
+
+    Attributes:
+        refusals: why each wanted reduction that was not applied was refused.
+    """
+
+    def __init__(
+        self, request: Request, wanted: Collection[str], cache: AnalysisCache, min_permutations: int | None = None
+    ) -> None:
+        """Prepare a search. For `min_permutations`, see `Context`."""
+        self.refusals: dict[str, str] = {}
+        self._request = request
+        self._context = Context(wanted, request.remaining_limits, cache, min_permutations=min_permutations)
+        self._passes: list[Exploration] = []
+        self._end: SearchEnd | None = None  # why no further pass may begin
+
+    @property
+    def applied(self) -> list[str]:
+        """The wanted reductions that `run` has applied."""
+        return [name for name in self._context.wanted if name not in self.refusals]
+
+    def run(self) -> Exploration:
+        """Search, and return the result in terms of the original system.
+
+        Raises:
+            NotConfirmed: a run of a reduced system is not a run of the original one.
+        """
+        with showing_progress(self._request):
+            result = self._search(_reductions(self._context), Problem(self._request.system, self._request.stop_at))
+        if result.end in FINISHED:
+            return result
+        largest = max((searched.statistics for searched in self._passes), key=lambda counts: counts.states)
+        return replace(result, statistics=replace(largest, complete=False))
+
+    def _search(self, reductions: Sequence[type[Reduction]], problem: Problem) -> Exploration:
+        """Apply the first reduction, search with the others, and lift the result."""
+        if not reductions:
+            return self._run_pass(problem)
+        first, *others = reductions
+        search = partial(self._search, others)
+        try:
+            reduction = first.analyse(problem, self._context)
+            return reduction.lift(search(reduction.apply()), search)
+        except Refused as reason:
+            for other in others:  # They may apply without the first.
+                self.refusals.pop(other.name, None)
+            self.refusals[first.name] = str(reason)
+        return search(problem)
+
+    def _run_pass(self, problem: Problem) -> Exploration:
+        """A pass that cannot begin has a result too, so that the reductions still report what earlier ones found."""
+        if self._end is None:
+            try:
+                return self._run_engine(problem)
+            except KeyboardInterrupt as interrupt:
+                if not self._passes:
+                    raise
+                self._end = end_of(interrupt)
+        return not_searched(problem.system, self._passes[-1], self._end)
+
+    def _run_engine(self, problem: Problem) -> Exploration:
+        """Run one pass, or raise `Refused` if the permutations of its symmetric sets cannot be built."""
+        from dscheck.engines.reductions.permutations import Symmetry
+
+        request = replace(
+            self._request, system=problem.system, stop_at=problem.stop_at, precedences=problem.precedences
+        )
+        if problem.symmetric_sets or problem.precedences:  # Engines read precedences only together with a symmetry.
+            with guarded(request.remaining_limits()):
+                request = replace(request, symmetry=Symmetry(problem.system, problem.symmetric_sets))
+        if request.options.checkpoint is not None and self._passes:
+            # A resumed check asks for the same passes in the same order, so each finds its own folder again.
+            folder = request.options.checkpoint / f"search-{len(self._passes) + 1}"
+            request = replace(request, options=replace(request.options, checkpoint=folder))
+        result = run_search(request)
+        if problem.precedences:  # The omitted interleavings may reach a violation in fewer steps.
+            result = replace(result, depths={})
+        self._passes.append(result)
+        if result.end in {SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
+            self._end = result.end
+        elif request.pacer is not None and request.pacer.needs_restart:
+            self._end = SearchEnd.MAX_STATES
+        return result
+
+
+def refusals_of(request: Request, context: Context) -> dict[str, str]:
+    """Analyse the wanted reductions as a search would, but do not search. Return why each refused one was refused."""
+    problem = Problem(request.system, request.stop_at)
+    refusals = {}
+    for reduction in _reductions(context):
+        try:
+            problem = reduction.analyse(problem, context).apply()
+        except Refused as reason:
+            refusals[reduction.name] = str(reason)
+    return refusals
+
+
+def _reductions(context: Context) -> list[type[Reduction]]:
+    from dscheck.engines.reductions.registry import reductions_for  # A small check does not import the analyses.
+
+    return reductions_for(context)
+
+
+def showing_progress(request: Request) -> AbstractContextManager[None]:
+    """Keep the progress line moving during the analyses inside the block."""
+    last_report = time.monotonic()
+
+    def report(_tries: int, _foreseen: int) -> None:
+        nonlocal last_report
+        if request.observer is not None and time.monotonic() - last_report >= _REPORT_INTERVAL:
+            last_report = time.monotonic()
+            request.observer(
+                Progress(
+                    states=0,
+                    transitions=0,
+                    queue=0,
+                    depth=0,
+                    seconds=request.elapsed(),
+                    memory_bytes=resident_bytes(),
+                    is_analysing=True,
+                )
+            )
+
+    return listening(report)
