@@ -27,6 +27,11 @@ _per_thread = threading.local()
 
 def new_context() -> Any:
     """Create a z3 context for use by one thread at a time."""
+    # An interrupt would leave the import of z3 or the context half done, and none reaches the other thread.
+    return _interruptible(_create_context, lambda: None, ())
+
+
+def _create_context() -> Any:
     import z3
 
     context = z3.Context()
