@@ -4,7 +4,7 @@ A check's own settings override `--set`, which overrides the declarations. Depen
 the overrides, so `F = 2` also changes `N = F + 1`.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Literal, get_args
 
@@ -216,9 +216,24 @@ class _ConfigurationBuilder:
                 self._unknown(override)
         if self.errors:
             return None, self.errors
-        return Configuration(
+        configuration = Configuration(
             self.constants, early=early, only=only, deadlock=deadlock, assumptions=assumptions, **network, **faults
-        ), []
+        )
+        errors = list(self._too_narrow_totals(configuration))
+        return None if errors else configuration, errors
+
+    def _too_narrow_totals(self, configuration: Configuration) -> Iterator[Diagnostic]:
+        """Report `total … of P` if there are faults outside `P`, which it would limit too."""
+        faulty = {*configuration.byzantine, *(name for name, budget in configuration.crash.items() if budget != 0)}
+        has_network_faults = configuration.loss or configuration.duplicate or configuration.cut
+        for option in self.checked.faults.options if self.checked.faults else ():
+            if (
+                option.name.name == "total"
+                and option.process
+                and (has_network_faults or faulty - {option.process.name})
+            ):
+                message = f"`total` limits all faults together, not only those of `{option.process.name}`"
+                yield Diagnostic("DS0502", message, option.span, help=f"remove `of {option.process.name}`")
 
     def _network(self) -> dict[str, Any]:
         settings: dict[str, Any] = {}
@@ -269,7 +284,7 @@ class _ConfigurationBuilder:
             name = option.name.name
             if name == "torn":
                 settings["torn"] = option.word is None or option.word.name == "true"
-            elif name == "total":
+            elif name == "total" and option.word is None:
                 settings["total"] = self._amount(option.amount, option.span)
             elif name in FAULT_BUDGETS and option.word is None:
                 role = option.process.name if option.process else self._only_role(name, option.span)
@@ -398,6 +413,8 @@ class _ConfigurationBuilder:
 
     def _unknown_option(self, option: syntax.Option, known: tuple[str, ...]) -> None:
         help_text = hint(option.name.name, known, f"the options are {', '.join(known)}")
+        if option.name.name in known and option.word is not None:
+            help_text = f"write `{option.name.name} up to {option.word.name}`"
         text = self.checked.source.slice(option.span) or option.name.name
         self.errors.append(Diagnostic("DS0501", f"`{text}` is not a valid option here", option.span, help=help_text))
 

@@ -51,3 +51,18 @@ def test_an_unused_fault_gets_a_warning(declared, settings, unused):
 @pytest.mark.parametrize("declared", ["", "recover up to 0 of Server"])
 def test_down_in_a_check_implies_crashes_and_recoveries(declared):
     assert result_of(declared, "faults.down.Server = 1").reason == "kept_value is violated in 3 steps"
+
+
+@pytest.mark.parametrize(
+    ("declared", "settings", "error"),
+    [
+        ("total SPARES", "faults.crash = 1", "`total SPARES` is not a valid option here"),
+        ("total up to 1 of Server", "faults.crash = 1", None),
+        ("total up to 1 of Server", "faults.crash.Spare = 1", "not only those of `Server`"),
+        ("total up to 1 of Server", "network.loss = 1", "not only those of `Server`"),
+    ],
+)
+def test_a_total_that_would_limit_more_than_it_says_is_an_error(declared, settings, error):
+    (file,) = dscheck.check_text(f"{SPEC}    {declared}\ncheck c: {settings} expect holds\n").files
+    assert bool(file.checks) == (error is None)
+    assert error is None or any(error in diagnostic.message for diagnostic in file.diagnostics)
