@@ -4,12 +4,14 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from dscheck.limits import SearchEnd
+from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.intervals import arithmetic
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int
 from dscheck.model.effects import Effects, If, Require
-from dscheck.model.expressions import Apply, Literal
-from dscheck.model.lowering.context import FALSE, conjunction, disjunction
+from dscheck.model.expressions import Apply, Expression, Literal
+from dscheck.model.lowering.antecedents import antecedents_of
+from dscheck.model.lowering.context import FALSE, conjunction, disjunction, negation
 from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.system import Property, Refinement, System
 from dscheck.results.verdict import Outcome
@@ -51,21 +53,30 @@ def with_initial_tightness(system: System, exploration: Exploration, search: Sea
 
 
 def with_constant_mappings(system: System, exploration: Exploration, search: Search) -> Exploration:
-    """Find the refinements that hold although no step changes the mapped state, and mark them as unexercised."""
+    """Mark the step properties that hold although no step satisfies an antecedent, or changes the mapped state."""
     for prop in system.properties:
-        is_refinement = prop.kind == "step" and isinstance(prop.origin, Refinement)
-        if not is_refinement or exploration.outcomes[prop.name] is not Outcome.HOLDS:
+        if prop.kind != "step" or exploration.outcomes[prop.name] is not Outcome.HOLDS:
             continue
-        assert isinstance(prop.origin, Refinement)
-        result = search(replace(system, properties=(Property(prop.name, "step", prop.origin.stutters),)), prop.name)
-        if result.end is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
-        if result.outcomes[prop.name] is Outcome.HOLDS:
-            exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, MAPPING_CHANGES)))
-        elif result.outcomes[prop.name] is Outcome.UNKNOWN:
-            note = f"a limit stopped the search for a step that changes the mapped state of {prop.name}"
-            exploration = replace(exploration, notes=(*exploration.notes, note))
+        for text, never in _vacuous_cases(system, prop):
+            result = search(replace(system, properties=(Property(prop.name, "step", never),)), prop.name)
+            if result.end is SearchEnd.INTERRUPTED:
+                raise KeyboardInterrupt
+            if result.outcomes[prop.name] is Outcome.HOLDS:
+                exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, text)))
+            elif result.outcomes[prop.name] is Outcome.UNKNOWN:
+                goal = "changes the mapped state" if text == MAPPING_CHANGES else f"satisfies the left side `{text}`"
+                note = f"a limit stopped the search for a step that {goal} of {prop.name}"
+                exploration = replace(exploration, notes=(*exploration.notes, note))
     return exploration
+
+
+def _vacuous_cases(system: System, step: Property) -> list[tuple[str, Expression]]:
+    """Return the formulas that make a step property vacuous if they are true of every step."""
+    if isinstance(step.origin, Refinement):
+        return [(MAPPING_CHANGES, step.origin.stutters)]
+    antecedents = antecedents_of(system.source, [step.declared or step.condition])
+    # One that the constants falsify belongs to another variant of the spec.
+    return [(text, negation(left)) for text, left in antecedents if constant_truth(left) is None]
 
 
 def with_hidden_branches(

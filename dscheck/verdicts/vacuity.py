@@ -49,7 +49,7 @@ def cautions(
         if text == MAPPING_CHANGES:
             warnings.append(Caution("vacuity", f"{name}: no step changes the mapped state", line))
             continue
-        if item is not None and _switched_off(system, item, dict(item.antecedents)[text]):
+        if item is not None and _switched_off(system, item, dict(item.antecedents).get(text, TRUE)):
             continue
         what = f"`{text}`" if text == "quiet" else f"its left side `{text}`"
         warnings.append(Caution("vacuity", f"{name}: {what} is never true", line))
@@ -95,7 +95,7 @@ def _without_instances(system: System) -> Iterator[Caution]:
 
 def _not_reached(exploration: Exploration) -> list[Caution]:
     names = [name for name, outcome in exploration.outcomes.items() if outcome is Outcome.UNKNOWN]
-    reachable = [name for name in names if exploration.kinds[name] == "reachable"]
+    reachable = [name for name in names if exploration.kinds[name] in {"reachable", "tight"}]
     return [Caution("remark", f"{name} was not reached in the part explored") for name in reachable]
 
 

@@ -41,6 +41,29 @@ HIDING = {
         "process A:\n    var x: 0..1 = 0\ninvariant i: A.x == 1 implies false\n",
         ["i: its left side `A.x == 1` is never true"],
     ),
+    "the first of two left sides with the same text": (
+        (
+            "process A[1]:\n    var x: bool = false\nprocess B[1]:\n    var x: bool = true\n"
+            "invariant i: (forall p in A: p.x implies false) and (forall p in B: p.x implies true)\n"
+        ),
+        ["i: its left side `p.x` is never true"],
+    ),
+    "left sides in steps, goals and functions": (
+        (
+            "const ON = false\nprocess A:\n    var x: 0..3 = 0\n    fair action go when x < 2:\n        x += 1\n"
+            "def small(v) = v == 3 implies false\ndef large(v) = v == 2 implies v > 1\n"
+            "step s: old(A.x) == 2 implies false\nstep used: old(A.x) == 1 implies A.x == 2\n"
+            "step off: ON implies false\ninvariant i: small(A.x)\ninvariant once: large(A.x) and large(A.x - 1)\n"
+            "eventually always e for v in 2..3: A.x > v implies false\n"
+            "eventually some for v in 2..3: A.x == v implies true\n"
+            "eventually guarded: A.x > 0 and (2 / A.x == 1 implies true)\n"
+        ),
+        [
+            "s: its left side `old(A.x) == 2` is never true",
+            "i: its left side `v == 3` is never true",
+            "e: its left side `A.x > v` is never true",
+        ],
+    ),
     "progress that is asked for nothing": (
         (
             "process A[2]:\n    var x: 0..1 = 0\n    fair action go when x == 0:\n        x = 1\n"

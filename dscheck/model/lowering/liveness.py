@@ -14,6 +14,7 @@ from dscheck.model import domains
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value, element_of
 from dscheck.model.expressions import Apply, Expression, Invoke, Literal, Read
+from dscheck.model.lowering.antecedents import antecedents_of
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.persistent_messages import nothing_expired
@@ -121,8 +122,9 @@ def _members(
 def _antecedents(
     lowering: Lowering, item: syntax.Progress | syntax.Eventually, instances: tuple[Instance, ...]
 ) -> tuple[tuple[str, Expression], ...]:
-    """Return the left side for the vacuity check: it should be true in some state for some binding."""
+    """Return the left sides of `~>` and of the implications in the goal, which should be true for some binding."""
     lefts = [instance.left for instance in instances]
+    in_goal = antecedents_of(lowering.checked.source, (instance.right for instance in instances))
     if not isinstance(item, syntax.Progress) or TRUE in lefts:
-        return ()
-    return ((lowering.checked.source.slice(item.left.span), disjunction(FALSE, *lefts)),)
+        return in_goal
+    return ((lowering.checked.source.slice(item.left.span), disjunction(FALSE, *lefts)), *in_goal)

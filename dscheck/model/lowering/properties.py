@@ -9,7 +9,8 @@ from dscheck.model.analysis.intervals import arithmetic
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.domains import Int
-from dscheck.model.expressions import Apply, Connective, Expression, Invoke, Literal, Quantified
+from dscheck.model.expressions import Apply, Expression, Invoke, Literal
+from dscheck.model.lowering.antecedents import antecedents_of
 from dscheck.model.lowering.assumptions import assumption_properties
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, disjunction
 from dscheck.model.lowering.event_tracking import Comparison
@@ -83,7 +84,7 @@ def properties_of(lowering: Lowering) -> tuple[Property, ...]:
                 properties.append(MonitorBuilder(lowering, item).invariant())
             case syntax.Invariant() | syntax.StepProperty() | syntax.Reachable() | syntax.Chance():
                 condition = lower_expression(lowering, item.condition, scope)
-                antecedents = _antecedents(lowering, condition) if isinstance(item, syntax.Invariant) else ()
+                antecedents = antecedents_of(lowering.checked.source, [condition] * isinstance(item, syntax.Invariant))
                 lowered = Property(name, _kind(item), condition, antecedents=antecedents, text=text, span=item.span)
                 if lowered.kind == "step" and (internal_steps := list(expiry_conditions(lowering))):
                     lowered = replace(lowered, condition=disjunction(*internal_steps, condition), declared=condition)
@@ -126,24 +127,6 @@ def _kind(item: syntax.Invariant | syntax.StepProperty | syntax.Reachable | synt
             return "reachable"
         case syntax.Chance():
             return "chance"
-
-
-def _antecedents(lowering: Lowering, condition: Expression) -> tuple[tuple[str, Expression], ...]:
-    """Return the left sides of a formula's top-level implications, existentially closed over enclosing quantifiers."""
-    match condition:
-        case Quantified("forall", name, over, body):
-            return tuple(
-                (text, Quantified("exists", name, over, inner, BOOL)) for text, inner in _antecedents(lowering, body)
-            )
-        case Connective("and", left, right):
-            return _antecedents(lowering, left) + _antecedents(lowering, right)
-        case Connective("implies", left, right):
-            inner = _antecedents(lowering, right)
-            deeper = tuple((text, Connective("and", left, part, BOOL)) for text, part in inner)
-            text = lowering.checked.source.slice(left.span) if left.span else ""
-            return ((text, left), *deeper) if text else deeper
-        case _:
-            return ()
 
 
 # Bounds
