@@ -5,6 +5,7 @@ Channels, clocks, timers and faults become plain variables and rules, so engines
 
 from dscheck.diagnostics import SpecError
 from dscheck.language import syntax
+from dscheck.language.certificates import builtins_called
 from dscheck.language.checked import CheckedSpec, ProcessInfo
 from dscheck.language.typechecking.referenced_specs import describe_error
 from dscheck.model import domains
@@ -258,7 +259,19 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
     broadcasting = {name for name, group in steps.items() if any(step.sends > 1 for step in group)}
     if any(map(configuration.may_crash, broadcasting | lowering.broadcasting_hooks)) and not configuration.torn:
         result.append("broadcasts are all-or-nothing")
+    clocked = filter(lowering.held_clocks, lowering.checked.processes)
+    if any(configuration.may_crash(name) and configuration.may_recover(name) for name in clocked):
+        result.append("logical clocks survive crashes")
+    if any(map(configuration.may_crash, configuration.byzantine)) and _detects_crashes(lowering.checked):
+        result.append("Byzantine processes never crash")
+    if configuration.cut and configuration.cut_of and lowering.linked_sets - {(configuration.cut_of,) * 2}:
+        result.append(f"only links between two members of {configuration.cut_of} fail")
     timed = any(timer.after for info in lowering.checked.processes.values() for timer in info.timers.values())
     if timed and not configuration.early and any(rule.kind == "timeout" for rule in rules):
         result.append("timeouts are never early")
     return (*result, *lowering.approximations)
+
+
+def _detects_crashes(checked: CheckedSpec) -> bool:
+    processes = tuple(info.declaration for info in checked.processes.values())
+    return any(builtin.name == "crashed" for builtin in builtins_called(processes, checked.tables))

@@ -192,6 +192,9 @@ def with_proofs(
     result: CheckResult, system: System, proofs: Mapping[str, BlockResult], reported: Mapping[str, BlockResult]
 ) -> CheckResult:
     """Add the timing assumptions, and the warnings of the proofs that are not among the `reported` blocks."""
+    if result.met and not all(block.met for block in proofs.values()):  # A scenario is played regardless of its proofs.
+        unproved = judge_without_search(system.assumed, proofs)
+        result = replace(result, outcome=unproved.outcome, met=unproved.met, reason=unproved.reason)
     warnings = [
         replace(warning, text=f"{name}: {warning.text}")
         for name, block in proofs.items()

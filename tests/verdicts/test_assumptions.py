@@ -483,3 +483,15 @@ def test_a_delay_may_be_released_while_it_pauses_but_not_after_the_timer_has_sto
     check = answered(LATE_REPLY.format(**parts | changes), engine=engine)
     assert check.met is met, check.reason
     assert met or "never released" in check.reason
+
+
+@pytest.mark.parametrize(("limit", "met"), [(10, True), (2, False)])
+def test_a_scenario_is_met_only_if_the_proof_of_its_assumption_is(limit, met):
+    spec = (
+        "protocol Waits\nconst LIMIT = 10\nprocess P:\n    var done: bool = false\n    timer t\n"
+        "    on start:\n        start t\n    action go:\n        done = true\n    on timeout t:\n        pass\n"
+        "timing quick:\n    at a on p\n    at b on p after a by [1, 9]\n    expect T(b) - T(a) < LIMIT\n"
+        f"assume t waits until done because quick\nscenario s: LIMIT = {limit}\n    refused P timeout t\n"
+    )
+    (result,) = dscheck.check_text(spec, checks="s").checks
+    assert result.met is met, result.reason

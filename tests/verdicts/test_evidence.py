@@ -63,3 +63,58 @@ def test_a_counterexample_beyond_the_bound_becomes_a_note():
     (result,) = dscheck.check_text(spec + "bound few: fired(flip) <= 5\ncheck c: expect holds within 4 steps\n").checks
     assert (result.met, result.counterexamples) == (True, ())
     assert "few is violated in 6 steps, beyond the bound of this check" in result.notes
+
+
+RESTARTED = """protocol Restarted
+process P:
+    var expired: bool = false
+    var n: 0..20 = 0
+    timer t
+    on start:
+        start t
+    fair action beat when not expired:
+        start t
+    action count when n < 20:
+        n += 1
+    on timeout t:
+        expired = true
+final: true
+"""
+
+
+@pytest.mark.parametrize(("kind", "expected"), [("eventually", "holds within 5 steps"), ("chance", "chance e >= 1")])
+def test_a_bounded_or_probabilistic_result_lists_restarted_timers(kind, expected):
+    (result,) = dscheck.check_text(f"{RESTARTED}{kind} e: P.expired\ncheck c: expect {expected}\n").checks
+    assert result.met
+    assert [text.partition(" (")[0] for text in result.assumptions] == [
+        "timer P.t expires even if `start` keeps restarting it"
+    ]
+
+
+@pytest.mark.parametrize(("recoveries", "assumptions"), [(0, ()), (1, ("logical clocks survive crashes",))])
+def test_a_result_lists_that_clocks_survive_crashes(recoveries, assumptions):
+    spec = (
+        "protocol Stamps\nprocess P:\n    clock lamport\n    var at: stamp? = none\n"
+        "    action take when at == none:\n        at = now\nfinal: true\n"
+        f"check c: faults.crash = 1, faults.recover = {recoveries} expect holds\n"
+    )
+    (result,) = dscheck.check_text(spec).checks
+    assert (result.met, result.assumptions) == (True, assumptions)
+
+
+@pytest.mark.parametrize(
+    ("settings", "assumptions"),
+    [
+        ("faults.crash.A = 1", ()),
+        ("faults.crash.A = 1, faults.byzantine.A = 1", ("Byzantine processes never crash",)),
+        ("network.cut = 1", ("only links between two members of A fail",)),
+    ],
+)
+def test_a_result_lists_the_faults_that_its_budgets_exclude(settings, assumptions):
+    spec = (
+        "protocol Scope\nmessage M\nprocess A[2]:\n    on start:\n        send M to B\n"
+        "process B:\n    on M from a when not crashed(a):\n        pass\n"
+        f"network:\n    cut up to 0 of A\nfinal: true\ncheck c: {settings} expect holds\n"
+    )
+    (result,) = dscheck.check_text(spec).checks
+    assert (result.met, result.assumptions) == (True, assumptions)
