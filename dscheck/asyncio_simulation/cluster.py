@@ -10,7 +10,7 @@ from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.event_loop import SteppedLoop
 from dscheck.asyncio_simulation.isolation import escape
 from dscheck.asyncio_simulation.limits import RunLimits
-from dscheck.asyncio_simulation.network import LOCAL_NAMES, Host, Network
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCAL_NAMES, Host, Network
 from dscheck.asyncio_simulation.nodes import Incarnation, Program, SimulatedNode
 from dscheck.asyncio_simulation.sockets import Socket, SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
@@ -158,6 +158,8 @@ class Cluster:
     def address_of(self, host: str | bytes | None) -> str:
         """Return the IP address of a host."""
         name = host.decode() if isinstance(host, bytes) else host
+        if name in ("", ANY_ADDRESS):
+            return ANY_ADDRESS
         return "127.0.0.1" if name in LOCAL_NAMES else self.network.resolve(name, self.sockets().host).ip
 
     def sockets(self) -> SocketTable:
@@ -238,7 +240,8 @@ class SimulatedWorld:
 def _require_all(conditions: list[Condition], kind: str) -> None:
     for number, condition in enumerate(conditions, 1):
         value = condition()
-        if isawaitable(value) or isinstance(value, Iterator) or callable(value):  # These are always true.
+        hides_false = isinstance(value, list | tuple) and any(item is False for item in value)
+        if hides_false or isawaitable(value) or isinstance(value, Iterator) or callable(value):  # All count as true.
             raise TypeError(f"{kind} {number} must return a Boolean, not a {type(value).__name__}")
         if not value:
             code = getattr(condition, "__code__", None)

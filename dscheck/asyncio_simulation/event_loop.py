@@ -107,6 +107,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._thread_calls = thread_calls
         self._tasks: dict[asyncio.Task[Any], None] = {}
         self._watched: list[asyncio.Future[Any]] = []
+        self._unannounced = 0  # ready callbacks that a job has added without waking the loop
         self._deadlines: dict[float, float] = {}
         self._clock_resolution = CLOCK_RESOLUTION
         self.set_debug(False)
@@ -119,6 +120,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(self.time()))
         if not self._early_timers:
             self._reach_due_timers()
+        self._unannounced = 0
         asyncio._set_running_loop(self)
         try:
             self._run_once()
@@ -140,7 +142,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         """Return the virtual time at which the loop next has work, or infinity."""
         self.has_new_work = False
         now = self.table.network.now
-        if self._ready or self._selector.select():
+        if len(self._ready) > self._unannounced or self._selector.select():
             return now
         deadline = min((timer.when() for timer in self._scheduled if not timer.cancelled()), default=math.inf)
         if deadline < self.time() + CLOCK_RESOLUTION:
@@ -201,19 +203,13 @@ class SteppedLoop(BaseSelectorEventLoop):
             # It has a bare `except:` in a loop. Finalizing it without an event loop would spin forever, so leak it.
             ctypes.pythonapi.Py_IncRef(ctypes.py_object(coroutine))
 
-    def _require_current(self) -> None:
-        """Refuse work that a live node gives to a loop that will never run again."""
-        caller = asyncio._get_running_loop()
-        if not self.table.alive and isinstance(caller, SteppedLoop) and caller.table.alive:
-            escape("an event loop that was kept from before a crash or from an earlier run")
-
     # Overrides
 
     def _check_closed(self) -> None:
         self.has_new_work = True
 
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
-        self._require_current()
+        self.table.require_current("an event loop")
         task = super().create_task(coro, **options)
         self._tasks[task] = None  # An eager task may end without passing through `call_soon`.
         return task
@@ -234,10 +230,11 @@ class SteppedLoop(BaseSelectorEventLoop):
         owner = getattr(callback, "__self__", None)
         if isinstance(owner, asyncio.Task):
             self._tasks[owner] = None
+        self._unannounced += is_job_thread(self.table)
         return super().call_soon(callback, *args, context=context)
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
-        self._require_current()
+        self.table.require_current("an event loop")
         self.table.log.journal.add(self.table.host.name, "set a timer for", when - self.table.host.origin)
         # A real clock advances between two calls, so equal delays expire in order. The timer heap is not stable.
         previous = self._deadlines.get(when)
@@ -270,7 +267,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         if self.table.alive:
             if (failure := self._failure_in(error)) is not None:
                 self.errors.append(failure)  # The future may have been cancelled.
-            self.call_soon(complete)
+            self.call_soon_threadsafe(complete)
 
     def _write_to_self(self) -> None:
         if threading.get_ident() != self._thread_id and not is_job_thread():
@@ -283,7 +280,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         escape("a subprocess, pipe or Unix socket")
 
     def add_signal_handler(self, sig: int, callback: Any, *args: Any) -> None:  # type: ignore[override]
-        self.table.signal_handlers[sig] = lambda *_: self.call_soon(callback, *args)
+        self.table.signal_handlers[sig] = lambda *_: self.call_soon_threadsafe(callback, *args)
 
     def remove_signal_handler(self, sig: int) -> bool:
         return self.table.signal_handlers.pop(sig, None) is not None

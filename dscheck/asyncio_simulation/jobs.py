@@ -25,6 +25,7 @@ from dscheck.asyncio_simulation.sockets import SocketTable
 from dscheck.record import mutable
 
 DEFAULT_WORKERS = 32  # the most that asyncio's default executor has on any machine
+_MIN_DEFAULT_WORKERS = 5  # on a machine with one core
 REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the simulation
 UNLIMITED = object()  # an executor that starts a thread whenever none is idle
 _POLL_SECONDS = 0.1
@@ -134,9 +135,9 @@ class _ThreadState(threading.local):
 _state = _ThreadState()
 
 
-def is_job_thread() -> bool:
-    """Return whether the calling thread executes the jobs of a simulation."""
-    return _state.worker is not None
+def is_job_thread(table: SocketTable | None = None) -> bool:
+    """Return whether the calling thread executes the jobs of the node that has `table`, or by default of any node."""
+    return _state.worker is not None and table in (None, _state.worker.table)
 
 
 @mutable
@@ -228,6 +229,10 @@ class Jobs:
         if job.is_pure and pool.initialize is None:
             self._execute(pool, job, None)
             return
+        caveats = self._table.log.caveats
+        caveats.add("thread switches inside an executor job, except while it sleeps or finds a lock taken")
+        if pool is self._pools[None] and pool.running > _MIN_DEFAULT_WORKERS:
+            caveats.add(f"a default executor with fewer than {DEFAULT_WORKERS} threads, as on a machine with few cores")
         if not pool.idle:
             self._workers.append(_Worker(self._table, f"{pool.thread_name_prefix}_{pool.running - 1}"))
             pool.idle.append(self._workers[-1])

@@ -10,7 +10,8 @@ from typing import Any, Literal
 from dscheck.asyncio_simulation.isolation import escape
 from dscheck.record import mutable
 
-LOCAL_NAMES = (None, "", "0.0.0.0", "localhost", "127.0.0.1")  # noqa: S104 - nothing real is bound
+ANY_ADDRESS = "0.0.0.0"  # noqa: S104 - nothing real is bound
+LOCAL_NAMES = (None, "", ANY_ADDRESS, "localhost", "127.0.0.1")
 PacketKind = Literal["udp", "tcp", "control", "job"]
 FIRST_DESCRIPTOR = 1 << 30  # above every real file descriptor
 

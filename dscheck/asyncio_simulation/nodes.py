@@ -31,6 +31,7 @@ class SimulatedNode:
 
     def record(self, **fields: Any) -> None:
         """Record an event with fields of the native trace format, such as `role="leader", term=1`."""
+        self._table.require_current("a node object")
         if self._table.alive:
             self._table.log.journal.add(self.name, "recorded", repr(fields))
             self._table.log.add(self._table.host, **deepcopy(fields))
@@ -121,3 +122,4 @@ class Incarnation:
         for sock in list(self.table.sockets.values()):
             sock.release()
         self.table.log.node_crashed(self.host)
+        self.table.log.caveats.add("the loss in a crash of unsynced files, and of objects created outside `main`")

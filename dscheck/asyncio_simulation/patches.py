@@ -21,6 +21,7 @@ from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.descriptors import descriptor_functions
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
 from dscheck.asyncio_simulation.jobs import job_replacements
+from dscheck.asyncio_simulation.network import ANY_ADDRESS
 from dscheck.asyncio_simulation.signals import signal_functions
 from dscheck.asyncio_simulation.sockets import Socket
 from dscheck.host.failed_assertions import assertion_hooks
@@ -153,8 +154,8 @@ def _getaddrinfo(
         escape("a name lookup for a family other than IPv4")
     if port and not isinstance(port, int) and not port.isdigit():
         escape(f"the service name {port!r}")
-    address = run.address_of(host)
-    if flags & socket.AI_NUMERICHOST and host not in (None, "0.0.0.0", address, address.encode()):  # noqa: S104
+    address = ANY_ADDRESS if host is None and flags & socket.AI_PASSIVE else run.address_of(host)
+    if flags & socket.AI_NUMERICHOST and host not in (None, address, address.encode()):
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
     return [(socket.AF_INET, type or socket.SOCK_STREAM, proto, "", (address, int(port or 0)))]
 

@@ -1,6 +1,7 @@
 """Non-blocking IPv4 sockets on the simulated network, modelled on Linux. Send buffers never fill up."""
 
 import errno
+import operator
 import os
 import socket
 import struct
@@ -10,13 +11,15 @@ from dataclasses import replace
 from typing import Any, Self
 
 from dscheck.asyncio_simulation.event_log import EventLog
-from dscheck.asyncio_simulation.isolation import escape
-from dscheck.asyncio_simulation.network import LOCAL_NAMES, Host, Network, Packet
+from dscheck.asyncio_simulation.isolation import active_run, escape
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCAL_NAMES, Host, Network, Packet
 
 Address = tuple[str, int]
 _MAX_DATAGRAM = 65_507
 _SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers of a real connection.
 _EPHEMERAL_PORTS = range(32_768, 61_000)
+_DEFAULT_BACKLOG, _MAX_BACKLOG = 128, 4096  # those of Python and of Linux
+_SYN_RETRIES = 6  # Linux waits 1 s for the first, and twice as long for each further one.
 _NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
 _HARMLESS_FLAGS = _NO_WAIT | getattr(socket, "MSG_NOSIGNAL", 0)
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
@@ -59,6 +62,12 @@ class SocketTable:
         self.signal_handlers: dict[int, Any] = {}
         self.undecoded = False
 
+    def require_current(self, what: str) -> None:
+        """Refuse a live node's use of an object of this incarnation if that has ended. It would have no effect."""
+        run = None if self.alive else active_run()
+        if run is not None and run.current is not None and run.current.table.alive:
+            escape(f"{what} that was kept from before a crash or from an earlier run")
+
     def open(
         self,
         family: int = socket.AF_INET,
@@ -93,6 +102,7 @@ class Socket:
         self._descriptor = next(table.network.serials)
         self._inbox: deque[Any] = deque()
         self._port = 0
+        self._bound_name = ANY_ADDRESS
         self._remote: Address | None = None
         self._error = 0
         self.timeout = socket.getdefaulttimeout()
@@ -165,7 +175,8 @@ class Socket:
 
     def getsockname(self) -> Address:
         self._require_open()
-        return self._host.ip, self._port
+        is_wildcard = self._bound_name == ANY_ADDRESS and self._remote is None
+        return ANY_ADDRESS if is_wildcard else self._host.ip, self._port
 
     def getpeername(self) -> Address:
         self._require_open()
@@ -174,6 +185,7 @@ class Socket:
         return self._remote
 
     def bind(self, address: Address) -> None:
+        _require_address(address)
         self._require_open()
         if self._port:
             raise os_error(errno.EINVAL)
@@ -185,6 +197,7 @@ class Socket:
                 escape("two sockets that share a port")
             raise os_error(errno.EADDRINUSE)
         self._port = port
+        self._bound_name = address[0] or ANY_ADDRESS
         self._host.ports[self.type, port] = self
 
     def connect_ex(self, address: Address) -> int:
@@ -228,6 +241,7 @@ class Socket:
 
     def _route(self, address: Address) -> Host:
         """Return the host of a destination, and bind this socket if necessary."""
+        _require_address(address)
         self._require_open()
         if not self._port:
             self.bind(("", 0))
@@ -239,7 +253,10 @@ class Socket:
         is_unbound_local = address[0] in LOCAL_NAMES and key not in target.ports
         if is_unbound_local and any(key in host.ports for host in self._network.hosts.values()):
             escape(f"a packet from {self._host.name} to another node through localhost, instead of its name or `ip`,")
-        return target.ports.get(key)
+        receiver = target.ports.get(key)
+        if receiver is not None and target is not self._host and receiver._bound_name in ("localhost", "127.0.0.1"):
+            self._table.log.caveats.add(f"that other hosts cannot reach a socket of {target.name} bound to localhost")
+        return receiver
 
     def _mark_ready(self) -> None:
         if not self.readable:
@@ -251,6 +268,7 @@ class Socket:
 
     def _require_open(self, flags: int = 0, supported: int = 0) -> None:
         """Refuse a closed socket, and the flags of `send` or `recv` that are not modelled."""
+        self._table.require_current("a socket")
         if self._descriptor < 0:
             raise os_error(errno.EBADF)
         if flags and (others := int(flags) & ~int(supported | _HARMLESS_FLAGS)):
@@ -290,12 +308,14 @@ class DatagramSocket(Socket):
         if len(data) > _MAX_DATAGRAM:
             raise os_error(errno.EMSGSIZE)
         target = self._route(address)
-        sender = self.getsockname()
+        sender = (self._host.ip, self._port)
 
         def deliver(packet: Packet) -> None:
             receiver = self._receiver(target, address)
             if receiver is not None and receiver._remote in (None, sender):
                 receiver._enqueue((packet, sender))
+            elif self._remote is not None and not self._released:
+                self._table.log.caveats.add(f"the ICMP error for a datagram from {self._host.name} to a closed port")
 
         if self._table.alive:
             self._table.log.traffic.add("udp")
@@ -332,6 +352,7 @@ class StreamSocket(Socket):
         self._connecting = False
         self._peer: StreamSocket | None = None
         self._listening = False
+        self._backlog = 0
         self._read_closed = False
         self._write_closed = False
         self._was_reset = False
@@ -367,8 +388,9 @@ class StreamSocket(Socket):
         """Whether the kernel has a connection, which it forgets after a reset or when both directions have ended."""
         return self._peer is not None and not (self._has_peer_ended and self._write_closed)
 
-    def listen(self, _backlog: int = 0) -> None:
+    def listen(self, backlog: int = _DEFAULT_BACKLOG, /) -> None:
         self._route(("", 0))
+        self._backlog = min(max(backlog, 0), _MAX_BACKLOG)
         self._listening = True
         self._table.log.traffic.add("listen")
 
@@ -391,10 +413,7 @@ class StreamSocket(Socket):
         self._remote = (target.ip, address[1])
         self._connecting = True
         self._table.log.traffic.add("connect")
-        packet = self._network.send(
-            "control", self._host, target, lambda _: self._establish(target, address), lane=self
-        )
-        self.connection = packet.name
+        self.connection = self._send_syn(target, address, 0).name
         raise os_error(errno.EINPROGRESS)
 
     def getpeername(self) -> Address:
@@ -406,6 +425,7 @@ class StreamSocket(Socket):
     def send(self, data: bytes, flags: int = 0) -> int:
         data = bytes(memoryview(data))
         if not self._table.alive:
+            self._table.require_current("a socket")
             return len(data)
         self._require_open(flags)
         if self._connecting:
@@ -487,16 +507,28 @@ class StreamSocket(Socket):
             self._write_closed = True
             self._network.send("control", self._host, self._peer._host, self._peer._on_end, lane=self)
 
-    def _establish(self, target: Host, address: Address) -> None:
+    def _send_syn(self, target: Host, address: Address, retries: int) -> Packet:
+        def arrive(_: Packet) -> None:
+            self._establish(target, address, retries)
+
+        wait = 2 ** (retries - 1) if retries else 0
+        return self._network.send("control", self._host, target, arrive, lane=self, after=wait)
+
+    def _establish(self, target: Host, address: Address, retries: int) -> None:
+        listener = self._receiver(target, address)
+        is_refused = self._released or listener is None or not listener._listening
+        has_timed_out = retries > _SYN_RETRIES
+        if not (is_refused or has_timed_out) and len(listener._inbox) > listener._backlog:  # A full queue drops it.
+            self._send_syn(target, address, retries + 1)
+            return
         self._connecting = False
         self._mark_ready()
-        listener = self._receiver(target, address)
-        if self._released or listener is None or not listener._listening:
-            self._error = errno.ECONNREFUSED
+        if is_refused or has_timed_out:
+            self._error = errno.ETIMEDOUT if has_timed_out else errno.ECONNREFUSED
             return
         self._peer = StreamSocket(listener._table, listener.proto)
         self._peer._port = address[1]
-        self._peer._remote = self.getsockname()
+        self._peer._remote = (self._host.ip, self._port)
         self._peer._peer = self
         self._peer.connection = self.connection
         listener._enqueue(self._peer)
@@ -522,6 +554,14 @@ class StreamSocket(Socket):
         self._was_reset = True
         self._write_closed = True
         self._on_end()
+
+
+def _require_address(address: Any) -> None:
+    """Raise the errors of `socket` for a malformed address, such as a list that was decoded from JSON."""
+    if not (isinstance(address, tuple) and len(address) == 2 and isinstance(address[0], str | bytes | bytearray)):
+        raise TypeError(f"AF_INET address must be a tuple (host, port), not {address!r}")
+    if not 0 <= operator.index(address[1]) < 1 << 16:
+        raise OverflowError("port must be 0-65535.")
 
 
 def os_error(code: int) -> OSError:

@@ -89,6 +89,8 @@ class Summary:
             f"trace checks: {', '.join(checks) or 'none'}",
             f"runs stopped at {runner.limits.until:g} s of virtual time: {self._truncated:,}",
             f"event loop: the selector loop of Python {sys.version_info.major}.{sys.version_info.minor}",
+            "shared by all nodes: module globals, files, the process ID and the hash seed",
+            "not seen: clock reads and I/O inside C extensions, and times that were read before the test",
         ]
         for name, place in self.unfinished.items():
             lines.append(f"returned in no run: {name}{' (a server)' * (name in self.servers)}, which waits at {place}")

@@ -15,8 +15,8 @@ import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from dis import opname
-from functools import lru_cache
-from inspect import CO_COROUTINE
+from functools import lru_cache, partial
+from inspect import CO_ASYNC_GENERATOR, CO_COROUTINE
 from traceback import walk_tb
 from types import FrameType, TracebackType
 from typing import Any, Literal
@@ -24,6 +24,7 @@ from typing import Any, Literal
 from dscheck.host.patching import CannotPatch, replaced
 
 _CATCH_ALL = frozenset({"Exception", "BaseException"})
+_TRACEBACK = vars(BaseException)["__traceback__"]
 _Raises = Literal["never", "sometimes", "always"]  # whether a handler executes a bare `raise`
 _Clause = tuple[frozenset[str], _Raises]  # with the names in the handler
 _MAYBE_RAISED_AGAIN = (
@@ -37,13 +38,14 @@ class AssertionWatch:
 
     Attributes:
         ignored_modules: the modules, with their submodules, whose assertions do not count.
-        logged: the exceptions that were passed to a logger, whether or not it is enabled.
+        logged: the exceptions that were passed to a logger, whether or not it is enabled, or to `sys.unraisablehook`.
     """
 
     def __init__(self, ignored_modules: tuple[str, ...]) -> None:
         self.ignored_modules = ignored_modules
         self.logged: list[BaseException] = []
         self._created: list[BaseException] = []
+        self._cleared: list[tuple[BaseException, TracebackType]] = []
 
     @contextmanager
     def active(self) -> Iterator[None]:
@@ -69,7 +71,8 @@ class AssertionWatch:
     def take(self) -> "AssertionWatch":
         """Move what has been collected so far to a new watch. Other threads may go on adding to this one."""
         taken = AssertionWatch(self.ignored_modules)
-        for source, target in ((self.logged, taken.logged), (self._created, taken._created)):
+        for name in ("logged", "_created", "_cleared"):
+            source, target = getattr(self, name), getattr(taken, name)
             target.extend(source)
             del source[: len(target)]
         return taken
@@ -92,6 +95,8 @@ class AssertionWatch:
 
     def raise_discarded(self) -> None:
         """Raise the first failed assertion that was logged or was not expected."""
+        for error, traceback in reversed(self._cleared):
+            error.__traceback__ = error.__traceback__ or traceback
         self.raise_logged()
         for error in self._created:
             if (failure := self.failure_in(error)) is not None and _was_discarded(error):
@@ -146,9 +151,15 @@ def assertion_hooks() -> Iterator[None]:
 
 def _install_hooks() -> None:
     _hooks.enter_context(replaced(logging.Logger, "isEnabledFor", _noting(logging.Logger.isEnabledFor)))
+    _hooks.enter_context(replaced(sys, "unraisablehook", partial(_note_unraisable, sys.unraisablehook)))
+    if hasattr(mock := sys.modules.get("unittest.mock"), "_is_exception"):
+        _hooks.enter_context(replaced(mock, "_is_exception", partial(_note_side_effect, vars(mock)["_is_exception"])))
     try:
-        for kind in (*_assertion_types(), BaseExceptionGroup):
+        for kind in (*_assertion_types(), *_subclasses_with_own_constructor(), BaseExceptionGroup):
             _hooks.enter_context(replaced(kind, "__init__", _collecting(kind)))
+        for kind in _assertion_types():
+            _hooks.enter_context(replaced(kind, "__traceback__", property(_TRACEBACK.__get__, _with_traceback)))
+            _hooks.enter_context(replaced(kind, "with_traceback", _with_traceback))
     except CannotPatch as error:
         warnings.warn(f"a discarded assertion is noticed only if it is logged, because {error}", stacklevel=1)
 
@@ -165,6 +176,14 @@ def _assertion_types() -> tuple[type[BaseException], ...]:
     return (AssertionError,) if pytest is None else (AssertionError, pytest.fail.Exception)
 
 
+def _subclasses_with_own_constructor() -> list[type]:
+    """Return the kinds of assertion whose `__init__` may never call that of `AssertionError`."""
+    kinds: list[type] = [*AssertionError.__subclasses__()]
+    for kind in kinds:
+        kinds += kind.__subclasses__()
+    return [kind for kind in kinds if "__init__" in vars(kind) or len(kind.__bases__) > 1]
+
+
 def _collecting(kind: Any) -> Callable[..., None]:
     initialize = kind.__init__
 
@@ -174,6 +193,32 @@ def _collecting(kind: Any) -> Callable[..., None]:
             watch._created.append(error)
 
     return method
+
+
+def _with_traceback(error: BaseException, traceback: TracebackType | None, /) -> Any:
+    """Set a traceback. Keep one that is cleared, since the exception would look as if it was never raised."""
+    if traceback is None and error.__traceback__ is not None:
+        for watch in _watches():
+            watch._cleared.append((error, error.__traceback__))
+    _TRACEBACK.__set__(error, traceback)
+    return error
+
+
+def _note_side_effect(is_exception: Callable[[object], bool], effect: object) -> bool:
+    """Collect the exception that a mock is about to raise, which may be older than the watch."""
+    if isinstance(effect, BaseException) and sys._getframe(1).f_code.co_name == "_execute_mock_call":
+        for watch in _watches():
+            watch._created.append(effect)
+    return is_exception(effect)
+
+
+def _note_unraisable(hook: Callable[[Any], object], unraisable: Any) -> None:
+    """Collect an assertion of a finalizer or a weak reference's callback, which Python only prints."""
+    watches = _watches() if isinstance(unraisable.exc_value, _assertion_types()) else []
+    for watch in watches:
+        watch.logged.append(unraisable.exc_value)
+    if not watches:
+        hook(unraisable)
 
 
 def _noting(is_enabled: Callable[[logging.Logger, int], bool]) -> Callable[[logging.Logger, int], bool]:
@@ -226,10 +271,10 @@ def _was_discarded(error: BaseException) -> bool:
 
 
 def _reached_c_caller(traceback: TracebackType) -> bool:
-    """Return whether the outermost frame passed its exception on, to C code other than a task or the finalizer."""
+    """Return whether the outermost frame passed its exception on, to C code other than a task."""
     frame = traceback.tb_frame
     code = frame.f_code
-    if code.co_flags & CO_COROUTINE or code.co_name == "__del__":
+    if code.co_flags & (CO_COROUTINE | CO_ASYNC_GENERATOR):
         return False
     return frame.f_lasti == traceback.tb_lasti or opname[code.co_code[frame.f_lasti]] == "RERAISE"
 

@@ -8,6 +8,7 @@ import socket
 import struct
 import sys
 import time
+from contextlib import ExitStack
 from functools import partial
 
 import pytest
@@ -126,6 +127,39 @@ async def ended_connection(how):
             return results
 
 
+async def full_backlog():
+    loop = asyncio.get_running_loop()
+    with socket.create_server(("127.0.0.1", 0), backlog=1) as listener, ExitStack() as stack:
+        listener.setblocking(False)
+        clients = [stack.enter_context(socket.socket()) for _ in range(3)]
+        for client in clients:
+            client.setblocking(False)
+            client.connect_ex(listener.getsockname())
+            await asyncio.sleep(SETTLE / 5)
+        connected = [len(select.select([], clients, [], 0)[1])]
+        for _ in clients:
+            stack.enter_context((await loop.sock_accept(listener))[0])
+        return [*connected, len(select.select([], clients, [], 0)[1])]
+
+
+async def wildcard_addresses():
+    with socket.socket(type=socket.SOCK_DGRAM) as sock:
+        results = [sock.getsockname(), socket.getaddrinfo(None, 1, socket.AF_INET, flags=socket.AI_PASSIVE)[0][4]]
+        sock.connect(("127.0.0.1", 9))
+        return [*results, sock.getsockname()[0] == sock.getpeername()[0]]
+
+
+async def malformed_addresses():
+    errors = []
+    with socket.socket(type=socket.SOCK_DGRAM) as sock:
+        for address in (["127.0.0.1", 9], ("127.0.0.1", "9"), ("127.0.0.1", 9, 0), (None, 9), ("127.0.0.1", 1 << 16)):
+            for call in (sock.bind, sock.connect, partial(sock.sendto, b"x")):
+                with pytest.raises((TypeError, OverflowError)) as caught:
+                    call(address)
+                errors.append(caught.type)
+    return errors
+
+
 # Each call gets a connected socket `s` with b"abc" waiting, and together they use every parameter of every method.
 SOCKET_CALLS = [
     lambda s: (s.recv(2, socket.MSG_PEEK), s.recv(9, socket.MSG_DONTWAIT), outcome(lambda: s.recv(1))),
@@ -173,6 +207,7 @@ async def socket_methods(kind):
     "program",
     [
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
+        *(full_backlog, wildcard_addresses, malformed_addresses),
         *(partial(polling, False), partial(polling, True)),
         *(partial(ended_connection, "reset"), partial(ended_connection, "close")),
         *(partial(socket_methods, socket.SOCK_STREAM), partial(socket_methods, socket.SOCK_DGRAM)),
@@ -185,6 +220,43 @@ def test_every_schedule_gives_the_real_result(program):
         assert await program() == expected
 
     explore_node(main, split=1, samples=10, bound=0 if getattr(program, "func", None) is socket_methods else 1)
+
+
+@pytest.mark.parametrize("host", [None, "0.0.0.0", "127.0.0.1", "server"])
+def test_a_server_that_other_hosts_cannot_really_reach_is_reported(host):
+    def scenario(world):
+        addresses = []
+
+        async def serve(node):
+            server = await asyncio.start_server(lambda reader, writer: None, host, 80)
+            addresses.append(server.sockets[0].getsockname())
+
+        async def connect_later(node):
+            await asyncio.sleep(1)
+            await asyncio.open_connection(*addresses[0])
+
+        world.node("server", serve)
+        world.node("client", connect_later)
+
+    if host in (None, "0.0.0.0"):
+        with pytest.raises(dscheck.SimulationUnknown, match="through localhost"):
+            dscheck.assert_explored(scenario, samples=0)
+    else:
+        assert ("bound to localhost" in str(dscheck.assert_explored(scenario, samples=0))) == (host == "127.0.0.1")
+
+
+def test_a_pass_says_if_a_connected_udp_socket_would_get_an_error():
+    async def main(node):
+        sock = socket.socket(type=socket.SOCK_DGRAM)
+        sock.connect((node.ip, 9))
+        sock.send(b"x")
+        await asyncio.sleep(1)
+        sock.connect(sock.getsockname())
+        sock.send(b"x")
+        await asyncio.sleep(1)
+        sock.recv(1)
+
+    assert "not simulated: the ICMP error" in str(explore_node(main))
 
 
 def test_a_pass_says_if_a_real_send_buffer_could_have_filled():

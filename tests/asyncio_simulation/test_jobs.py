@@ -212,3 +212,31 @@ def test_a_job_that_is_cancelled_before_it_starts_may_or_may_not_run():
     outcomes = set()
     explore_node(main, delay=2, bound=2, samples=0)
     assert outcomes == {0, 1}
+
+
+@pytest.mark.parametrize("is_thread_safe", [True, False])
+def test_a_job_wakes_the_loop_only_through_a_thread_safe_call(is_thread_safe):
+    async def main(node):
+        loop = asyncio.get_running_loop()
+        started = asyncio.Event()
+
+        def job():
+            time.sleep(1)
+            loop.call_soon_threadsafe(started.set) if is_thread_safe else started.set()
+            time.sleep(1)
+
+        future = loop.run_in_executor(None, job)
+        await started.wait()
+        assert loop.time() == (1 if is_thread_safe else 2)
+        await future
+
+    explore_node(main)
+
+
+@pytest.mark.parametrize("jobs", [0, 1, 6])
+def test_a_pass_states_the_limits_of_its_jobs(jobs):
+    text = str(
+        explore_node(lambda node: asyncio.gather(*(asyncio.to_thread(time.sleep, 1) for _ in range(jobs))), bound=0)
+    )
+    assert ("not simulated: thread switches" in text) == (jobs > 0)
+    assert ("not simulated: a default executor" in text) == (jobs > 5)

@@ -7,6 +7,7 @@ import logging
 import os
 import queue
 import random
+import re
 import select
 import selectors
 import signal
@@ -218,7 +219,7 @@ def test_expected_and_ignored_assertions_pass():
             await program()
 
     explore_node(partial(run_all, discarded_assertions.EXPECTING))
-    library = [program for program in discarded_assertions.DISCARDING if "pytest" not in program.__name__]
+    library = [each for each in discarded_assertions.DISCARDING if not re.search("pytest|mock", each.__name__)]
     result = explore_node(partial(run_all, library), ignore_assertions_in=["tests.support"])
     assert "discarded assertions ignored in: tests.support" in str(result)
     with pytest.raises(SimulationFailure, match="wrong"):
@@ -238,7 +239,7 @@ def test_the_exception_of_an_eager_task_is_a_failure():
         explore_node(main)
 
 
-@pytest.mark.parametrize("value", [fail_assertion, map(bool, [0])])
+@pytest.mark.parametrize("value", [fail_assertion, map(bool, [0]), [True, False], (False, "message")])
 def test_a_condition_that_cannot_be_false_is_refused(value):
     def scenario(world):
         world.node("a", lambda node: asyncio.sleep(1))
@@ -275,6 +276,43 @@ def test_a_timer_on_a_cached_loop_is_not_lost(names, error, phrase):
 
     with pytest.raises(error, match=phrase):
         assert_explored(scenario, crash=1, samples=0)
+
+
+@pytest.mark.parametrize("kept", ["node", "udp", "tcp"])
+def test_an_object_kept_from_before_a_crash_is_unknown(kept):
+    def scenario(world):
+        calls = []
+
+        async def main(node):
+            send = await udp(lambda *_: asyncio.sleep(0))
+            await asyncio.start_server(lambda reader, writer: None, node.ip, 80)
+            _, writer = await asyncio.open_connection(node.ip, 80)
+            uses = {
+                "node": partial(node.action, "x"),
+                "udp": partial(send, "a", "x"),
+                "tcp": partial(writer.write, b"x"),
+            }
+            calls.append(uses[kept])
+            calls[0]()
+            await asyncio.sleep(1)
+
+        world.node("a", main, restart=True)
+        world.always(lambda: True)
+
+    with pytest.raises(SimulationUnknown, match="kept from before a crash"):
+        assert_explored(scenario, crash=1, samples=0)
+
+
+@pytest.mark.parametrize("crash", [0, 1])
+def test_a_pass_states_what_nodes_share_and_what_survives_a_crash(crash):
+    text = str(
+        assert_explored(
+            lambda world: world.node("a", lambda node: asyncio.sleep(1), restart=True), crash=crash, samples=0
+        )
+    )
+    assert "hash seed" in text
+    assert "C extensions" in text
+    assert ("created outside `main`" in text) == bool(crash)
 
 
 def test_waking_an_earlier_thread_is_unknown():

@@ -137,6 +137,22 @@ def test_assertions_in_the_threads_of_an_adapter_follow_the_same_rules(spec, pro
         dscheck.drive(counter, spec, ["Counter add"])
 
 
+@pytest.mark.parametrize("starts_early", [False, True])
+def test_a_thread_that_outlives_its_adapter_is_reported(spec, starts_early):
+    done = threading.Event()
+    counter = Counter()
+    thread = threading.Thread(target=done.wait, daemon=True)
+    if starts_early:
+        counter.thread = thread
+        thread.start()
+    else:
+        counter.stop = thread.start
+    with pytest.warns(UserWarning, match="thread of Counter is still running"):
+        dscheck.drive(counter, spec, ["Counter add"])
+    done.set()
+    thread.join()
+
+
 def test_an_assertion_that_is_discarded_while_the_adapter_starts_fails_the_test(spec):
     class Starting(Counter):
         def __init__(self):
@@ -145,6 +161,16 @@ def test_an_assertion_that_is_discarded_while_the_adapter_starts_fails_the_test(
 
     with pytest.raises(AssertionError, match=r"^wrong"):
         dscheck.machine_for(spec, Starting, save_to=spec.with_name("run.jsonl"))()
+
+
+def test_a_spontaneous_step_that_fails_in_the_spec_is_reported(spec):
+    spec.write_text(
+        "protocol P\nmessage M\nprocess Counter:\n    var n: 0..3 = 0\n"
+        "    action add when n < 2:\n        n += 1\n        send M to Counter\n    on M:\n        assert n < 2\n"
+    )
+    dscheck.drive(Counter(), spec, ["Counter add"])
+    with pytest.warns(UserWarning, match="`on M` fails in P"):
+        dscheck.drive(Counter(), spec, ["Counter add"] * 2)
 
 
 def test_an_unknown_interpreter_is_driven_with_a_warning(spec, monkeypatch):

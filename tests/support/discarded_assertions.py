@@ -4,13 +4,22 @@ import asyncio
 import logging
 import sqlite3
 import threading
+import weakref
 from contextlib import closing, nullcontext, suppress
+from dataclasses import dataclass
 from typing import Any
+from unittest import TestCase, mock
 
 import pytest
 
 EXPECTED_ERRORS = (KeyError, AssertionError)
 SILENT = logging.Logger("silent", logging.CRITICAL)
+FORBIDDEN_CALL = mock.Mock(side_effect=AssertionError("wrong"))
+
+
+@dataclass
+class CustomError(AssertionError):
+    reason: str
 
 
 def fail():
@@ -139,6 +148,47 @@ async def in_an_executor_job():
     await asyncio.gather(asyncio.to_thread(fail), return_exceptions=True)
 
 
+async def with_a_cleared_traceback():
+    try:
+        fail()
+    except Exception as error:  # noqa: BLE001
+        error.__traceback__ = None
+
+
+async def with_a_replaced_traceback():
+    try:
+        fail()
+    except Exception as error:  # noqa: BLE001
+        return error.with_traceback(None)
+
+
+async def of_a_class_with_its_own_constructor():
+    with suppress(Exception):
+        raise CustomError("wrong")
+
+
+async def from_an_earlier_mock():
+    with suppress(Exception):
+        FORBIDDEN_CALL()
+
+
+async def in_an_async_generator():
+    async def items():
+        yield fail()
+
+    await asyncio.gather(anext(items()), return_exceptions=True)
+
+
+async def in_a_finalizer():
+    weakref.finalize(set(), fail)
+
+
+async def expected_by_unittest():
+    with TestCase().assertRaises(AssertionError):  # noqa: PT027 - it clears the traceback
+        fail()
+    mock.Mock(side_effect=AssertionError("never raised"))
+
+
 async def expected_through_a_local_variable(errors=(KeyError, AssertionError)):
     with suppress(errors):
         fail()
@@ -193,11 +243,18 @@ DISCARDING = [
     raised_again_from_a_task,
     beside_misleading_names,
     in_an_executor_job,
+    with_a_cleared_traceback,
+    with_a_replaced_traceback,
+    of_a_class_with_its_own_constructor,
+    from_an_earlier_mock,
+    in_an_async_generator,
+    in_a_finalizer,
 ]
 EXPECTING = [
     expected_under_a_condition,
     expected_through_a_local_variable,
     expected_by_name,
     expected_by_pytest,
+    expected_by_unittest,
     consumed_by_c_code,
 ]

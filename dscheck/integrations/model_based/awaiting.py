@@ -1,13 +1,18 @@
 """Calls to adapter methods, which may be coroutine functions."""
 
 import asyncio
+import threading
+import warnings
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from inspect import getattr_static, isawaitable, iscoroutine
+from time import monotonic
 from typing import Any
 
 from dscheck.host.failed_assertions import AssertionWatch, assertion_hooks, module_names
 from dscheck.integrations.model_based.roles import WrongAdapter
+
+_THREAD_GRACE_SECONDS = 0.05  # for threads that `stop` has told to end, but has not joined
 
 
 class AdapterLoop:
@@ -18,6 +23,7 @@ class AdapterLoop:
         self._runner = asyncio.Runner(loop_factory=asyncio.new_event_loop)
         self._threads = AssertionWatch(())
         self._examined: list[AssertionWatch] = []
+        self._earlier_threads = set(threading.enumerate())
         with ExitStack() as hooks:
             hooks.enter_context(assertion_hooks())
             hooks.enter_context(self._threads.active_elsewhere())
@@ -42,7 +48,7 @@ class AdapterLoop:
             elsewhere = self._threads.take()  # If the call raises, `stop` must not report the same failure again.
         watch.raise_discarded()
         elsewhere.raise_discarded()
-        self._examined.append(elsewhere)
+        self._examined += (watch, elsewhere)
         return result
 
     def _await_call(self, method: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
@@ -63,12 +69,34 @@ class AdapterLoop:
         return self._runner.run(wait())
 
     def stop(self) -> None:
-        """Call the adapter's `stop` method, if it has one. Then cancel the remaining tasks and close the loop."""
+        """Call the adapter's `stop` method, if it has one. Then cancel the remaining tasks and close the loop.
+
+        A thread that outlives this is no longer watched, so it causes a warning.
+        """
         with self._hooks:
             try:
                 if callable(getattr(self.adapter, "stop", None)):
                     self.call(self.adapter.stop)
             finally:
                 self.call(self._runner.close)
-        for watch in self._examined:  # An exception of another thread may still have been on its way to a handler.
+            has_live_thread = not self.call(self._join_threads)
+        for watch in self._examined:  # An exception may still have been on its way to a handler.
             watch.raise_discarded()
+        if has_live_thread:
+            warnings.warn(
+                f"a thread of {type(self.adapter).__name__} is still running after the test, so an assertion that "
+                "fails in it is not noticed; join it in stop()",
+                stacklevel=3,
+            )
+
+    def _join_threads(self) -> bool:
+        """Wait briefly for the threads that are new or are attributes of the adapter. Return whether all have ended."""
+        attributes = {id(value) for value in getattr(self.adapter, "__dict__", {}).values()}
+        threads = [
+            each for each in threading.enumerate() if each not in self._earlier_threads or id(each) in attributes
+        ]
+        deadline = monotonic() + _THREAD_GRACE_SECONDS
+        for thread in threads:
+            with suppress(RuntimeError, AssertionError):  # It is this one, has not started, or is not Python's own.
+                thread.join(max(0, deadline - monotonic()))
+        return set(threads).isdisjoint(threading.enumerate())

@@ -5,6 +5,7 @@ with the steps and observations so far. The implementation deviates from the spe
 """
 
 import os
+import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from copy import deepcopy
@@ -117,6 +118,7 @@ class Driver:
         self._events: list[Event] = []
         self._possible: dict[State, frozenset[str]] = {state: runs.broken(None, state) for state in runs.initial()}
         self._initial: Mapping[str, Any] = {}
+        self._failing_rules: set[str] = set()
         with self._save_on_failure():
             self._observe()
 
@@ -182,6 +184,15 @@ class Driver:
             with self._save_on_failure():
                 raise PropertyBroken(message)
 
+    def warn_of_failing_steps(self) -> None:
+        """Warn if every state that matched some observation was waiting for a spontaneous step that fails."""
+        for rule in sorted(self._failing_rules):
+            warnings.warn(
+                f"the spontaneous step `{rule}` fails in {self.runs.system.protocol}, so the implementation was "
+                "compared with the state before it; `dscheck check` shows the failure",
+                stacklevel=3,
+            )
+
     # --- Candidate states ---
 
     def _call(self, label: Label) -> None:
@@ -231,6 +242,12 @@ class Driver:
         }
         if not self._possible:
             raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values))
+        failing = [
+            {label.rule for label in self.runs.labels(state) if label.successor is None} & self._roles.spontaneous
+            for state in self._possible
+        ]
+        if all(failing):
+            self._failing_rules.update(*failing)
 
     def _take_spontaneous_steps(self) -> None:
         """Close the candidate set under spontaneous steps. If `settled`, keep only the quiescent states."""
@@ -384,6 +401,8 @@ def drive(
                 f"the replay did not violate `{steps.property}`: pass the same `check` and `settings`, "
                 "drive its spontaneous steps, or observe more variables"
             )
+        if not ends_in_failure:
+            driver.warn_of_failing_steps()
         return driver.trace
     finally:
         loop.stop()

@@ -96,6 +96,7 @@ class _Machine(RuleBasedStateMachine):
         if driver is None:
             return
         driver.loop.stop()
+        driver.warn_of_failing_steps()
         machine = type(self)
         if driver.has_compared:
             machine.observes = True
