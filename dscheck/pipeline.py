@@ -55,7 +55,11 @@ from dscheck.verdicts.expectations import (
     without_longer_runs,
     without_releases,
 )
-from dscheck.verdicts.follow_up_searches import with_constant_mappings, with_hidden_branches, with_initial_tightness
+from dscheck.verdicts.follow_up_searches import (
+    with_hidden_branches,
+    with_initial_tightness,
+    with_vacuous_step_properties,
+)
 from dscheck.verdicts.pruning import after_pruning
 from dscheck.verdicts.restarted_timers import with_restart_assumptions
 from dscheck.version import version
@@ -492,7 +496,7 @@ def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> 
         exploration = with_late_releases(system, exploration, check.follow_up)
         exploration = with_suppressed_timeouts(system, exploration, check.follow_up, check.remaining_limits())
     if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
-        exploration = with_constant_mappings(system, exploration, check.follow_up)
+        exploration = with_vacuous_step_properties(system, exploration, check.follow_up)
         if not plan.prefix:  # The probes would start from the initial states.
             lower_probe = partial(lower, check.checked, plan.configuration)
             exploration = with_hidden_branches(system, exploration, lower_probe, check.follow_up)

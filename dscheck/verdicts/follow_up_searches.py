@@ -52,7 +52,7 @@ def with_initial_tightness(system: System, exploration: Exploration, search: Sea
     return exploration
 
 
-def with_constant_mappings(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_vacuous_step_properties(system: System, exploration: Exploration, search: Search) -> Exploration:
     """Mark the step properties that hold although no step satisfies an antecedent, or changes the mapped state."""
     for prop in system.properties:
         if prop.kind != "step" or exploration.outcomes[prop.name] is not Outcome.HOLDS:
