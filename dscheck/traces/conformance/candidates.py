@@ -70,7 +70,7 @@ class CandidateRules:
     def _may_match(self, item: RecordedStep, index: int) -> bool:
         rule = self._rules[index]
         kind = item.first.event.kind
-        if rule.torn != item.first.torn or not (item.of_anyone or rule.process == (item.actor and item.actor[0])):
+        if rule.torn != item.is_torn or not (item.of_anyone or rule.process == (item.actor and item.actor[0])):
             return False
         if kind == "recv":
             return True

@@ -21,7 +21,14 @@ from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
-from dscheck.traces.conformance.name_matching import NETWORK, UnknownName, match_nodes, rules_named
+from dscheck.traces.conformance.name_matching import (
+    NETWORK,
+    UnknownName,
+    argument_names,
+    match_nodes,
+    require_distinct,
+    rules_named,
+)
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between
@@ -138,6 +145,7 @@ def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
     outside = {NETWORK, EVERYWHERE} if _may_be_anyone(system, events, problem.nodes) else {NETWORK}
     names = match_nodes(system, [node for node in _nodes(problem.trace, events) if node not in outside], problem.nodes)
     names = replace(names, actors={**names.actors, **dict.fromkeys(outside)})
+    require_distinct(system, names, dict.fromkeys(event.node for event in events), problem.nodes)
     return StepMatcher(system, names, problem.words, flat_names)
 
 
@@ -158,11 +166,7 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
     finding = _with_coverage(finding, grouped, moves, properties)
     notes = list(validation.notes)
-    if finding.outcome is TraceOutcome.ACCEPTED and moves.counts_by_fields:
-        notes.append("a quorum counts a delivery without a recorded send as any message that matches its fields")
-    if grouped.detached:
-        unread = [*unread, "`step_of` where it names no earlier delivery"]
-    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread))):
+    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         notes.append(f"not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}")
         finding = replace(finding, data={**finding.data, "not_compared": not_compared})
@@ -200,7 +204,7 @@ def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, p
 def _names_of_values(system: System) -> frozenset[str]:
     """Return the unqualified names of the declared variables, the parameters and the message fields."""
     variables = (one.name.rpartition(".")[2] for one in system.variables if one.role in ("variable", "shared"))
-    parameters = (one.name for rule in system.rules if rule.process for one in rule.parameters if one.shown)
+    parameters = (name for rule in system.rules if rule.process for name in argument_names(rule))
     kinds = (kind for messages in messages_between(system).values() for kind in messages.kinds)
     return frozenset((*variables, *parameters, *(name for kind in kinds for name, _ in kind.fields)))
 

@@ -7,12 +7,18 @@ from typing import Any, NamedTuple
 from dscheck.model.domains import Domain, Value
 from dscheck.model.layout import State
 from dscheck.record import mutable, record
-from dscheck.semantics.step import Binding
-from dscheck.traces.conformance.steps import Actor
+from dscheck.semantics.step import Binding, EvaluatedNote
+from dscheck.traces.conformance.steps import Actor, Process, process_set
 from dscheck.traces.events.event import EVERYWHERE, Event
 
 START = -1  # in place of a rule, for the messages that `on start` sends
 Ticket = int | str  # stands for a message id; see `message_links`
+
+
+def ends_of(note: EvaluatedNote) -> tuple[Process, Process]:
+    """Return the sender and the receiver of a message that a transition handles."""
+    sender = (process_set(note.note.sender.domain), note.sender)
+    return sender, (process_set(note.note.receiver.domain), note.receiver)
 
 
 class Link(NamedTuple):
@@ -109,7 +115,7 @@ class EventConstraint:
         arguments: recorded values of parameters and choices, by name or position.
         after: recorded variables after the step.
         before: recorded variables before the step.
-        torn: the process crashed in the middle of the step.
+        torn: the process crashed in the middle of the step; None if the event does not say.
     """
 
     event: Event
@@ -118,7 +124,7 @@ class EventConstraint:
     arguments: Mapping[str, Any]
     after: tuple[ObservedValue, ...]
     before: tuple[ObservedValue, ...]
-    torn: bool
+    torn: bool | None
 
     def recorded_name(self) -> str:
         """Return the recorded name of the action or message."""
@@ -152,6 +158,11 @@ class RecordedStep:
     precedes_lone_send: bool = False
     rules: frozenset[int] = frozenset()
     links: tuple[Link | None, ...] = ()
+
+    @property
+    def is_torn(self) -> bool:
+        """Whether one of its events says that the process crashed in the middle of it."""
+        return any(event.torn for event in (self.first, *self.sends))
 
     @property
     def of_anyone(self) -> bool:

@@ -6,17 +6,17 @@ could otherwise justify a step with a message that the implementation never sent
 """
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from typing import TypeVar
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
-from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes
-from dscheck.traces.conformance.constraints import START, RecordedStep
+from dscheck.traces.conformance.constraints import START, RecordedStep, SentMessage, ends_of
 from dscheck.traces.conformance.step_matcher import SENT_KINDS, StepMatcher
-from dscheck.traces.conformance.steps import Process, Steps, process_set
+from dscheck.traces.conformance.steps import Process, Steps
 
 Message = tuple[Process, Process, Value]  # sender, receiver, content
 _Item = TypeVar("_Item")
@@ -27,14 +27,14 @@ class SendLedger:
     """Two sorted multisets of the messages that the spec has sent.
 
     Attributes:
-        pending: those that no send event has matched yet, each with the rule that sent it.
+        pending: those that no send event has matched yet, each with its sender.
         released: those that were matched and are still in flight.
     """
 
-    pending: tuple[tuple[Message, int], ...] = ()
+    pending: tuple[tuple[Process, SentMessage], ...] = ()
     released: tuple[Message, ...] = ()
 
-    def after_step(self, steps: Steps, state: State, step: Transition) -> "SendLedger | None":
+    def after_step(self, steps: Steps, matcher: StepMatcher, state: State, step: Transition) -> "SendLedger | None":
         """Return the ledger after a transition from `state`, or None if the transition needs a pending message."""
         if not self._has_quorum(steps, state, step):
             return None
@@ -50,25 +50,34 @@ class SendLedger:
                 released.append(message)
             elif message in released and not rule.handles_persistent and rule.fault_variant != "repeat":
                 released.remove(message)
-        return SendLedger(_sorted((*self.pending, *_sent(step.notes, step.rule))), _sorted(released))
+        return SendLedger(_sorted((*self.pending, *_sent(matcher, step))), _sorted(released))
 
     def after_send(self, matcher: StepMatcher, item: RecordedStep) -> Iterator["SendLedger"]:
-        """Yield the ledger after a send event, once for each pending message that the event matches."""
-        pattern = item.first.message
-        assert pattern is not None
-        for message, rule in dict.fromkeys(self.pending):
-            sender, receiver, content = message
-            if item.first.rules is not None and rule not in item.first.rules:
-                continue
-            if sender == item.actor and matcher.is_message(pattern, content, sender, receiver, receiver):
-                pending = list(self.pending)
-                pending.remove((message, rule))
-                yield SendLedger(tuple(pending), _sorted((*self.released, message)))
+        """Yield the ledger after a send event, once for each pending message or multicast that the event matches."""
+        assert item.first.message is not None
+        actor = item.actor
+        own = dict.fromkeys(sent for sender, sent in self.pending if sender == actor)
+        matching = [sent for sent in own if matcher.is_sent(item.first, actor, sent)]
+        for sent in matching:
+            assert actor is not None
+            # An event without a peer may be a multicast.
+            if item.first.message.peer is None and len(copies := matcher.copies(sent, matching)) > 1:
+                yield self._releasing(actor, copies)
+            yield self._releasing(actor, [sent])
+
+    def _releasing(self, sender: Process, messages: list[SentMessage]) -> "SendLedger":
+        pending = list(self.pending)
+        for sent in messages:
+            pending.remove((sender, sent))
+        released = ((sender, sent.receiver, sent.message) for sent in messages)
+        return SendLedger(tuple(pending), _sorted((*self.released, *released)))
 
     def _is_withheld(self, message: Message) -> bool:
         sender, receiver, _ = message
         # Implementations usually bypass the network for a message to the sender itself.
-        return sender != receiver and message not in self.released and any(message == one for one, _ in self.pending)
+        if sender == receiver or message in self.released:
+            return False
+        return any(message == (by, sent.receiver, sent.message) for by, sent in self.pending)
 
     def _has_quorum(self, steps: Steps, state: State, step: Transition) -> bool:
         """Return whether enough of the persistent messages that a step reads have really been sent."""
@@ -84,20 +93,20 @@ class SendLedger:
         return threshold is not None and len({sender for sender, _, _ in sent}) >= int(evaluate(threshold, scope))
 
 
-def initial_ledgers(system: System) -> Iterator[tuple[State, SendLedger]]:
+def initial_ledgers(matcher: StepMatcher) -> Iterator[tuple[State, SendLedger]]:
     """Yield each initial state with a ledger of the messages that `on start` sent."""
-    for state, notes in initial_notes(system):
-        yield state, SendLedger(_sorted(_sent(notes, START)))
+    for state, notes in initial_notes(matcher.system):
+        yield state, SendLedger(_sorted(_sent(matcher, Transition(START, (), state, notes=notes))))
 
 
-def _sent(notes: Iterable[EvaluatedNote], rule: int) -> list[tuple[Message, int]]:
-    return [(_message(note), rule) for note in notes if note.note.kind in SENT_KINDS]
+def _sent(matcher: StepMatcher, step: Transition) -> list[tuple[Process, SentMessage]]:
+    """Return the messages of a transition with their senders. They are not numbered, so that equal ones are equal."""
+    senders = [ends_of(note)[0] for note in step.notes if note.note.kind in SENT_KINDS]
+    return [(sender, replace(sent, number=0)) for sender, sent in zip(senders, matcher.sent(step), strict=True)]
 
 
 def _message(note: EvaluatedNote) -> Message:
-    sender = (process_set(note.note.sender.domain), note.sender)
-    receiver = (process_set(note.note.receiver.domain), note.receiver)
-    return sender, receiver, note.message
+    return (*ends_of(note), note.message)
 
 
 def _sorted(messages: Iterable[_Item]) -> tuple[_Item, ...]:

@@ -15,12 +15,13 @@ from dscheck.traces.events.packed_events import column_of
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")
 _COMPARED_OTHER_FIELDS = ("message", "torn", "observes")
 _GROUPING_FIELDS = ("step", "step_of")
-_NATIVE_FIELDS = ("role", "term", "lock", "key", "value")  # common names of variables, too
+# The attributes of `Event` for fields of a log that are common names of variables, too.
+_NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")} | {"hold": "holds"}
 
 
 def flat_value(event: Event, name: str) -> Any:
     """Return the value of one of `EventClasses.flat_names`, or None if the event lacks it."""
-    native = getattr(event, name) if name in _NATIVE_FIELDS else None
+    native = getattr(event, _NATIVE_FIELDS[name]) if name in _NATIVE_FIELDS else None
     return event.other.get(name) if native is None else native
 
 
@@ -48,7 +49,7 @@ class EventClasses:
         self._other_names: set[str] = set().union(*self._others)
         columns = [column_of(events, name) for name in _COMPARED_FIELDS]
         own = names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
-        native = {name: column_of(events, name) for name in _NATIVE_FIELDS if name in names}
+        native = {name: column_of(events, attribute) for name, attribute in _NATIVE_FIELDS.items() if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
         columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own)), *native.values()]

@@ -184,7 +184,10 @@ def _nearest(search: Search, item: RecordedStep, explanation: Explanation) -> _N
         actor = "the network" if item.actor is None else matcher.system.process_name(*item.actor)
         actor = matcher.system.protocol if item.of_anyone else actor
         process = item.actor and item.actor[0]
-        named = sorted({rule.name for rule in matcher.system.rules if item.of_anyone or rule.process == process})
+        own = [rule for rule in matcher.system.rules if item.of_anyone or rule.process == process]
+        if item.is_torn and not any(rule.torn for rule in own):
+            return _NearMiss((9, 0), (f"`torn` is recorded, but {actor} cannot crash in the middle of a step",))
+        named = sorted({rule.name for rule in own})
         shown = ", ".join(named[:12]) + (", …" if len(named) > 12 else "")
         return _NearMiss(
             (9, 0), (f"{actor} has no step called `{item.first.recorded_name()}`; it has: {shown}",), (), "no such name"
@@ -239,8 +242,9 @@ def _refused_by_messages(moves: Moves, item: RecordedStep, source: Configuration
     delivery = delivery_of(item)
     # A quorum in a FIFO network counts messages that earlier transitions took from the channels.
     is_counted = step.rule in moves.steps.queued_quorums
-    ways = moves.tags.after_step(source.tags, source.state, step, None if is_counted else delivery, marks=False)
-    if ways and (too_few := moves.missing_quorum(item, source.state, step, ways[0])):
+    ways = [] if is_counted else moves.delivering(item, source.tags, source, None, step)
+    votes = source.votes if is_counted else next((votes for _, votes in ways), None)
+    if votes is not None and (too_few := moves.deliveries.mismatch(item, source.state, step, votes)):
         return f"`{name}` needs a quorum of {too_few.spec}, and {too_few.recorded} is recorded"
     if delivery is not None and (is_counted or not ways):
         return explain_other_message(moves.matcher, item, delivery, moves.tags, source.tags)

@@ -10,8 +10,9 @@ from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.message_links import MessageLinks
 from dscheck.traces.conformance.step_matcher import StepMatcher, switch_of
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import column_of
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 
 # The class of an event, and that of its send if it is a delivery.
 _EventKey = tuple[int, int | None]
@@ -23,7 +24,8 @@ class GroupedSteps:
 
     Attributes:
         groups: the indices of the events of each step.
-        detached: the sends whose `step_of` names no earlier delivery of their node.
+        detached: the sends without `step` whose `step_of` names no earlier delivery of their node.
+        unread: descriptions of the fields that would tie events to steps or messages, but have no effect.
     """
 
     events: Sequence[Event]
@@ -31,6 +33,7 @@ class GroupedSteps:
     groups: Mapping[int, Sequence[int]]
     links: MessageLinks
     detached: Sequence[int]
+    unread: Sequence[str]
 
 
 def group_steps(
@@ -44,7 +47,7 @@ def group_steps(
     """
     class_of = classes.class_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
-    groups, detached = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
+    groups, unanswered = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
     keys: list[_EventKey] = [(event_class, None) for event_class in class_of]
     for delivery, send in zip(send_of.deliveries.tolist(), send_of.sends.tolist(), strict=True):
         keys[delivery] = (class_of[delivery], class_of[send])
@@ -69,32 +72,48 @@ def group_steps(
     distinct = {index: replace(step, rules=candidates.of(step)) for index, step in distinct.items()}
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
     links = MessageLinks(classes.events, chosen, matcher.names.actors, send_of)
-    return GroupedSteps(classes.events, steps, groups, links, detached)
+    kinds = column_of(classes.events, "kind")
+    detached = [index for index in unanswered if labels[index] is None and kinds[index] == "send"]
+    with_id = np.flatnonzero(kinds_of(classes.events, ("internal",)) & marks_of(classes.events, "msg"))
+    unread = {
+        "`step_of` where it does not tie a send to an earlier delivery": unanswered,
+        "the message id of an event whose `kind` is neither send nor recv": np.isin(with_id, chosen).any(),
+        "`observes` of an event that shares its step with others": any(
+            step.sends and any(switch_of(one.event, "observes", "quiet") for one in (step.first, *step.sends))
+            for step in distinct.values()
+        ),
+    }
+    return GroupedSteps(classes.events, steps, groups, links, detached, [text for text in unread if unread[text]])
 
 
 def _groups(
     classes: EventClasses, chosen: Sequence[int], labels: Sequence[object]
 ) -> tuple[dict[int, list[int]], list[int]]:
-    """Return the events of each step by its first event, and the detached sends. `labels` has the field `step`."""
+    """Return the events of each step by its first event, and the events whose `step_of` has no effect.
+
+    Args:
+        labels: the field `step` of each event.
+    """
     nodes = column_of(classes.events, "node")
     kinds = column_of(classes.events, "kind")
     messages = column_of(classes.events, "msg")
     causes = classes.other_field("step_of")
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message
-    detached = []
+    unanswered = []
     answered = {str(cause) for cause in causes if cause is not None}
     for index in chosen:
         label = labels[index]
         key: Hashable = index if label is None else (nodes[index], str(label))
         if answered and kinds[index] == "recv" and messages[index] in answered:
             deliveries[nodes[index], messages[index]] = key
-        elif kinds[index] == "send" and causes[index] is not None:
-            key = deliveries.get((nodes[index], str(causes[index])), key)
-            if key == index:
-                detached.append(index)
+        if causes[index] is not None:
+            if kinds[index] == "send" and (cause := (nodes[index], str(causes[index]))) in deliveries:
+                key = deliveries[cause]
+            else:
+                unanswered.append(index)
         groups.setdefault(key, []).append(index)
-    return {group[0]: group for group in groups.values()}, detached
+    return {group[0]: group for group in groups.values()}, unanswered
 
 
 def _recorded_step(
@@ -107,7 +126,7 @@ def _recorded_step(
         matcher.ignore_all_but_variables(first.event)
     is_lone_send = not sends and first.event.kind == "send" and not is_labelled and not observes
     actor = matcher.names.actors[first.event.node]
-    return RecordedStep(actor, index, first, tuple(sends), is_lone_send, observes, observation == "quiet")
+    return RecordedStep(actor, index, first, tuple(sends), is_lone_send, observes, observes and observation == "quiet")
 
 
 def _received(item: RecordedStep) -> frozenset[str]:

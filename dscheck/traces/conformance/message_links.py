@@ -28,7 +28,6 @@ class MessageLinks:
     Attributes:
         linked: the deliveries whose id a validated send has.
         has_unsent: some delivery has an id that no validated send has.
-        redelivered: those of them that repeat an earlier delivery.
     """
 
     def __init__(
@@ -47,10 +46,8 @@ class MessageLinks:
             if ids[at] in sent_ids
         }
         self._unsent = {at: _WITHOUT_TICKETS for at in deliveries if at not in self._keys}
-        self.redelivered: set[int] = set()
         for copies in _copies(events, self._unsent):
             self._unsent.update({at: Link((), at == copies[-1], str(copies[0])) for at in copies})
-            self.redelivered.update(copies[1:])
         last = dict(zip(self._keys.values(), self._keys, strict=True))
         self._last_deliveries = set(last.values())
         self._receivers: dict[int | str, tuple[_Key, ...]] = {}
@@ -66,7 +63,7 @@ class MessageLinks:
     @property
     def constrain(self) -> bool:
         """Whether the ids restrict which message some delivery may consume."""
-        return bool(self._keys or self.redelivered or (self._unsent and self._sends))
+        return bool(self._keys or (self._unsent and self._sends)) or any(link.repeats for link in self._unsent.values())
 
     def of_steps(
         self, steps: Iterable[int], groups: Mapping[int, Sequence[int]], precedes: Precedes

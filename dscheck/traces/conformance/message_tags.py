@@ -16,8 +16,8 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Rule, System
 from dscheck.record import record
 from dscheck.semantics.step import EvaluatedNote, Transition
-from dscheck.traces.conformance.constraints import Link, SentMessage, Ticket
-from dscheck.traces.conformance.steps import Actor, Process, messages_of, persistent_kinds, process_set
+from dscheck.traces.conformance.constraints import Link, SentMessage, Ticket, ends_of
+from dscheck.traces.conformance.steps import Actor, Process, messages_of, persistent_kinds
 
 # A ticket, a flag, or a mark: the number of a message among those that the sender's last step sent.
 _Tag = Ticket | tuple[int]
@@ -30,7 +30,6 @@ _PERSISTENT = -1
 _TAKEN = -2  # in place of a slot: marked messages that were delivered under an id that no send has
 _REPEATED = -3  # in place of a slot: delivered messages whose id no send has, and a later delivery has again
 _HAS_ID = -1  # a flag: the send has an id, so a delivery with another id cannot consume the message
-_DELIVERED = -2  # a flag: a delivery of this persistent message is recorded, so a quorum may count it
 _UNTAGGED: frozenset[_Tag] = frozenset()
 _tags_of = itemgetter(1)
 
@@ -47,19 +46,6 @@ class _Channel:
     slot: int
     is_fifo: bool
     widths: dict[str, int]
-
-
-@record
-class Delivery:
-    """A recorded delivery that has an id.
-
-    Attributes:
-        link: has no ticket if the send is not recorded.
-        sender: the recorded sender, if any.
-    """
-
-    link: Link
-    sender: Actor
 
 
 class MessageTags:
@@ -81,7 +67,6 @@ class MessageTags:
         self._queues = {channel.slot for channel in self._channels.values() if channel.is_fifo}
         self._reads_channel = tuple(map(_reads_channel, system.rules))
         self._repeatable = persistent_kinds(system)
-        self._counted = {rule.about for rule in system.rules if rule.kind == "quorum"}
 
     @property
     def is_fifo(self) -> bool:
@@ -91,7 +76,7 @@ class MessageTags:
     # Steps of the spec
 
     def after_step(
-        self, tags: Tags, before: State | None, step: Transition, delivery: Delivery | None, *, marks: bool
+        self, tags: Tags, before: State | None, step: Transition, delivery: Link | None, *, marks: bool
     ) -> list[Tags]:
         """Return the tags after a transition, once for each way to choose among equal messages.
 
@@ -99,6 +84,7 @@ class MessageTags:
 
         Args:
             before: the state before the transition; None for the start handlers.
+            delivery: the link of the recorded delivery, if it has an id.
             marks: mark the messages that it sends, so that `named` can find them.
         """
         if not tags and not marks and delivery is None:
@@ -128,8 +114,7 @@ class MessageTags:
         return (sender, receiver, channel.slot), message[: channel.widths[message[0]]]
 
     def _route_of(self, note: EvaluatedNote) -> tuple[_Route, Value]:
-        sender = (process_set(note.note.sender.domain), note.sender)
-        return self._route(sender, (process_set(note.note.receiver.domain), note.receiver), note.message)
+        return self._route(*ends_of(note), note.message)
 
     def _entries(self, way: _Routes, route: _Route, before: State | None) -> tuple[_Entry, ...]:
         if route in way or before is None or route[2] not in self._queues:
@@ -149,7 +134,7 @@ class MessageTags:
         way[route] = (*entries, (content, mark)) if at is None else _tagged(entries, at, mark)
 
     def _take(
-        self, way: _Routes, note: EvaluatedNote, step: Transition, delivery: Delivery | None, before: State
+        self, way: _Routes, note: EvaluatedNote, step: Transition, delivery: Link | None, before: State
     ) -> Iterator[_Routes]:
         """Yield the routes after a delivery, discard, loss or duplication, for each copy that it may affect."""
         kind = note.note.kind
@@ -158,8 +143,8 @@ class MessageTags:
             yield from [way] if delivery is None else self._read(way, note, delivery)
             return
         route, content = self._route_of(note)
-        if delivery is not None and delivery.link.repeats:
-            if (repeated := _repeating(way, route, content, delivery.link)) is None:
+        if delivery is not None and delivery.repeats:
+            if (repeated := _repeating(way, route, content, delivery)) is None:
                 return
             way = repeated
         entries = self._entries(way, route, before)
@@ -171,34 +156,32 @@ class MessageTags:
         for at in {entries[at][1]: at for at in positions}.values():
             if delivery is None or self._admits(delivery, content, entries[at][1]):
                 after = {**way, route: entries[:at] + entries[at : at + 1] * copies + entries[at + 1 :]}
-                if delivery is not None and not delivery.link.tickets and content[0] not in self._repeatable:
+                if delivery is not None and not delivery.tickets and content[0] not in self._repeatable:
                     taken = (route[0], route[1], _TAKEN)
                     after[taken] = (*way.get(taken, ()), entries[at])
                 yield after
-        may_be_untagged = route[2] not in self._queues and (delivery is None or not delivery.link.tickets)
+        may_be_untagged = route[2] not in self._queues and (delivery is None or not delivery.tickets)
         if may_be_untagged and len(positions) < sum(one[: len(content)] == content for one in before[route[2]]):
             yield way
 
-    def _read(self, way: _Routes, note: EvaluatedNote, delivery: Delivery) -> list[_Routes]:
+    def _read(self, way: _Routes, note: EvaluatedNote, delivery: Link) -> list[_Routes]:
         """Match a delivery with a persistent or Byzantine message, which stays where it is."""
         route, content = self._route_of(note)
-        if not delivery.link.tickets:
-            repeated = _repeating(way, route, content, delivery.link) if delivery.link.repeats else way
+        if not delivery.tickets:
+            repeated = _repeating(way, route, content, delivery) if delivery.repeats else way
             return [] if repeated is None else [repeated]
-        entries = way.get(route, ()) if route[2] == _PERSISTENT and delivery.sender in (None, route[0]) else ()
+        entries = way.get(route, ()) if route[2] == _PERSISTENT else ()
         at = _position(entries, content)
-        if at is None or not self._admits(delivery, content, entries[at][1]):
-            return []
-        return [{**way, route: _tagged(entries, at, frozenset((_DELIVERED,)))} if content[0] in self._counted else way]
+        return [way] if at is not None and self._admits(delivery, content, entries[at][1]) else []
 
-    def _admits(self, delivery: Delivery, content: Value, tags: frozenset[_Tag]) -> bool:
-        if delivery.link.tickets:
-            return delivery.link.tickets[0][1] in tags
+    def _admits(self, delivery: Link, content: Value, tags: frozenset[_Tag]) -> bool:
+        if delivery.tickets:
+            return delivery.tickets[0][1] in tags
         return _HAS_ID not in tags or content[0] in self._repeatable
 
-    def _finished(self, way: _Routes, successor: State, delivery: Delivery | None) -> Tags:
+    def _finished(self, way: _Routes, successor: State, delivery: Link | None) -> Tags:
         """Release the ticket of a last delivery, and drop the messages that a crash or a link failure removed."""
-        released = delivery.link.tickets if delivery is not None and delivery.link.is_last else ()
+        released = delivery.tickets if delivery is not None and delivery.is_last else ()
         receiver, ticket = released[0] if released else (None, -1)
         for route, entries in way.items():
             # A reset empties a channel, so whatever is in it was sent later in the same step.
@@ -256,16 +239,6 @@ class MessageTags:
         return self._frozen(way)
 
     # Queries
-
-    def delivered(self, tags: Tags, receiver: Actor) -> set[tuple[Process, Value]]:
-        """Return the senders and contents of the persistent messages that were delivered to a process by their ids."""
-        return {
-            (route[0], content)
-            for route, entries in tags
-            if route[1] == receiver
-            for content, own in entries
-            if _DELIVERED in own
-        }
 
     def locate(self, tags: Tags, link: Link) -> tuple[Process, Value, int] | None:
         """Return the sender and content of a delivery's message, and how many are ahead of it; None if it is gone."""

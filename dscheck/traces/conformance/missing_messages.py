@@ -1,6 +1,7 @@
 """Diagnosis of a recorded message that is neither in flight nor sent by the previous step."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.analysis.traversal import effects_in
@@ -9,8 +10,9 @@ from dscheck.model.effects import If
 from dscheck.model.layout import State
 from dscheck.semantics.evaluate import elements_of
 from dscheck.traces.conformance.candidates import kinds_sent
-from dscheck.traces.conformance.constraints import START, MessagePattern, RecordedStep, SentMessage
-from dscheck.traces.conformance.message_tags import Delivery, MessageTags, Tags
+from dscheck.traces.conformance.constraints import START, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
+from dscheck.traces.conformance.message_tags import MessageTags, Tags
+from dscheck.traces.conformance.name_matching import argument_names
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import messages_of
 from dscheck.traces.event_descriptions import counted_with, shortened
@@ -33,6 +35,8 @@ def explain_undeliverable(
     if item.actor is None or item.first.event.kind == "send" or not rules or not arrives:
         return None
     pattern = item.first.message or MessagePattern(frozenset(rule.about for rule in rules), {}, None)
+    choices = {name for rule in rules for name in argument_names(rule)} - matcher.fields
+    pattern = replace(pattern, fields={name: value for name, value in pattern.fields.items() if name not in choices})
     slots = []
     others: list[tuple[bool, int, str]] = []  # sorted below, closest first
     reason = "it is not in flight. These are"
@@ -73,16 +77,16 @@ def explain_undeliverable(
 
 
 def explain_other_message(
-    matcher: StepMatcher, item: RecordedStep, delivery: Delivery, tags: MessageTags, state: Tags
+    matcher: StepMatcher, item: RecordedStep, delivery: Link, tags: MessageTags, state: Tags
 ) -> str:
     """Explain that the message with a delivery's id is not the one that would match the rest of the event."""
     assert item.actor is not None
     name = shortened(item.first.event.msg)
-    if delivery.link.repeats:
+    if delivery.repeats:
         return f"no send has the id {name}, and no one message without another id matches all its deliveries"
-    if not delivery.link.tickets:
+    if not delivery.tickets:
         return f"no send has the id {name}, and the messages that match were sent with other ids"
-    found = tags.locate(state, delivery.link)
+    found = tags.locate(state, delivery)
     if found is None:
         return (
             f"{name} is not in flight to {matcher.system.process_name(*item.actor)}: "
@@ -115,10 +119,12 @@ def compare_lone_send(
         mismatches = list(matcher.differences(pattern, sent.message, item.actor, sent.receiver, sent.receiver))
         if item.first.rules is not None and sent.rule not in item.first.rules:
             continue
+        if item.first.torn is not None and item.first.torn != matcher.is_torn(sent):
+            of_values.append(Mismatch("`torn`", str(item.first.torn).lower(), str(not item.first.torn).lower()))
         name = "on start" if sent.rule == START else matcher.system.rules[sent.rule].name
         differences = "; ".join(map(matcher.difference, (*mismatches, *of_values))) or OUT_OF_ORDER
         lines = [f"the previous step, `{name}`, sends {matcher.message_text(item.actor, sent)}: {differences}"]
-        slots = tuple(mismatch.place for mismatch in of_values)
+        slots = tuple(mismatch.place for mismatch in of_values if mismatch.place >= 0)
         if mismatches and sent.rule != START:
             slots = tuple(_decisive(matcher, item, sent.rule))
             plain = [slot for slot in slots if not isinstance(matcher.layout.slots[slot][0].domain, List | Map | Bag)]

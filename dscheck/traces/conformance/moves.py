@@ -8,15 +8,15 @@ from collections.abc import Collection, Hashable, Iterator
 from dataclasses import replace
 
 from dscheck.model.layout import State
-from dscheck.semantics.step import Transition, initial_notes
+from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes
 from dscheck.traces.conformance.candidates import ParameterConstraints, choices_at, parameter_constraints
-from dscheck.traces.conformance.constraints import START, EventConstraint, Link, Mismatch, RecordedStep, SentMessage
+from dscheck.traces.conformance.constraints import START, EventConstraint, Link, RecordedStep, SentMessage, ends_of
 from dscheck.traces.conformance.deferred_sends import SendLedger, initial_ledgers
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.conformance.message_tags import Delivery, MessageTags, Tags
-from dscheck.traces.conformance.quorum_deliveries import RecordedDeliveries
-from dscheck.traces.conformance.step_matcher import SENT_KINDS, StepMatcher
-from dscheck.traces.conformance.steps import Actor, Steps, process_set
+from dscheck.traces.conformance.message_tags import MessageTags, Tags
+from dscheck.traces.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries, Votes
+from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS, StepMatcher
+from dscheck.traces.conformance.steps import Actor, Steps
 
 _Sent = tuple[SentMessage, ...]
 # For each process, the messages of its last step that no send event has matched yet.
@@ -32,15 +32,19 @@ class Configuration:
 
     Attributes:
         tags: which messages of the state the recorded sends produced.
-        ledger: replaces `unrecorded` and `tags` when only sends and actions are validated.
+        votes: the messages that the recorded deliveries have made available to quorum handlers.
+        ledger: replaces `unrecorded`, `tags` and `votes` when only sends and actions are validated.
     """
 
-    __slots__ = ("ledger", "state", "tags", "unrecorded")
+    __slots__ = ("ledger", "state", "tags", "unrecorded", "votes")
 
-    def __init__(self, state: State, unrecorded: Unrecorded, tags: Tags, ledger: SendLedger | None) -> None:
+    def __init__(
+        self, state: State, unrecorded: Unrecorded, tags: Tags, votes: Votes, ledger: SendLedger | None
+    ) -> None:
         self.state = state
         self.unrecorded = unrecorded
         self.tags = tags
+        self.votes = votes
         self.ledger = ledger
 
 
@@ -58,19 +62,21 @@ class Moves:
         self.tags = MessageTags(steps.system, flags_ids=grouped.links.has_unsent)
         self._follows_ids = grouped.links.constrain
         self._keeps_origins = any(step.is_lone_send and step.first.before for step in grouped.steps.values())
-        self._receipts = RecordedDeliveries(steps.system, matcher.is_receipt)
-        linked = () if steps.queued_quorums else grouped.links.linked
-        self._receipts.read(grouped.steps.items(), hidden, linked, grouped.links.redelivered)
-        self._counted_rules = self._receipts.counted_rules()
+        self.deliveries = RecordedDeliveries(steps.system, grouped.steps.values(), hidden)
         self._configurations: dict[Hashable, Configuration] = {}
         self._matches: dict[Hashable, tuple[Move, ...]] = {}
         self._hidden_transitions: dict[State, list[tuple[Actor, Transition]]] = {}
         self._parameters: dict[tuple[int, int], ParameterConstraints] = {}  # by step and rule
 
     def _configuration(
-        self, state: State, unrecorded: Unrecorded = (), tags: Tags = (), ledger: SendLedger | None = None
+        self,
+        state: State,
+        unrecorded: Unrecorded = (),
+        tags: Tags = (),
+        votes: Votes = NO_VOTES,
+        ledger: SendLedger | None = None,
     ) -> Configuration:
-        parts = (state, unrecorded, tags, ledger)
+        parts = (state, unrecorded, tags, votes, ledger)
         return self._configurations.setdefault(parts, Configuration(*parts))
 
     # Initial configurations
@@ -85,7 +91,7 @@ class Moves:
             found[state] = True
             start = Transition(START, (), state, notes=notes)
             (tags,) = self.tags.after_step((), None, start, None, marks=self._follows_ids)
-            ends = [(process_set(one.note.sender.domain), one.sender) for one in notes if one.note.kind in SENT_KINDS]
+            ends = [ends_of(one)[0] for one in notes if one.note.kind in SENT_KINDS]
             sent = list(zip(ends, self.matcher.sent(start), strict=True))
             unrecorded: Unrecorded = ()
             for actor in dict.fromkeys(ends):
@@ -99,19 +105,19 @@ class Moves:
     def initial_with_ledgers(self, states: list[State]) -> list[Configuration]:
         """Return the initial configurations for validation by sends and actions alone."""
         allowed = set(states)
-        ledgers = initial_ledgers(self.steps.system)
+        ledgers = initial_ledgers(self.matcher)
         return [self._configuration(state, ledger=ledger) for state, ledger in ledgers if state in allowed]
 
     # Recorded steps
 
-    def matching(self, source: Configuration, item: RecordedStep, index: int) -> tuple[Move, ...]:
-        """Return the moves that match a recorded step, which occurs at position `index` of the trace."""
-        if self._counted_rules and not self._counted_rules.isdisjoint(item.rules):
-            return tuple(self._matching(source, replace(item, index=index)))
+    def matching(self, source: Configuration, item: RecordedStep) -> tuple[Move, ...]:
+        """Return the moves that match a recorded step, the most promising first."""
         key = (source, item.index, item.precedes_lone_send, item.links)
         moves = self._matches.get(key)
         if moves is None:
-            moves = self._matches[key] = tuple(self._matching(source, item))
+            # A delivery is more likely that of a new vote than a redelivery.
+            found = sorted(self._matching(source, item), key=lambda move: -len(move[0].votes))
+            moves = self._matches[key] = tuple(found)
         return moves
 
     def _matching(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
@@ -130,10 +136,10 @@ class Moves:
         for arrival, step in self._possible(item, state):
             if step.successor is None or not self.matcher.accepts(item, state, step):
                 continue
-            for after in self._tags_after(item, tags, state, arrival, step):
-                if self.missing_quorum(item, state, step, after) is None:
+            for after, votes in self.delivering(item, tags, source, arrival, step):
+                if self.deliveries.mismatch(item, state, step, votes) is None:
                     for left, named in self._after_sends(item, state, step, after):
-                        yield self._successor(item, step.successor, others, left, named), True
+                        yield self._successor(item, step.successor, others, left, named, votes), True
 
     def _matching_last_step(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
         """Yield the moves in which a lone send records a message of the previous step of its process."""
@@ -145,7 +151,7 @@ class Moves:
             return
         others = tuple(entry for entry in source.unrecorded if entry[0] != item.actor)
         for left, tags in self._after_send(item, item.first, item.links[0] if item.links else None, mine, source.tags):
-            yield self._successor(item, state, others, left, tags), False
+            yield self._successor(item, state, others, left, tags, source.votes), False
 
     def _without_last_step(self, source: Configuration, actor: Actor) -> tuple[Unrecorded, Tags]:
         """Give up the unmatched messages of a process that takes another step. They stay in flight without an id."""
@@ -155,12 +161,36 @@ class Moves:
         return others, self.tags.unmarked(source.tags, actor)
 
     def _successor(
-        self, item: RecordedStep, state: State, others: Unrecorded, left: _Sent, tags: Tags
+        self, item: RecordedStep, state: State, others: Unrecorded, left: _Sent, tags: Tags, votes: Votes
     ) -> Configuration:
         """Return the configuration after a step, which keeps unmatched messages if a lone send may match them."""
         if left and item.precedes_lone_send:
-            return self._configuration(state, _with(others, item.actor, left), tags)
-        return self._configuration(state, others, self.tags.unmarked(tags, item.actor) if left and tags else tags)
+            return self._configuration(state, _with(others, item.actor, left), tags, votes)
+        if left and tags:
+            tags = self.tags.unmarked(tags, item.actor)
+        return self._configuration(state, others, tags, votes)
+
+    def delivering(
+        self, item: RecordedStep, tags: Tags, source: Configuration, arrival: Transition | None, step: Transition
+    ) -> list[tuple[Tags, Votes]]:
+        """Return the tags and the votes after a matching step, for each message that its event may deliver."""
+        if item.first.event.kind != "recv":
+            return [(after, source.votes) for after in self._tags_after(item, tags, source.state, None, step)]
+        ways = []
+        for note, narrowed in self._delivered_by(item, arrival or step):
+            votes = self.deliveries.after_delivery(source.votes, note)
+            pair = (None, narrowed) if arrival is None else (narrowed, step)
+            ways += [(after, votes) for after in self._tags_after(item, tags, source.state, *pair)]
+        return ways
+
+    def _delivered_by(self, item: RecordedStep, step: Transition) -> list[tuple[EvaluatedNote, Transition]]:
+        """Return each message of a transition that a delivery may record, and the transition without the others."""
+        received = [note for note in step.notes if note.note.kind in RECEIVED_KINDS]
+        if len(received) == 1:
+            return [(received[0], step)]
+        rest = [note for note in step.notes if note.note.kind not in RECEIVED_KINDS]
+        narrowed = ((note, replace(step, notes=(note, *rest))) for note in received)
+        return [(note, one) for note, one in narrowed if self.matcher.receives(item, one)]
 
     def _tags_after(
         self, item: RecordedStep, tags: Tags, state: State, arrival: Transition | None, step: Transition
@@ -177,20 +207,9 @@ class Moves:
             for after in self.tags.after_step(between, arrival.successor, step, None, marks=marks)
         ]
 
-    def missing_quorum(self, item: RecordedStep, state: State, step: Transition, tags: Tags) -> Mismatch | None:
-        """Return the mismatch if a step counts messages that were not delivered. `tags` are those after the step."""
-        if self.steps.system.rules[step.rule].kind != "quorum":
-            return None
-        return self._receipts.mismatch(item, state, step, self.tags.delivered(tags, item.actor))
-
-    @property
-    def counts_by_fields(self) -> bool:
-        """Whether a quorum may have counted a message that was sent only after the delivery that stands for it."""
-        return self._receipts.counts_by_fields and not self.steps.queued_quorums
-
     def assumed_deliveries(self) -> list[str]:
         """Return the message kinds that a quorum handler may have counted without any recorded delivery."""
-        return [] if self.steps.queued_quorums else sorted(self._receipts.assumed)
+        return [] if self.steps.queued_quorums else sorted(self.deliveries.assumed)
 
     def _matching_deferred(self, item: RecordedStep, state: State, ledger: SendLedger) -> Iterator[Move]:
         """Yield the moves that match an action or a send, which may belong to any earlier step of its process."""
@@ -200,7 +219,7 @@ class Moves:
         for _, step in self._possible(item, state):
             if step.successor is None or not self.matcher.accepts(item, state, step):
                 continue
-            if (after := ledger.after_step(self.steps, state, step)) is None:
+            if (after := ledger.after_step(self.steps, self.matcher, state, step)) is None:
                 continue
             for updated in after.after_send(self.matcher, item) if item.is_lone_send else (after,):
                 yield self._configuration(step.successor, ledger=updated), True
@@ -279,12 +298,8 @@ class Moves:
     ) -> Iterator[list[SentMessage]]:
         """Yield the messages that a send without a peer may record if several nodes receive its id."""
         assert link is not None
-        declared = sum(not name.startswith(("@", "·")) for name, _ in self.matcher.kinds[message.message[0]].fields)
-        copies = {message.receiver: message}
-        for other in matching:
-            if other.message[: 1 + declared] == message.message[: 1 + declared]:
-                copies.setdefault(other.receiver, other)
-        yield list(copies.values())
+        copies = self.matcher.copies(message, matching)
+        yield copies
         if len(copies) > 1 and any(isinstance(ticket, str) for _, ticket in link.tickets):
             yield [message]  # Other sends with the same id may record the copies.
 
@@ -307,8 +322,8 @@ class Moves:
             if source.ledger is None:
                 others, tags = self._without_last_step(source, actor)
                 for after in self.tags.after_step(tags, state, step, None, marks=False):
-                    yield self._configuration(step.successor, others, after)
-            elif (ledger := source.ledger.after_step(self.steps, state, step)) is not None:
+                    yield self._configuration(step.successor, others, after, source.votes)
+            elif (ledger := source.ledger.after_step(self.steps, self.matcher, state, step)) is not None:
                 yield self._configuration(step.successor, ledger=ledger)
 
     def _hidden_in(self, state: State) -> list[tuple[Actor, Transition]]:
@@ -323,10 +338,9 @@ class Moves:
         return self._hidden_transitions[state]
 
 
-def delivery_of(item: RecordedStep) -> Delivery | None:
+def delivery_of(item: RecordedStep) -> Link | None:
     """Return what the id of a recorded delivery says, or None if the step is not a delivery with an id."""
-    link = item.links[0] if item.links and item.first.event.kind == "recv" else None
-    return None if link is None or item.first.message is None else Delivery(link, item.first.message.peer)
+    return item.links[0] if item.links and item.first.event.kind == "recv" else None
 
 
 def _with(others: Unrecorded, actor: Actor, mine: _Sent) -> Unrecorded:

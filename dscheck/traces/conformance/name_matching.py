@@ -9,7 +9,9 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from dscheck.model.system import System
+from dscheck.model.analysis.traversal import effects_in
+from dscheck.model.effects import Choose
+from dscheck.model.system import Rule, System
 from dscheck.record import record
 from dscheck.traces.conformance.steps import Actor
 
@@ -97,6 +99,20 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     )
 
 
+def require_distinct(system: System, names: Naming, nodes: Iterable[str], given: Mapping[str, str]) -> None:
+    """Require that nodes share a process only if the user has assigned them all to it.
+
+    Raises:
+        UnknownName: the names of two nodes match one process.
+    """
+    first: dict[Actor, str] = {}
+    for node in sorted(nodes, key=given.__contains__):
+        actor = names.actors[node]
+        if actor is not None and (other := first.setdefault(actor, node)) != node and other not in given:
+            problem = f"the nodes `{other}` and `{node}` both match {system.process_name(*actor)}"
+            raise UnknownName(f"{problem}. Assign them with --node NODE=PROCESS, or add processes with --set")
+
+
 def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> dict[str, tuple[str, int]]:
     """Add numbered nodes, such as `n1`, `server-2` or `3`, to `actors` if their process set is unambiguous.
 
@@ -120,7 +136,12 @@ def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> di
         size = system.processes[fitting[0]]
         numbers = {number for number, _ in numbered}
         first = 0 if 0 in numbers else 1
-        if max(numbers) - first < size and len(numbers) == len(numbered):
+        # `Node[2]` is not the second of two processes if `Node[1]` is that one.
+        is_taken = any(
+            node == f"{fitting[0]}[{number}]" and (fitting[0], number - first) in actors.values()
+            for number, node in numbered
+        )
+        if max(numbers) - first < size and len(numbers) == len(numbered) and not is_taken:
             actors.update({node: (fitting[0], number - first) for number, node in numbered})
             number, node = numbered[0]
             before, digits, after = node.rpartition(str(number))
@@ -151,6 +172,12 @@ def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:
     short = name.removeprefix("on ")
     exact = frozenset(kind for kind in known if kind == short)
     return exact or frozenset(kind for kind in known if _plain(kind) == _plain(short))
+
+
+def argument_names(rule: Rule) -> frozenset[str]:
+    """Return the names of the parameters and choices of a rule that an event can record."""
+    choices = (effect for effect in effects_in(rule.body) if isinstance(effect, Choose))
+    return frozenset(one.name for one in (*rule.parameters, *choices) if one.shown)
 
 
 def _names_of_rule(name: str) -> tuple[str, ...]:

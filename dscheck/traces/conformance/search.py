@@ -144,8 +144,8 @@ class Search:
                 report_progress("steps", length - rest, length)
             if len(seen) % _STATES_BETWEEN_COLLECTIONS == 0:
                 gc.collect(0)  # The caller pauses the collector. This frees cycles, and scans each object only once.
-            for item, index, beyond in self.step_order.following(explanation.read):
-                for successor, stepped in moves.matching(configuration, item, index):
+            for item, _, beyond in self.step_order.following(explanation.read):
+                for successor, stepped in moves.matching(configuration, item):
                     add(rank, rest - 1, Explanation(beyond, successor, explanation, stepped))
             if moves.hidden:
                 add(rank, rest, explanation, only_hidden=True)

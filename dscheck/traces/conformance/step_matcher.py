@@ -4,7 +4,7 @@ Events of one node with the same `step` field record one step: an action and the
 without that field is either a step of its own or a message of the node's previous step; the search tries both.
 """
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from typing import Any
@@ -13,19 +13,29 @@ from dscheck.model.domains import Domain, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
-from dscheck.semantics.step import Transition
+from dscheck.options import setting_text
+from dscheck.semantics.step import Binding, Transition
 from dscheck.spelling import hint
 from dscheck.traces.conformance.constraints import (
+    START,
     EventConstraint,
     MessagePattern,
     Mismatch,
     ObservedValue,
     RecordedStep,
     SentMessage,
+    ends_of,
 )
 from dscheck.traces.conformance.event_classes import fingerprint, flat_value
-from dscheck.traces.conformance.name_matching import Naming, UnknownName, messages_named, rules_named, without_module
-from dscheck.traces.conformance.steps import Actor, Process, messages_between, process_set
+from dscheck.traces.conformance.name_matching import (
+    Naming,
+    UnknownName,
+    argument_names,
+    messages_named,
+    rules_named,
+    without_module,
+)
+from dscheck.traces.conformance.steps import Actor, Process, messages_between
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import SCALAR_TYPES, text_of
 from dscheck.traces.events.typed_values import TypedValues, first_unpaired
@@ -55,16 +65,16 @@ class StepMatcher:
         self._messages = messages_between(system)
         self.kinds = {kind.name: kind for message in self._messages.values() for kind in message.kinds}
         self._slots = {(variable.name, indices): slot for slot, (variable, indices) in enumerate(self.layout.slots)}
-        self._fields = {name for kind in self.kinds.values() for name, _ in kind.fields}
+        self.fields = {name for kind in self.kinds.values() for name, _ in kind.fields}
         self._field_layouts = {
             (*pair, kind.name): {name: (at, domain) for at, (name, domain) in enumerate(kind.fields, 1)}
             for pair, messages in self._messages.items()
             for kind in messages.kinds
         }
         self._rule_names = {rule.name for rule in system.rules}
-        self._arriving = frozenset(
-            index for index, rule in enumerate(system.rules) if rule.kind in ("arrival", "quorum", "discard")
-        )
+        self._arguments = tuple(map(argument_names, system.rules))
+        self._handlers = frozenset(at for at, rule in enumerate(system.rules) if rule.kind in ("arrival", "quorum"))
+        self._discards = frozenset(at for at, rule in enumerate(system.rules) if rule.kind == "discard")
         self._rules_named = cache(partial(rules_named, system))
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
@@ -96,6 +106,8 @@ class StepMatcher:
             kinds = self._kinds(event, kinds, known)
         elif "message" in event.other and self._messages_named(self._word(str(event.other["message"]))):
             self._ignore("`message` of an event whose `kind` is neither send nor recv")
+        if event.kind == "internal" and event.peer is not None:
+            self._ignore("`peer` of an event whose `kind` is neither send nor recv")
         if self._flat_names:
             event = self._with_flat_fields(event, rules, kinds)
         arguments = event.arguments
@@ -103,7 +115,8 @@ class StepMatcher:
             message = self._message(event, kinds, known)
             arguments = {}
         if event.kind == "recv":
-            rules = self._arriving if rules is None else rules & self._arriving
+            # A crashed process records nothing, so a delivery is a discarded message only if the event says so.
+            rules = self._handlers if rules is None else rules & (self._handlers | self._discards)
         return EventConstraint(
             event,
             rules,
@@ -111,7 +124,7 @@ class StepMatcher:
             arguments,
             tuple(self._values(actor, event.variables)),
             tuple(self._values(actor, event.before)),
-            bool(switch_of(event, "torn")),
+            None if event.other.get("torn") in (None, "") else bool(switch_of(event, "torn")),
         )
 
     def _word(self, name: str | None) -> str:
@@ -140,15 +153,17 @@ class StepMatcher:
 
     def _with_flat_fields(self, event: Event, rules: frozenset[int] | None, kinds: frozenset[str] | None) -> Event:
         """Move the fields that are named like a variable or an argument of the event into `vars` and `args`."""
+        declared = {name for at in rules or () for name in self._arguments[at]}
         if event.kind == "internal":
-            declared = {one.name for at in rules or () for one in self.system.rules[at].parameters if one.shown}
-        else:
-            declared = {name for kind in kinds or self.kinds for name, _ in self.kinds[kind].fields}
+            kinds = frozenset(self.system.rules[at].about for at in self._handlers.intersection(rules or ()))
+        elif not kinds:
+            kinds = frozenset(self.kinds)
+        declared |= {name for kind in kinds if kind in self.kinds for name, _ in self.kinds[kind].fields}
         arguments = dict(event.arguments)
         variables = dict(event.variables)
         for name in self._flat_names:
             value = flat_value(event, name)
-            if value is None or name in variables or name in event.before:
+            if value is None or name in variables:
                 continue
             slot = self._slot(self.names.actors[event.node], name)
             is_state = slot is not None and name in ("role", "term")  # These describe the node, not its message.
@@ -156,7 +171,9 @@ class StepMatcher:
                 if name not in arguments:
                     arguments[name] = value
                     self.flat_fields[f"args.{name}"] = None
-            elif slot is not None:
+            elif slot is None or name in event.before:
+                self._ignore(f"the plain field `{name}` of some events")
+            else:
                 is_word = name == "role" and not self.recorded.values(value, self.layout.slots[slot][0].domain)
                 variables[name] = str(value).lower() if is_word else value  # Roles are not case-sensitive.
                 self.flat_fields[f"vars.{name}"] = None
@@ -168,6 +185,8 @@ class StepMatcher:
             self._ignore(f"the action `{event.action}` of an observation")
         if event.kind != "internal":
             self._ignore("the message of an observation")
+        if event.other.get("torn"):
+            self._ignore("`torn` of an observation")
         for name in event.arguments:
             self._ignore(f"the argument `{name}` of an observation")
 
@@ -178,7 +197,7 @@ class StepMatcher:
         fields = {name: value for name, value in of_send.items() if name in declared or name.isdecimal()}
         fields.update(event.arguments)
         for field in list(fields):
-            if not field.isdecimal() and field not in self._fields and not self._is_binding(field):
+            if not field.isdecimal() and field not in self.fields and not self._is_argument(field):
                 self._ignore(f"`{field}`, which is not a message field of the spec")
                 del fields[field]
             elif event.kind == "send" and field not in declared:
@@ -186,8 +205,8 @@ class StepMatcher:
         peer = known.node if known and event.peer not in self.names.actors else event.peer
         return MessagePattern(kinds, fields, self.names.actors.get(peer) if peer is not None else None)
 
-    def _is_binding(self, name: str) -> bool:
-        return any(name == parameter.name for rule in self.system.rules for parameter in rule.parameters)
+    def _is_argument(self, name: str) -> bool:
+        return any(name in names for names in self._arguments)
 
     def _values(self, actor: Actor, recorded: Mapping[str, Any]) -> Iterator[ObservedValue]:
         for name, value in recorded.items():
@@ -297,9 +316,17 @@ class StepMatcher:
         choices = tuple([one for one in step.bindings if one.shown and one.name in names]) if names else ()
         sent = []
         for number, one in enumerate(transfers):
-            receiver = (process_set(one.note.receiver.domain), one.receiver)
-            sent.append(SentMessage(step.rule, one.message, receiver, number, origin, choices))
+            sent.append(SentMessage(step.rule, one.message, ends_of(one)[1], number, origin, choices))
         return tuple(sent)
+
+    def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
+        """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
+        width = 1 + sum(not name.startswith(("@", "·")) for name, _ in self.kinds[sent.message[0]].fields)
+        copies = {sent.receiver: sent}
+        for other in others:
+            if other.message[:width] == sent.message[:width]:
+                copies.setdefault(other.receiver, other)
+        return list(copies.values())
 
     def earlier_values(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
@@ -317,14 +344,20 @@ class StepMatcher:
             return False
         if constraint.rules is not None and sent.rule not in constraint.rules:
             return False
+        if constraint.torn is not None and constraint.torn != self.is_torn(sent):
+            return False
         if sent.choices:
             declared = self._field_layouts[sender[0], sent.receiver[0], sent.message[0]]
-            chosen = {one.name: one for one in sent.choices if one.name in pattern.fields and one.name not in declared}
-            if not all(self.agrees(pattern.fields[name], one.value, one.domain) for name, one in chosen.items()):
+            chosen = _by_name(one for one in sent.choices if one.name in pattern.fields and one.name not in declared)
+            if any(self._argument_mismatch(name, pattern.fields[name], chosen[name]) for name in chosen):
                 return False
             fields = {name: value for name, value in pattern.fields.items() if name not in chosen}
             pattern = MessagePattern(pattern.kinds, fields, pattern.peer)
         return self.is_message(pattern, sent.message, sender, sent.receiver, sent.receiver)
+
+    def is_torn(self, sent: SentMessage) -> bool:
+        """Return whether the sender of a message crashed in the step that sent it."""
+        return sent.rule != START and self.system.rules[sent.rule].torn
 
     def values(self, recorded: Sequence[ObservedValue], state: State) -> Iterator[Mismatch]:
         """Yield the recorded variables that differ from a state."""
@@ -352,19 +385,16 @@ class StepMatcher:
                 return False
         return True
 
-    def is_receipt(self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process) -> bool:
-        """Match a delivered message, ignoring recorded names that are choices of the handler and not fields."""
-        names = {name for name, _ in self.kinds[message[0]].fields}
-        fields = {name: value for name, value in pattern.fields.items() if name in names or name.isdecimal()}
-        return self.is_message(MessagePattern(pattern.kinds, fields, pattern.peer), message, sender, receiver)
-
     def receives(self, item: RecordedStep, step: Transition) -> bool:
         """Return whether a transition consumes the message of a recorded delivery."""
-        return not any(self._message_mismatches(item.first, step, {"received"}))
+        return not any(self._message_mismatches(item.first, step, RECEIVED_KINDS))
 
     def initial(self, recorded: Mapping[str, Any]) -> tuple[ObservedValue, ...]:
         """Resolve the header's initial values, which are keyed by variable (`n1.x`, `x`) or nested by node."""
-        constants = self.system.settings  # already applied to the system
+        constants = self.system.settings
+        for name in filter(constants.__contains__, recorded):
+            if setting_text(recorded[name]) != constants[name]:
+                self._ignore(f"`{name}` of the header's `init` (the spec has {name} = {constants[name]})")
         return tuple(self._values(None, {name: recorded[name] for name in recorded if name not in constants}))
 
     def message_text(self, sender: Actor, sent: SentMessage) -> str:
@@ -386,13 +416,12 @@ class StepMatcher:
     def _message_mismatches(self, constraint: EventConstraint, step: Transition, kinds: set[str]) -> Iterator[Mismatch]:
         pattern = constraint.message
         assert pattern is not None
-        choices = {binding.name: binding for binding in step.bindings if binding.shown}
+        choices = _by_name(binding for binding in step.bindings if binding.shown and binding.name in pattern.fields)
         extra = {name: value for name, value in pattern.fields.items() if name in choices}
         transfers = []
         for transfer in step.notes:
             if transfer.note.kind in kinds:
-                sender = (process_set(transfer.note.sender.domain), transfer.sender)
-                receiver = (process_set(transfer.note.receiver.domain), transfer.receiver)
+                sender, receiver = ends_of(transfer)
                 peer = sender if constraint.event.kind == "recv" else receiver
                 if not extra and self.is_message(pattern, transfer.message, sender, receiver, peer):
                     return
@@ -404,8 +433,8 @@ class StepMatcher:
             of_message = MessagePattern(pattern.kinds, known, pattern.peer)
             differences = list(self.differences(of_message, message, sender, receiver, peer))
             for name, value in extra.items():
-                if name not in fields and not self.agrees(value, choices[name].value, choices[name].domain):
-                    differences.append(Mismatch(name, value, choices[name].value, choices[name].domain))
+                if name not in fields and (mismatch := self._argument_mismatch(name, value, choices[name])):
+                    differences.append(mismatch)
             if not differences:
                 return
             if best is None or len(differences) < len(best):
@@ -453,14 +482,16 @@ class StepMatcher:
         return f"{mismatch.what} is {value}, where {recorded} is recorded"
 
     def _argument_mismatches(self, constraint: EventConstraint, step: Transition) -> Iterator[Mismatch]:
-        bound: dict[str, list[tuple[Value, Domain]]] = {}
-        for binding in step.bindings:
-            if binding.shown:
-                bound.setdefault(binding.name, []).append((binding.value, binding.domain))
+        if not constraint.arguments:
+            return
+        bound = _by_name(binding for binding in step.bindings if binding.shown)
         in_order = list(bound)
-        bound |= {
-            binding.name: [(binding.value, binding.domain)] for binding in step.bindings if binding.name == "self"
-        }
+        bound |= {binding.name: [binding] for binding in step.bindings if binding.name == "self"}
+        for note in step.notes:
+            if note.note.kind == "received":
+                sender, receiver = ends_of(note)
+                for name, (at, domain) in self._field_layouts[sender[0], receiver[0], note.message[0]].items():
+                    bound.setdefault(name, [Binding(name, note.message[at], domain)])
         for name, recorded in constraint.arguments.items():
             key = in_order[int(name)] if name.isdecimal() and int(name) < len(in_order) else name
             # in ITF, the acting process may be one of the picks
@@ -468,15 +499,18 @@ class StepMatcher:
                 key = "self"
             if key not in bound:
                 yield Mismatch(f"argument {name}", _text(recorded), "not declared")
-                continue
-            values = bound[key]
-            several = len(values) > 1
-            parts = recorded if several and isinstance(recorded, list) else [recorded]
-            if len(parts) != len(values) or not all(
-                self.agrees(part, *value) for part, value in zip(parts, values, strict=True)
-            ):
-                text = ", ".join(self.shown(*value) for value in values)
-                yield Mismatch(f"argument {name}", _text(recorded), text)
+            elif mismatch := self._argument_mismatch(name, recorded, bound[key]):
+                yield mismatch
+
+    def _argument_mismatch(self, name: str, recorded: Any, bindings: Sequence[Binding]) -> Mismatch | None:
+        """Compare an argument. A choice that a step makes several times is recorded as a list."""
+        parts = recorded if len(bindings) > 1 and isinstance(recorded, list) else [recorded]
+        if len(parts) == len(bindings) and all(
+            self.agrees(part, one.value, one.domain) for part, one in zip(parts, bindings, strict=True)
+        ):
+            return None
+        text = ", ".join(self.shown(one.value, one.domain) for one in bindings)
+        return Mismatch(f"argument {name}", _text(recorded), text)
 
     def pattern_text(self, constraint: EventConstraint) -> str:
         """Format the recorded parts of a message: `Request(ts: 3) from Node[1]`."""
@@ -508,6 +542,13 @@ def switch_of(event: Event, name: str, *words: str) -> bool | str:
         advice = hint(text, allowed, f"its values are {', '.join(allowed)}")
         raise UnknownName(f"{event.place}: `{name}` cannot be `{_text(value)}`; {advice}")
     return text in ("true", "1")
+
+
+def _by_name(bindings: Iterable[Binding]) -> dict[str, list[Binding]]:
+    found: dict[str, list[Binding]] = {}
+    for binding in bindings:
+        found.setdefault(binding.name, []).append(binding)
+    return found
 
 
 def _failure(step: Transition) -> str:

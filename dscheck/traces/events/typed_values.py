@@ -13,7 +13,7 @@ A log has fewer types than a spec, so the type in the spec decides how a recorde
     map         an object, a map, or key-value pairs in any order
     record      an object with some of its fields, or a list of all of them
     message     an object with some of its fields
-    vector      its entries in order, or by process
+    vector      its entries in order, or by process without those that are 0
 
 A collection may also be recorded as its length, and any value as the text that dscheck prints for it. A variant
 is a tagged value as ITF or Rust writes it: `{"tag": "Some", "value": 1}`, `{"Some": 1}` or `Some(1)`.
@@ -136,10 +136,13 @@ class TypedValues:
         if not isinstance(recorded, Mapping):
             parts = _in_order(recorded)
             return parts is not None and tuple(parts) == value
-        return all(
-            any(self.names.is_process(name, process, index) and value[index] == count for index in range(size))
-            for name, count in recorded.items()
-        )
+        counts = [0] * size
+        for name, count in recorded.items():
+            index = next((index for index in range(size) if self.names.is_process(name, process, index)), None)
+            if index is None or count != value[index]:
+                return False
+            counts[index] = count
+        return bool(tuple(counts) == value)
 
     # Enumerating matches
 

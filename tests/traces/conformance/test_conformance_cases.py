@@ -107,6 +107,7 @@ process Voter[2]:
 
 check all: expect holds
 """
+CRASHES = "crash up to 1 of Reader\n    recover up to 1 of Reader\n    crash up to 1 of Writer"
 SPECS = {
     "pipe": PIPE,
     "bag": PIPE.replace("order fifo", "order unordered"),
@@ -116,6 +117,12 @@ SPECS = {
     .replace("    on 2 Vote", "    on Ping:\n        pass\n\n    on 2 Vote")
     .replace("    action vote", "    action ping:\n        send Ping to Chair\n\n    action vote"),
     "loud pipe": PIPE.replace("send Stop to Reader", "send Stop to Reader\n        send Put(2) to Reader"),
+    "fragile pipe": PIPE.replace("network:", f"faults:\n    {CRASHES}\n    torn\n\nnetwork:"),
+    "coin": PIPE.replace("last = v", "choose k in {0, v}:\n            last = k").replace(
+        "    var n:", "    var hold: bool = false\n    var n:"
+    ),
+    "single stop": PIPE.replace("send Stop to Reader", "n = 0\n        send Stop to Reader"),
+    "called poll": POLL.replace("on Open:\n        pass", "on Open:\n        last = 2"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -159,6 +166,7 @@ OPEN = send("o", "Chair", action="open")
 UNSENT_VOTES = [act("vote", f"Voter[{voter}]") for voter in (0, 1)]
 WON = act("Vote", "Chair", vars={"won": 1})
 STOP = send(None, action="stop", args={"code": 1}, step=1)
+CRASH = act("crash", "Reader")
 OVERLAP = [(0, "enter", 1000), (1, "enter", 2000), (1, "leave", 3000), (0, "leave", 4000)]
 
 
@@ -235,7 +243,20 @@ CASES = {
         "accepted",
         "",
     ),
-    "quorum without ids": ("poll", counted(None, None, won=1), "accepted", "any message that matches its fields"),
+    "quorum without ids": ("poll", counted(None, None, won=1), "accepted", ""),
+    "vote that is sent after the deliveries": (
+        "poll",
+        [TOTAL, VOTES[0], *[recv(None, "Chair", message="Vote")] * 2, VOTES[2], WON],
+        "rejected",
+        "a delivery from Voter[0] alone",
+    ),
+    "one vote delivered with and without its id": (
+        "poll",
+        [TOTAL, VOTES[0], recv("v01", "Chair"), recv(None, "Chair"), VOTES[2], WON],
+        "rejected",
+        "quorum",
+    ),
+    "one vote without an id or a name": ("noisy poll", [*VOTES, recv(None, "Chair"), WON], "rejected", "quorum"),
     "quorum without deliveries": ("poll", [*VOTES, WON], "accepted", "may be unrecorded: deliveries of Vote"),
     "quorum beside another delivery": (
         "noisy poll",
@@ -244,7 +265,43 @@ CASES = {
         "may be unrecorded: deliveries of Vote",
     ),
     "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
+    # Crashes
+    "delivery at a crashed node": ("fragile pipe", [PUTS[0], CRASH, recv("m1")], "rejected", ""),
+    "recorded discard": ("fragile pipe", [PUTS[0], CRASH, recv("m1", action="discard")], "accepted", ""),
+    "step after a torn later send": (
+        "fragile pipe",
+        [act("twice", step=1), send("m1", step=1, torn=True), act("stop")],
+        "rejected",
+        "",
+    ),
+    "torn later send": ("fragile pipe", [act("twice", step=1), send("m1", step=1, torn=True)], "accepted", ""),
+    "torn lone send of a whole step": (
+        "fragile pipe",
+        [act("twice"), send("m1", torn=True), act("stop")],
+        "rejected",
+        "",
+    ),
+    "torn without that fault": ("pipe", [act("put"), send("m1", torn=True)], "rejected", "cannot crash in the middle"),
     # Names and values
+    "node beyond the processes": (
+        "free",
+        [act("enter", "Node[0]"), act("enter", "Node[1]"), act("leave", "Node[2]")],
+        "unknown",
+        "more nodes",
+    ),
+    "two nodes for one process": ("free", [act("enter", "Node[0]"), act("leave", "node-1")], "unknown", "both match"),
+    "message id without a kind": ("pipe", [act("put", msg="m1")], "accepted", "the message id of an event"),
+    "peer without a kind": ("pipe", [act("put", peer="Writer")], "accepted", "`peer` of an event"),
+    "step_of without a kind": ("pipe", [act("put", step_of="m1")], "accepted", "`step_of`"),
+    "observation in a step": ("pipe", [act("put", step=1, observes=True), send("m", step=1)], "accepted", "`observes`"),
+    "setting in init": ("bag", [{**TOTAL, "init": {"network.order": "fifo"}}, *PUTS], "accepted", "= unordered"),
+    "field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 1})], "accepted", ""),
+    "wrong field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 2})], "rejected", ""),
+    "choice of a handler": ("coin", [PUTS[0], recv("m1", args={"k": 1})], "accepted", ""),
+    "wrong choice of a handler": ("coin", [PUTS[0], recv("m1", args={"k": 2})], "rejected", "argument k"),
+    "wrong parameter as a field": ("pipe", [act("twice"), send("m", action="stop", code=7)], "unknown", "`args.code`"),
+    "wrong hold as a field": ("coin", [act("put", hold=True)], "unknown", "`vars.hold`"),
+    "variable of another node as a field": ("pipe", [act("put", last=2)], "accepted", "the plain field `last`"),
     "unknown message": ("pipe", [send("m1", message="Delete")], "unknown", "no message called `Delete`"),
     "unknown message beside an action": ("pipe", [send("m1", action="put", message="Putt")], "unknown", "`Put`?"),
     "action and message disagree": ("pipe", [send("m1", action="Put", message="Stop")], "rejected", ""),
@@ -351,6 +408,23 @@ def test_delivery_from_a_hidden_handler_may_wait_for_a_concurrent_step():
 @pytest.mark.parametrize(("action", "outcome"), [("put", "accepted"), ("stop", "rejected"), ("explode", "rejected")])
 def test_sends_only_compares_the_action_of_a_deferred_send(action, outcome):
     assert verdict("pipe", [act("put"), send("m1", action=action)], sends_only=True).outcome == outcome
+
+
+@pytest.mark.parametrize(("code", "outcome"), [(1, "accepted"), (0, "rejected")])
+def test_sends_only_compares_the_parameter_of_a_deferred_send(code, outcome):
+    records = [act("twice"), act("stop", args={"code": 1}), send(None, message="Stop", args={"code": code})]
+    assert verdict("single stop", records, sends_only=True).outcome == outcome
+
+
+@pytest.mark.parametrize(("peer", "outcome"), [("*", "accepted"), (None, "accepted"), ("Voter[0]", "rejected")])
+def test_sends_only_releases_all_copies_of_a_multicast(peer, outcome):
+    seen = [{"node": f"Voter[{voter}]", "observes": True, "vars": {"last": 2}} for voter in (0, 1)]
+    assert verdict("called poll", [{**OPEN, "peer": peer}, *seen], sends_only=True).outcome == outcome
+
+
+def test_nodes_that_the_user_assigns_may_share_a_process():
+    records = [TOTAL, act("enter", "old"), act("leave", "new")]
+    assert verdict("free", records, nodes={"old": "Node[0]", "new": "Node[0]"}).outcome == "accepted"
 
 
 def test_acceptance_says_what_was_compared_skipped_and_hidden():

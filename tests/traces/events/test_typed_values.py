@@ -144,6 +144,7 @@ def test_it_may_stand_for_it(recorded: Any, value: Any, domain: Domain) -> None:
         ({"x": 1}, (2, 1), PAIR),
         ([{"x": 1}, {"x": 1}], frozenset(((1, 1), (2, 1))), Set(PAIR)),
         ({"c": 2, "a": 0}, (1, 0, 2), Vector("Node", 3)),
+        ({"c": 2}, (1, 0, 2), Vector("Node", 3)),
         (7, (2, 1), Tuple((Int(0, 3), Int(0, 3)))),
         (0, False, Bool()),
         ("1", True, Bool()),
