@@ -11,6 +11,7 @@ Without a declared skew, the clocks are assumed to agree, and a result that rest
 refutes the assumption, the contradicted intervals are widened, and all other timestamps still count.
 """
 
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 
@@ -160,6 +161,43 @@ def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
     cause = causes[causal.before_all(causes, np.full(len(causes), columns.index[effect]))][-1]
     times = recorded.reconciled(narrowed).narrowed(causal)
     return KnownOrder(causal, times, contradiction=(int(cause), int(columns.index[effect])), recorded=recorded)
+
+
+@record
+class TimestampOrder:
+    """The order that timestamps give, against which messages and vector clocks are tested. It may contradict them.
+
+    Attributes:
+        source: names the timestamps, after the word "by".
+    """
+
+    columns: Columns
+    times: Intervals
+    source: str
+
+    def before_all(self, first: Numbers, second: Numbers) -> Marks:
+        """Return, elementwise, whether the interval of `first` ends before that of `second` begins."""
+        before: Marks = self.times.latest[self.columns.row[first]] < self.times.earliest[self.columns.row[second]]
+        return before
+
+
+def timestamp_orders(trace: Trace, *, assumed: bool) -> Iterator[TimestampOrder]:
+    """Yield the order by each event's own timestamp, and then the one by the timestamps of its causes and effects.
+
+    Args:
+        assumed: yield the orders that hold only if the clocks agree, instead of those within the declared errors.
+            There are none under a drift bound, which declares clocks that need not agree.
+    """
+    declared = has_declared_error(trace)
+    timed = marks_of(trace.events, "time") if assumed else declared
+    if not timed.any() or (assumed and (trace.header.drift_ppm is not None or (timed == declared).all())):
+        return
+    columns = columns_of(trace)
+    recorded = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
+    yield TimestampOrder(columns, recorded, "their timestamps")
+    causal = happens_before(trace)
+    if isinstance(causal, HappensBefore) and (causal.greatest_in_past(recorded.earliest) > recorded.latest).any():
+        yield TimestampOrder(columns, recorded.narrowed(causal), "the timestamps of their causes and effects")
 
 
 def in_causal_order(trace: Trace) -> Trace:

@@ -150,15 +150,15 @@ def matched_messages(events: Sequence[Event]) -> Matching:
     )
 
 
-def incomplete_broadcasts(events: PackedEvents) -> Numbers:
-    """Return the sends to `*` or a synonym whose id some other node with events never receives."""
+def incomplete_broadcasts(events: PackedEvents, declared: Sequence[str]) -> Numbers:
+    """Return the sends to `*` or a synonym whose id some other node never receives. A declared one may lack events."""
     msg, peers, peer = events.messages()
     to_all = np.array([bool(name) and name in BROADCAST_PEERS for name in peers], bool)[peer]
     sends = np.flatnonzero(kinds_of(events, ("send",)) & to_all & (msg >= 0))
     names, node = events.nodes()
     has_it = kinds_of(events, ("send", "recv")) & np.isin(msg, msg[sends])
     ids = np.unique(msg[has_it].astype(np.int64) * len(names) + node[has_it]) // len(names)
-    incomplete: Numbers = sends[np.bincount(ids)[msg[sends]] < len(names)]
+    incomplete: Numbers = sends[np.bincount(ids)[msg[sends]] < len({*names, *declared})]
     return incomplete
 
 

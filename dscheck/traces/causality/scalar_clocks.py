@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
-from dscheck.traces.causality.messages import SendOf
+from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
 from dscheck.traces.event_descriptions import placed, witness
@@ -26,22 +26,19 @@ NOT_AFTER_CAUSE = "effect not after its cause"
 AWAY_FROM_TIME = "too far from physical time"
 
 
-def lamport_fault(trace: Trace, edges: SendOf) -> tuple[Fault | None, int]:
+def lamport_fault(trace: Trace, matching: Matching) -> tuple[Fault | None, int]:
     """Return the first error in the Lamport clocks, if any, and the number of clocks checked.
-
-    Args:
-        edges: maps the index of a delivery to that of an earlier send.
 
     Raises:
         TableTooLarge: happens-before is needed, and does not fit in memory.
     """
     clocks = columns_of(trace).events.numbers("lamport")
     count = int((clocks != ABSENT).sum())
-    violation = _first_violation(trace, edges, clocks) if count else None
+    violation = _first_violation(trace, matching, clocks) if count else None
     return violation and _fault(trace, violation, "Lamport clock", lambda event: str(event.lamport)), count
 
 
-def hybrid_fault(trace: Trace, edges: SendOf) -> tuple[Fault | None, int]:
+def hybrid_fault(trace: Trace, matching: Matching) -> tuple[Fault | None, int]:
     """Do the same for hybrid clocks. With a declared skew, compare them with the timestamps too."""
     events = columns_of(trace).events
     stamped = np.flatnonzero(events.marks("hybrid"))
@@ -49,7 +46,7 @@ def hybrid_fault(trace: Trace, edges: SendOf) -> tuple[Fault | None, int]:
         return None, 0
     values = events.column("hybrid")
     rank = {value: at for at, value in enumerate(sorted(set(values) - {None}))}
-    violation = _first_violation(trace, edges, np.array([rank.get(value, ABSENT) for value in values], np.int64))
+    violation = _first_violation(trace, matching, np.array([rank.get(value, ABSENT) for value in values], np.int64))
     if violation is None:
         return _away_from_time(trace, stamped), len(stamped)
     return _fault(trace, violation, "hybrid clock", lambda event: ".".join(map(str, event.hybrid or ()))), len(stamped)
@@ -77,7 +74,7 @@ _Violation = tuple[str, int, int]  # its kind, and the indices of the effect and
 _RELATIONS = {NOT_AFTER_SEND: "its send", NOT_AFTER_CAUSE: "a cause of it"}
 
 
-def _first_violation(trace: Trace, edges: SendOf, clocks: Numbers) -> _Violation | None:
+def _first_violation(trace: Trace, matching: Matching, clocks: Numbers) -> _Violation | None:
     """Check that clocks increase along happens-before. They are by index, and `ABSENT` where there is none."""
     columns = columns_of(trace)
     stamped = clocks != ABSENT
@@ -87,6 +84,10 @@ def _first_violation(trace: Trace, edges: SendOf, clocks: Numbers) -> _Violation
     if falls.any():
         cause, effect = index[falls.argmax() :][:2].tolist()
         return BACKWARDS if clocks[effect] < clocks[cause] else DUPLICATE, effect, cause
+    # If several nodes send an id, the send with the least clock is the most favourable.
+    several = (got for got, sent in matching.ambiguous.items() if sent is None)
+    least = {got: min(matching.candidates[got], key=clocks.__getitem__) for got in several}
+    edges = matching.edges().followed_by(SendOf.of(least))
     early = np.flatnonzero(stamped[edges.deliveries] & (clocks[edges.deliveries] <= clocks[edges.sends]))
     if len(early):
         first = early[columns.row[edges.deliveries[early]].argmin()]

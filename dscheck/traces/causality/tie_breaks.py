@@ -19,13 +19,15 @@ from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, time
 def strictest_orders(trace: Trace) -> Iterator[Trace]:
     """Yield the history in its strictest orders, or nothing if the order of its events is as strict.
 
-    Plain integers are exact, and with a declared clock error the user expects close operations to count as concurrent.
+    Integers in a unit below seconds are exact. With a declared clock error, close operations count as concurrent.
     """
     has_errors = trace.header.skew is not None or marks_of(trace.events, "time_error").any()
-    if has_errors or not set(trace.time_bases.values()) - {TimeBase()} or not rests_on_timestamps(trace):
+    is_coarse = trace.header.unit == "s" or set(trace.time_bases.values()) - {TimeBase()}
+    if has_errors or not is_coarse or not rests_on_timestamps(trace):
         return
     columns = columns_of(trace)
-    rows = np.flatnonzero(kinds_of(trace.events, OPERATION_KINDS)[columns.index])
+    is_operation = kinds_of(trace.events, OPERATION_KINDS)
+    rows = np.flatnonzero(is_operation[columns.index])
     if not len(rows):
         return
     index, node = columns.index[rows], columns.node[rows]
@@ -43,7 +45,8 @@ def strictest_orders(trace: Trace) -> Iterator[Trace]:
     header = replace(trace.header, order="total", other=other)
     for order in (np.lexsort((rows, delayed)), np.lexsort((rows, -node, advanced))):
         if _adds_precedence(current, order, returns, invokes):
-            yield replace(trace, events=packed(trace.events).reordered(index[order]), header=header)
+            events = packed(trace.events).reordered(np.append(index[order], np.flatnonzero(~is_operation)))
+            yield replace(trace, events=events, header=header)
 
 
 def _adds_precedence(old: Numbers, new: Numbers, returns: Marks, invokes: Marks) -> bool:

@@ -53,7 +53,7 @@ class ClockResult:
 
     Attributes:
         matrix: the result for the clocks by themselves.
-        deliveries: the number of deliveries that were compared with their send.
+        deliveries: the number of deliveries that have a clock and a known send.
         exact: how many of them had to equal the merge of two recorded clocks. The others had only bounds.
     """
 
@@ -70,12 +70,15 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
         TableTooLarge: the clocks do not fit in memory.
     """
     columns = columns_of(trace)
-    clocks = _Clocks(columns, np.flatnonzero(marks_of(trace.events, "vector")[columns.index]))
+    stamped = marks_of(trace.events, "vector")
+    clocks = _Clocks(columns, np.flatnonzero(stamped[columns.index]))
     require_memory(len(clocks.rows), len(columns.nodes))
     matrix = check_recorded_vectors(trace)
     if (fault := matrix.fault) is not None:
         other = int(clocks.rows[fault.other]) if fault.other >= 0 else -1
-        return ClockResult(_explained(clocks, replace(fault, row=int(clocks.rows[fault.row]), other=other)), matrix)
+        explained = _explained(clocks, replace(fault, row=int(clocks.rows[fault.row]), other=other))
+        deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
+        return ClockResult(explained, matrix, int(deliveries))
     merges = Merges(trace, matching)
     fault = merges.first_fault()
     return ClockResult(None if fault is None else _explained(clocks, fault), matrix, *merges.count_deliveries())

@@ -13,7 +13,7 @@ from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.vector_rules import CYCLE, DANGLING, GAP, NOT_CLOSED, TOO_MUCH, VectorFault
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.packed_events import marks_of
 
 _UNKNOWN_SOURCE = -2  # what the event received is not recorded
 _NOTHING_RECEIVED = -1
@@ -109,22 +109,10 @@ class Merges:
     def _choose_copies(self, matching: Matching) -> None:
         """Give each delivery of a message with several sends the copy that explains its clock best."""
         columns = self._columns
-        deliveries = [at for at in matching.ambiguous if self._stamped[columns.row[at]]]
-        if not deliveries:
-            return
-        message, peers, peer = columns.events.messages()
-        column = {name: at for at, name in enumerate(columns.nodes)}
-        peer_column = np.array([-1 if name is None else column.get(name, -2) for name in peers])[peer]
-        sends = np.flatnonzero(kinds_of(columns.events, ("send",)) & np.isin(message, message[deliveries]))
-        sends = sends[np.lexsort((columns.row[sends], message[sends]))]
-        ids = message[sends]
-        for at in deliveries:
-            row = columns.row[at]
-            copies = sends[ids.searchsorted(message[at]) : ids.searchsorted(message[at], "right")]
-            copies = columns.row[copies[(peer_column[copies] == -1) | (peer_column[copies] == columns.node[row])]]
-            copies = copies[columns.node[copies] == peer_column[at]] if peer_column[at] != -1 else copies
-            if len(copies):
-                self._source[row] = self._best_copy(row, copies)
+        for delivery, copies in matching.candidates.items():
+            row = columns.row[delivery]
+            if self._stamped[row]:
+                self._source[row] = self._best_copy(row, columns.row[list(copies)])
 
     def _best_copy(self, row: int, copies: Numbers) -> int:
         """Return a send that explains the clock, or else the last one that the clock includes, or else the first."""

@@ -21,6 +21,7 @@ from dscheck.traces.causality.known_order import (
     certain_order,
     is_declared_total,
     known_order,
+    timestamp_orders,
 )
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
@@ -30,6 +31,7 @@ from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
 from dscheck.traces.event_descriptions import counted, counted_with, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
 
@@ -54,7 +56,33 @@ def check(trace: Trace) -> TraceFinding:
     if finding.outcome is TraceOutcome.REJECTED and len(trace.events) <= _MAX_EVENTS_FOR_CULPRIT:
         with suppress(LimitReached, MemoryError):
             return _with_culprit(trace, finding)
+    if finding.outcome is TraceOutcome.ACCEPTED or finding.kind in _DOUBTS:
+        return _against_timestamps(trace, finding)
     return finding
+
+
+def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Reject an effect that is timestamped before a cause at another node. Without a declared error, it is unknown."""
+    if (fault := _timestamp_fault(trace, assumed=False)) is not None:
+        return rejected(CHECK, fault, finding.counts, {"by_timestamps": True})
+    if finding.outcome is TraceOutcome.ACCEPTED and (fault := _timestamp_fault(trace, assumed=True)) is not None:
+        reason = f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, _CLOCKS, finding.counts)
+    return finding
+
+
+def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
+    for order in timestamp_orders(trace, assumed=assumed):
+        causal = happens_before(trace)
+        if isinstance(causal, NoOrder):  # It does not fit in memory.
+            effects, causes = (matching_of(trace).edges().deliveries, matching_of(trace).edges().sends)
+        else:
+            effects, causes = (order.columns.index[rows] for rows in causal.edges_between_nodes())
+        for at in np.flatnonzero(order.before_all(effects, causes))[:1]:
+            effect, cause = trace.events[int(effects[at])], trace.events[int(causes[at])]
+            reason = f"{placed(effect)} happens after {placed(cause)}, but precedes it by {order.source}"
+            return Fault(EFFECT_FIRST, reason, (witness(effect, "effect"), witness(cause, "cause")))
+    return None
 
 
 def _has_only_program_order(events: PackedEvents) -> bool:
@@ -144,8 +172,8 @@ def _clock_fault(
                 {"node": columns.nodes[column], "event": number} for _, column, number in result.matrix.missing[:10]
             ]
     for name, verbs, right, (fault, count) in (
-        ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, edges)),
-        ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, edges)),
+        ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
+        ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
         ("versions", ("dominates", "dominate"), "everything that was read", _versions(trace, columns, edges)),
     ):
         if count:
@@ -169,13 +197,37 @@ def _versions(trace: Trace, columns: Columns, edges: SendOf) -> tuple[Fault | No
 
 
 def _before(trace: Trace, order: KnownOrder | NoOrder) -> Callable[[int, int], bool]:
-    """Return a test of whether an event precedes a write. The timestamp of a completion is later than its write."""
-    if is_declared_total(trace):
-        return lambda event, write: event < write
+    """Return a test of whether an event precedes a write.
+
+    A write that is recorded by its completion may have happened at any time since its invocation.
+    """
     if isinstance(order, NoOrder):
         order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
+    is_total = is_declared_total(trace)
     is_completion = kinds_of(trace.events, ("ok", "info"))
-    return lambda event, write: (order.causal if is_completion[write] else order).before(event, write)
+    invocations = _invocations(trace)
+
+    def before(event: int, write: int) -> bool:
+        if order.causal.before(event, write):
+            return True
+        start = invocations.get(write, write)
+        return event < start if is_total else not is_completion[start] and order.before(event, start)
+
+    return before
+
+
+def _invocations(trace: Trace) -> dict[int, int]:
+    """Return the invocation of each completion that has one, by their indices."""
+    index = columns_of(trace).index
+    invocations = {}
+    pending: dict[tuple[str, str | None], int] = {}
+    for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist():
+        event = trace.events[at]
+        if event.kind == "invoke":
+            pending[event.node, event.op] = at
+        elif (event.node, event.op) in pending:
+            invocations[at] = pending.pop((event.node, event.op))
+    return invocations
 
 
 def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:

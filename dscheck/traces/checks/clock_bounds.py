@@ -9,10 +9,12 @@ D. L. Mills: Internet time synchronization: the network time protocol. IEEE Tran
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from dscheck.traces.causality.happens_before import matching_of
+from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.event_descriptions import all_of, counted, counted_with, placed
 from dscheck.traces.events.event import Trace
@@ -29,7 +31,30 @@ _MAX_OFFSETS = 3  # in the message; `data` has up to 100
 
 
 def check(trace: Trace) -> TraceFinding:
-    """Check the timestamps against the header's bounds on clocks, messages and leases."""
+    """Check the timestamps against the header's bounds on clocks, messages and leases.
+
+    A bound on delays also applies to timestamps without a declared error, on the assumption that their clocks agree.
+    """
+    finding = _check_bounds(trace)
+    if finding.outcome is TraceOutcome.REJECTED or not _has_unbounded_delays(trace):
+        return finding
+    assumed = _check_bounds(replace(trace, header=replace(trace.header, skew=0)))
+    if assumed.outcome is TraceOutcome.REJECTED:
+        reason = f"{assumed.reason}\nThis holds {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
+        return replace(assumed, outcome=TraceOutcome.UNKNOWN, kind="clocks", reason=reason)
+    return replace(assumed, reason=f"{IF_CLOCKS_AGREE}, {assumed.reason}")
+
+
+def _has_unbounded_delays(trace: Trace) -> bool:
+    """Whether delays have a bound, but nothing bounds the error of some timestamps that measure them."""
+    header = trace.header
+    if header.drift_ppm is not None or (not header.delay_min and header.delay_max is None):
+        return False
+    is_undeclared = marks_of(trace.events, "time") & ~has_declared_error(trace)
+    return bool(is_undeclared.any() and kinds_of(trace.events, ("recv",)).any())
+
+
+def _check_bounds(trace: Trace) -> TraceFinding:
     header = trace.header
     model = clock_model(trace)
     has_time = marks_of(trace.events, "time")

@@ -17,8 +17,8 @@ from dscheck.traces.causality.happens_before import (
     message_cycle,
     rebuilt,
 )
+from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
-from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals
 from dscheck.traces.event_descriptions import counted, counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
@@ -111,6 +111,7 @@ def check(
     lost = matching.unreceived if lossless else ()
     fault = (
         _early(trace, columns, order, matching)
+        or _early_by_timestamps(trace, matching, assumed=False)
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
         or _lost(trace, () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries))
@@ -125,6 +126,8 @@ def check(
     if fault is not None:
         return rejected(CHECK, fault, counts, kept)
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
+    if early := _early_by_timestamps(trace, matching, assumed=True):
+        omissions.append(Omission("clocks", f"{early.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
     if causal and orders.undecided:
         omissions.append(Omission(NOT_ORDERED, f"causal delivery cannot be checked: {orders.undecided}.", ""))
     evidence = Evidence(sends + deliveries, omissions=tuple(dict.fromkeys(omissions)))
@@ -182,7 +185,7 @@ def _unmatched(
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
         yield Omission(LOST, reason, "The trace has gaps: verify a complete one.")
-    for at in incomplete_broadcasts(packed(events))[:1].tolist() if lossless else ():
+    for at in incomplete_broadcasts(packed(events), messages.trace.header.nodes)[:1].tolist() if lossless else ():
         reason = f"{placed(events[at])}, but not every other node receives it."
         yield Omission(LOST, reason, "If it was not meant for all, record one send for each receiver.")
 
@@ -271,22 +274,14 @@ def _repeated(trace: Trace, matching: Matching) -> Fault | None:
 
 
 def _early(trace: Trace, columns: Columns, order: HappensBefore | NoOrder, matching: Matching) -> Fault | None:
-    """Find a delivery that precedes its send. With several possible senders, it must precede the send of each."""
+    """Find a delivery that precedes its send by the file or by happens-before."""
     events = trace.events
-    edges = matching.edges()
-    for by, is_early in _sources_of_order(trace, columns, order):
-        early = edges.selected(np.flatnonzero(is_early(edges.deliveries, edges.sends))[:1])
-        for delivery, earliest in () if early else matching.ambiguous.items():
-            sends = np.array(matching.candidates[delivery] if earliest is None else ())
-            if len(sends) and is_early(np.full(len(sends), delivery), sends).all():
-                early = SendOf.of({delivery: int(sends[0])})
-                break
-        for delivery, send in early.items():
-            got, sent = events[delivery], events[send]
-            is_local = got.node == sent.node and by == "happens-before"
-            reason = f"{placed(got)} before {placed(sent)}, by {'program order' if is_local else by}"
-            return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
-    cyclic = None if isinstance(order, HappensBefore) else order if order.cycle else message_cycle(columns, edges)
+    is_ordered = trace.header.order != "per-node" and header_value(trace.header, "sort") is None
+    if is_ordered and (fault := _early_by(trace, matching, "the order of the file", np.less)):
+        return fault
+    if isinstance(order, HappensBefore):
+        return _early_by(trace, matching, "happens-before", order.before_all)
+    cyclic = order if order.cycle else message_cycle(columns, matching.edges())
     if cyclic is None:
         return None
     sent, got = (events[index] for index in cyclic.cycle[:2])
@@ -296,17 +291,25 @@ def _early(trace: Trace, columns: Columns, order: HappensBefore | NoOrder, match
     return Fault(EARLY, reason + (f", by way of: {through}" if through else ", by happens-before"), core)
 
 
-def _sources_of_order(
-    trace: Trace, columns: Columns, order: HappensBefore | NoOrder
-) -> Iterator[tuple[str, Callable[[Numbers, Numbers], Marks]]]:
-    """Yield the name of each source that is certain, and its elementwise test of whether one event precedes another."""
-    if trace.header.order != "per-node" and header_value(trace.header, "sort") is None:
-        yield "the order of the file", np.less
-    if isinstance(order, HappensBefore):
-        yield "happens-before", order.before_all
-    if (timed := has_declared_error(trace)).any():
-        times = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
-        yield (
-            "their timestamps",
-            lambda first, second: times.latest[columns.row[first]] < times.earliest[columns.row[second]],
-        )
+def _early_by_timestamps(trace: Trace, matching: Matching, *, assumed: bool) -> Fault | None:
+    orders = timestamp_orders(trace, assumed=assumed)
+    return next(filter(None, (_early_by(trace, matching, order.source, order.before_all) for order in orders)), None)
+
+
+def _early_by(
+    trace: Trace, matching: Matching, source: str, is_before: Callable[[Numbers, Numbers], Marks]
+) -> Fault | None:
+    """Find a delivery that precedes its send. With several possible senders, it must precede the send of each."""
+    edges = matching.edges()
+    early = edges.selected(np.flatnonzero(is_before(edges.deliveries, edges.sends))[:1])
+    for delivery, earliest in () if early else matching.ambiguous.items():
+        sends = np.array(matching.candidates[delivery] if earliest is None else ())
+        if len(sends) and is_before(np.full(len(sends), delivery), sends).all():
+            early = SendOf.of({delivery: int(sends[0])})
+            break
+    for delivery, send in early.items():
+        got, sent = trace.events[delivery], trace.events[send]
+        is_local = got.node == sent.node and source == "happens-before"
+        reason = f"{placed(got)} before {placed(sent)}, by {'program order' if is_local else source}"
+        return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
+    return None

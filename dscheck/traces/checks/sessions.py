@@ -8,6 +8,7 @@ Terry et al., *Session Guarantees for Weakly Consistent Replicated Data* (1994).
 
 from collections import deque
 from collections.abc import Hashable, Sequence
+from dataclasses import replace
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
@@ -26,7 +27,7 @@ from dscheck.traces.histories.linearizability.formatting import (
     witness,
 )
 from dscheck.traces.histories.models.object_type import Assumptions
-from dscheck.traces.histories.models.registers import READ, WRITE
+from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
 from dscheck.traces.options import UNSET
 
 CHECK = "session-guarantees"
@@ -83,6 +84,8 @@ def _decide(history: History, assumed: Assumptions) -> TraceFinding:
         reads = [access for access in operations if access.function.lower() in READ and access.outcome == "ok"]
         known = [access for access in reads if not (access.result is None and assumed.null_is_wildcard)]
         possible = {first, *written}
+        if first in EMPTY:  # An unwritten register may be read as any empty value.
+            known = [replace(read, result=first) if _is_other_empty(read, possible) else read for read in known]
         invented = next((access for access in known if access.result not in possible), None)
         if invented is not None:
             reason = f"{key_prefix(key)}{describe_with_location(invented)} returned a value that nobody wrote."
@@ -102,6 +105,10 @@ def _decide(history: History, assumed: Assumptions) -> TraceFinding:
     guarantees = ", ".join(sorted(_GUARANTEE.values()))
     reason = f"For {each_of(len(keys), 'key')} there is an order of its values with {guarantees}."
     return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts)
+
+
+def _is_other_empty(read: Operation, values: set[Hashable]) -> bool:
+    return read.result in EMPTY and read.result not in values
 
 
 def _edges(operations: Sequence[Operation]) -> list[_Edge]:

@@ -32,7 +32,8 @@ class BoundKind(Enum):
     NOT_EARLIER = "clock skew, lower bound"
     CLOCK_SLOW = "clock drift, maximum elapsed time"
     CLOCK_FAST = "clock drift, minimum elapsed time"
-    TRUNCATION = "the period that a truncated timestamp stands for"
+    PERIOD_START = "the start of the period that a truncated timestamp stands for"
+    PERIOD_END = "the end of that period, which it excludes"
     NODE_ORDER = "program order"
     SIMULTANEOUS = "simultaneous deliveries"
     FILE_ORDER = "events happen in the order of the file"
@@ -84,7 +85,7 @@ class TimeSystem:
             bounded.
         omissions: the evidence that the constraints lack.
         strict: the indices of the strict upper bounds of truncated timestamps, which are stored as 1 less. This decides
-            satisfiability exactly, because a simple cycle passes the time origin only once.
+            satisfiability exactly, because `scale` is so large that this makes no positive simple cycle negative.
     """
 
     columns: Columns
@@ -94,7 +95,7 @@ class TimeSystem:
     origin: int
     start: tuple[int, ...]
     omissions: tuple[Omission, ...] = ()
-    strict: tuple[int, ...] = ()
+    strict: frozenset[int] = frozenset()
 
     def solved(self) -> Times | NegativeCycle:
         """Return real times that satisfy the constraints, or a contradictory cycle."""
@@ -131,6 +132,9 @@ def time_system(
         faster, slower = 1 / (1 + drift), 1 / (1 - drift)  # real time per clock tick
     scale = lcm(faster.denominator, slower.denominator)
     truncated = np.zeros(len(columns.row), np.int64) if exact else truncations(trace, columns)[columns.row]
+    with_ticks = model.drift_ppm is not None and bool(truncated.any())
+    if with_ticks:  # A simple cycle has at most one strict bound from each tick, and one from the time origin.
+        scale *= int(np.count_nonzero(truncated)) + 1
     clocks = _clocks(trace, model, truncated, int(slower * scale))
     order = happens_before(trace) if marks_of(trace.events, "vector").any() else None
     parts = (
@@ -144,14 +148,15 @@ def time_system(
     )
     source, target, most = ([value for part in parts for value in part[at].tolist()] for at in range(3))
     why = tuple([_BOUND_KINDS[number] for part in parts for number in part[3].tolist()])
-    start = _start(columns, clocks, scale, with_ticks=model.drift_ppm is not None and bool(truncated.any()))
+    start = _start(columns, clocks, scale, with_ticks=with_ticks)
     bounds = Bounds(len(start), source, target, most)
     omissions: tuple[Omission, ...] = ()
     if isinstance(order, NoOrder):
         reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
         omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them."),)
-    strict = tuple((2 * np.flatnonzero(truncated[clocks.bounded])).tolist())  # `_skew` comes first, in pairs
-    return TimeSystem(columns, bounds, why, scale, clocks.origin, start, omissions, strict)
+    from_origin = (2 * np.flatnonzero(truncated[clocks.bounded])).tolist()  # `_skew` comes first, in pairs
+    from_ticks = [at for at, kind in enumerate(why) if kind is BoundKind.PERIOD_END] if with_ticks else []
+    return TimeSystem(columns, bounds, why, scale, clocks.origin, start, omissions, frozenset(from_origin + from_ticks))
 
 
 @record
@@ -235,8 +240,8 @@ def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, sl
         follows,
         (tick[one], tick[two], most, BoundKind.CLOCK_SLOW),
         (tick[two], tick[one], -least, BoundKind.CLOCK_FAST),
-        (at, tick[at], np.zeros(len(at), np.int64), BoundKind.TRUNCATION),
-        (tick[at], at, clocks.truncated[at] * slower, BoundKind.TRUNCATION),
+        (at, tick[at], np.zeros(len(at), np.int64), BoundKind.PERIOD_START),
+        (tick[at], at, clocks.truncated[at] * slower - 1, BoundKind.PERIOD_END),
     )
 
 

@@ -45,13 +45,13 @@ def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) 
     for at in (*chosen[start:], *chosen[:start]):
         source = bounds.source[at]
         target = bounds.target[at]
-        most = Fraction(int(bounds.most[at]), system.scale)
+        most = Fraction(int(bounds.most[at]) + (at in system.strict), system.scale)
         why = system.why[at]
         if before >= 0 and joins(before, at):
             last = steps.pop()
             source = last.source
             most = last.most + most
-            why = last.why if why is BoundKind.TRUNCATION else why
+            why = last.why if why in (BoundKind.PERIOD_START, BoundKind.PERIOD_END) else why
         steps.append(Step(why, source, target, most))
         before = at
     return steps
@@ -108,7 +108,9 @@ def contradiction(system: TimeSystem, steps: Sequence[Step], unit: str) -> Fault
     """Explain a negative cycle. If it has exactly one delay or lease bound, present that bound as violated."""
     events = system.columns.events
     by = -sum(step.most for step in steps)
-    reason = f"the times contradict the bounds by {format_duration(by, unit)}:"
+    # A cycle of length 0 is contradictory if one of its bounds is strict.
+    amount = f" by {format_duration(by, unit)}" if by else ", since a date or second excludes the end of its period"
+    reason = f"the times contradict the bounds{amount}:"
     core = witnesses(system, steps, unit)
     demands = [step for step in steps if step.why in {BoundKind.DELAY_MIN, BoundKind.DELAY_MAX, BoundKind.LEASE}]
     if len(demands) == 1:
@@ -117,16 +119,17 @@ def contradiction(system: TimeSystem, steps: Sequence[Step], unit: str) -> Fault
             blamed = step.source
             since = step.target
             took = -step.most - by
-            seen = (
-                f"at least {format_duration(-took, unit)} before"
-                if took < 0
-                else f"at most {format_duration(took, unit)} after"
-            )
+            if took < 0:
+                seen = f"at least {format_duration(-took, unit)} before"
+            elif by:
+                seen = f"at most {format_duration(took, unit)} after"
+            else:
+                seen = f"less than {format_duration(took, unit)} after" if took else "before"
             expected = f"at least {format_duration(-step.most, unit)} after it" if step.most else "after it"
         else:
             blamed = step.target
             since = step.source
-            seen = f"at least {format_duration(step.most + by, unit)} after"
+            seen = f"{'at least' if by else 'more than'} {format_duration(step.most + by, unit)} after"
             expected = f"at most {format_duration(step.most, unit)}"
         begin = "the lease began" if step.why is BoundKind.LEASE else "it was sent"
         reason += f" {placed(events[blamed])} {seen} {begin} ({events[since].place}), expected {expected}"

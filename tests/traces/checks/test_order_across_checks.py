@@ -130,8 +130,8 @@ def test_some_send_of_a_message_must_fit_the_maximum_delay(verify, sends, outcom
 
 def test_clock_bounds_reports_what_lacks_the_data(verify):
     events = [send("a", "m", 0), receive("b", "m", 1000), event("c", 5, ts_err=1)]
-    reason = verify("clock-bounds", MS, events, delay_max="50ms").reason
-    assert "2 timestamps lack `ts_err`" in reason
+    assert "2 timestamps lack `ts_err`" in verify("clock-bounds", MS, events).reason
+    reason = verify("clock-bounds", MS, [send("a", "m"), *events[1:]], delay_max="50ms").reason
     assert "the delay of 1 message is not checked" in reason
 
 
@@ -224,3 +224,105 @@ def test_a_short_history_may_record_its_transactions_only_at_their_ends(verify):
     events = [*transaction("a", ["w", "x", 7]), *transaction("b", ["r", "y", None])]
     events = [line | {"value": None} if line["kind"] == "invoke" else line for line in events]
     assert verify("linearizability", {}, events).outcome.value == "accepted"
+
+
+def timed_operation(node, function, value, invoked, returned, **fields):
+    invocation, completion = operation(node, function, value)
+    return [invocation | {"ts": invoked}, completion | {"ts": returned} | fields]
+
+
+EARLY_DELIVERY = [send("a", "m", 100), receive("b", "m", 5)]
+EARLY_BY_NEIGHBOURS = [event("a", 100), send("a", "m"), receive("b", "m"), event("b", 5)]
+
+
+@pytest.mark.parametrize("check", ["causality", "delivery"])
+@pytest.mark.parametrize("events", [EARLY_DELIVERY, EARLY_BY_NEIGHBOURS], ids=["own timestamps", "neighbours"])
+@pytest.mark.parametrize(
+    ("options", "outcome"),
+    [({}, "unknown"), ({"skew": 47}, "rejected"), ({"skew": 48}, "accepted"), ({"drift_ppm": 100}, "accepted")],
+)
+def test_delivery_timestamped_before_its_send_needs_a_clock_bound(verify, check, events, options, outcome):
+    assert verify(check, MS, events, **options).outcome == outcome
+
+
+EARLY_EFFECT = [event("a", 100, vc={"a": 1}), event("b", 5, vc={"a": 1, "b": 1})]
+SLOW_MESSAGE = [send("a", "m", 0), receive("b", "m", 50)]
+BROADCAST = [send("a", "m", peer="*"), receive("b", "m")]
+TIED_READ = [*timed_operation("b", "read", None, 5, 6), *timed_operation("a", "write", 1, 1, 5)]
+TIED_BY_DATE = [each | {"ts": f"2024-01-01T10:00:0{each['ts']}Z"} for each in (*TIED_READ, event("a", 7))]
+READ_OF_VERSION = timed_operation("b", "read", 1, 10, 20, vv={"a": 1})
+WRITE_OF_VERSION = timed_operation("a", "write", 1, 5, 30, vv={"a": 1})
+
+
+def round_trip(replied):
+    return [send("a", "m", 0), receive("b", "m", 10), send("b", "n", replied), receive("a", "n", 0)]
+
+
+def resent_broadcast(clock):
+    return [*(send("a", "m", peer="*", vc={"a": number}) for number in (1, 2)), receive("b", "m", vc=clock)]
+
+
+def two_senders(clock):
+    return [send("a", "m", lc=5), send("b", "m", lc=7), receive("c", "m", lc=clock)]
+
+
+VERDICTS = {
+    "early effect by vector clocks": ("causality", MS, EARLY_EFFECT, {}, "unknown"),
+    "early effect beyond the skew": ("causality", MS, EARLY_EFFECT, {"skew": 0}, "rejected"),
+    "slow message without a skew": ("clock-bounds", MS, SLOW_MESSAGE, {"delay_max": 49}, "unknown"),
+    "fast message without a skew": ("clock-bounds", MS, SLOW_MESSAGE, {"delay_min": 51}, "unknown"),
+    "timely message without a skew": ("clock-bounds", MS, SLOW_MESSAGE, {"delay_max": 50}, "accepted"),
+    "round trip of a whole second": ("clock-bounds", SECONDS, round_trip(12), {"drift_ppm": 0}, "rejected"),
+    "round trip within a second": ("clock-bounds", SECONDS, round_trip(11), {"drift_ppm": 0}, "accepted"),
+    "resent broadcast is not merged": ("causality", {}, resent_broadcast({"b": 1}), {}, "rejected"),
+    "resent broadcast is merged": ("causality", {}, resent_broadcast({"a": 2, "b": 1}), {}, "accepted"),
+    "Lamport clock exceeds no sender's": ("causality", {}, two_senders(5), {}, "rejected"),
+    "Lamport clock exceeds one sender's": ("causality", {}, two_senders(6), {}, "accepted"),
+    "broadcast misses a silent node": (
+        "delivery",
+        {"nodes": ["a", "b", "c"]},
+        BROADCAST,
+        {"delivery": ["lossless"]},
+        "unknown",
+    ),
+    "stale read in the same second": ("linearizability", SECONDS, TIED_READ, {}, "unknown"),
+    "stale read beside another event": ("linearizability", {}, TIED_BY_DATE, {}, "unknown"),
+    "version is read before its write is invoked": (
+        "causality",
+        MS,
+        [*READ_OF_VERSION, *timed_operation("a", "write", 1, 25, 30, vv={"a": 1})],
+        {"skew": 0},
+        "rejected",
+    ),
+    "version is read before its write returns": (
+        "causality",
+        TOTAL,
+        [WRITE_OF_VERSION[0], *READ_OF_VERSION, WRITE_OF_VERSION[1]],
+        {},
+        "accepted",
+    ),
+    "unwritten register is read as empty": (
+        "session-guarantees",
+        {},
+        [*operation("a", "read", ""), *operation("a", "write", 1), *operation("a", "read", 1)],
+        {},
+        "accepted",
+    ),
+    "own write is read as empty": (
+        "session-guarantees",
+        {},
+        [*operation("a", "write", 1), *operation("a", "read", "")],
+        {},
+        "rejected",
+    ),
+}
+
+
+@pytest.mark.parametrize(("check", "header", "events", "options", "outcome"), VERDICTS.values(), ids=VERDICTS)
+def test_rule_applies_to_each_event_with_the_data(verify, check, header, events, options, outcome):
+    assert verify(check, header, events, **options).outcome == outcome
+
+
+def test_invalid_vector_clock_counts_the_deliveries_with_a_known_send(verify):
+    finding = verify("causality", {}, [send("a", "m", vc={"a": 1}), receive("b", "m", vc={"a": 1, "b": 3})])
+    assert (finding.outcome, finding.counts["receipts with known sending"]) == ("rejected", 1)

@@ -145,7 +145,6 @@ def test_a_lease_bounds_a_section() -> None:
 def test_what_bounds_nothing_is_not_asked() -> None:
     events = stamped(("a", "send", "m", 10), ("b", "recv", "m", 5))
     assert clock_bounds.check(trace_of(events)).outcome is NOT_ASKED
-    assert clock_bounds.check(trace_of(events, delay_max=1)).outcome is NOT_ASKED
     assert clock_bounds.check(trace_of(without(events, "time"), skew=1)).outcome is NOT_ASKED
     with pytest.raises(ValueError, match="less than a million"):
         clock_bounds.check(believing(trace_of(events), ClockModel(drift_ppm=1_000_000)))

@@ -45,6 +45,9 @@ def test_an_event_could_precede_another_exactly_if_z3_finds_how(
         if found.kind == "clocks":  # possible, but not if the clocks agree
             assert (could, must, model.skew, found.outcome) == (True, False, None, UNKNOWN)
             return
+        if found.kind == "certain" and not could:  # a cause, at the same time as its effect
+            assert solver.check(times[one] != times[two]) == z3.unsat
+            return
         assert found.kind == ("certain" if must else "possible" if could else "impossible"), found.reason
         assert (found.outcome is ACCEPTED) == could
         assert [each.place.line for each in found.core[:2]] == [one + 1, two + 1]
