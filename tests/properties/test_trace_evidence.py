@@ -24,9 +24,9 @@ LOWERED_THRESHOLDS = {
     "formats.bulk_reading.BULK_FROM": 1,
     "formats.bulk_reading.LEADING_LINES": 1,
     "formats.bulk_reading.MIN_RUN": 2,
-    "packed_events.MAX_RESTORABLE_EVENTS": 1,
-    "packed_events._BATCH_SIZE": 3,
-    "packed_events._CHUNK_SIZE": 3,
+    "events.packed_events.MAX_RESTORABLE_EVENTS": 1,
+    "events.packed_events._BATCH_SIZE": 3,
+    "events.packed_events._CHUNK_SIZE": 3,
     "causality.vector_rules._CHUNK": 3,
 }
 

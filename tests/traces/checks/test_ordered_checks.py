@@ -124,8 +124,8 @@ def test_causality_never_rejects_a_valid_run_with_missing_fields():
     for seed in range(300):
         rng = random.Random(seed)
         run = [replace(each, lamport=rng.choice((at, None))) for at, each in enumerate(random_run(rng, 9))]
-        finding = causality.check(trace_of(partly_recorded(rng, run)))
-        assert finding.outcome in (ACCEPTED, TraceOutcome.NOT_ASKED) or finding.kind == "clocks", (seed, finding.reason)
+        finding = causality.check(trace_of(partly_recorded(rng, run), skew=9))
+        assert finding.outcome in (ACCEPTED, TraceOutcome.NOT_ASKED), (seed, finding.reason)
 
 
 NESTED = [section("a", 10, 40)[0], *section("b", 20, 30), section("a", 10, 40)[1]]
