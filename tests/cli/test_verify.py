@@ -147,7 +147,7 @@ def test_clock_assumptions(trace, dscheck):
     name = trace(events, order="per-node")
     code, out, _ = dscheck("verify", name, "-v")
     assert "not asked  clock-bounds: the clocks have no known bounds" in out
-    assert code == 0
+    assert code == 3
     assert dscheck("verify", name, "--skew", "5")[0] == 0
     assert dscheck("verify", name, "--skew", "4")[0] == 1
     assert dscheck("verify", name, "--skew", "5", "--delay-min", "1")[0] == 1
