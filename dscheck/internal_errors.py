@@ -43,6 +43,10 @@ class InternalErrorCollector:
             self.errors.append(describe_internal_error(error, at))
 
 
+class NotConfirmed(AssertionError):
+    """An independent evaluation contradicts the result of an engine or of z3, which is therefore wrong."""
+
+
 def describe_internal_error(error: Exception, at: Span | None = None, *, given: str = "spec") -> Diagnostic:
     """Describe an exception as a diagnostic. The traceback goes to a file, so that it does not bury the message.
 

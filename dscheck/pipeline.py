@@ -428,11 +428,11 @@ def _check(
 
 def _check_scenario(check: _RunningCheck) -> CheckResult:
     """Execute the steps of a scenario."""
-    from dscheck.verdicts.opening import Opener
+    from dscheck.verdicts.next_command import NextCommands
     from dscheck.verdicts.scenarios import check_scenario
 
     rerun = replay_command(check.checked, check.plan, check.options)
-    opener = Opener(check.checked, check.plan, check.options, rerun)
+    opener = NextCommands(check.checked, check.plan, check.options, rerun)
     with guarded(check.limits):
         return check_scenario(check.plan, check.system, rerun, opener.command)
 

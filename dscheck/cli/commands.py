@@ -154,7 +154,7 @@ def run(arguments: Sequence[str]) -> int:
         write_stderr("interrupted")
         return EXIT_INTERRUPTED
     except Exception as error:  # noqa: BLE001 - every internal error becomes an exit code here
-        from dscheck.cli.internal_errors import print_internal_error
+        from dscheck.cli.console import print_internal_error
 
         print_internal_error(error)
         return EXIT_INTERNAL_ERROR

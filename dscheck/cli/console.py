@@ -118,3 +118,11 @@ def print_error(message: str, *, help: str = "") -> None:  # noqa: A002
     write_stderr(style("bad", "error") + f": {message}")
     if help:
         write_stderr(f"   = {style('note', 'help')}: {help}")
+
+
+def print_internal_error(error: Exception) -> None:
+    """Print an internal error to stderr, with instructions for reporting it."""
+    from dscheck.internal_errors import describe_internal_error
+
+    diagnostic = describe_internal_error(error)
+    print_error(diagnostic.message, help=diagnostic.help)

@@ -6,12 +6,13 @@ from dataclasses import replace
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions.permutations import NewIds, Symmetry, inverse
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
 from dscheck.search.stepper import Edge, Formulas, Stepper
 from dscheck.semantics.evaluate import Failed
-from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
+from dscheck.semantics.replay import Schedule, ScheduledStep
 
 
 class ReducedStepper:

@@ -15,7 +15,7 @@ from dscheck.search.queries import Queries, queries_of
 
 if TYPE_CHECKING:
     from dscheck.engines.native.bytecode.compiler import Compiled
-    from dscheck.engines.native.library import Search
+    from dscheck.engines.native.library import NativeSearch
     from dscheck.engines.reductions.permutations import Symmetry
 
 MIN_PACED_LEVEL = 1_000  # states; a search need not pause for a `Pacer` before smaller levels
@@ -97,7 +97,7 @@ class GraphRecorder(Protocol):
     def compile(self, system: System, queries: Queries, initial: Sequence[State]) -> "Compiled":
         """Compile the system so that the search records what is needed."""
 
-    def keep(self, model: Any, search: "Search") -> None:
+    def keep(self, model: Any, search: "NativeSearch") -> None:
         """Take over a search that has explored every state, and its `NativeModel`."""
 
 

@@ -16,7 +16,7 @@ from dscheck.model.values import show
 from dscheck.record import record
 from dscheck.results.counterexample import Reason, Step
 from dscheck.semantics.distance import distance
-from dscheck.semantics.evaluate import Scope, StepFailed, alternatives, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
 from dscheck.semantics.explain import values_read
 
 _MAX_BINDINGS = 200  # Maximum number of parameter bindings examined per rule and process.
@@ -48,7 +48,7 @@ class DisabledStep:
     nearness: float
     lacks: tuple[str, ...] = ()
     condition: Expression | None = None
-    scope: Scope | None = None
+    scope: EvaluationScope | None = None
 
     @property
     def remoteness(self) -> tuple[float, ...]:
@@ -56,7 +56,7 @@ class DisabledStep:
         return self.nearness < 0, *((inf, inf) if self.scope is None else _remoteness(self.rule, self.scope))
 
 
-def _remoteness(rule: Rule, scope: Scope) -> tuple[float, float]:
+def _remoteness(rule: Rule, scope: EvaluationScope) -> tuple[float, float]:
     """Rank a binding. One that has its messages and fails only a condition of the spec is the most informative."""
     distances = [(part.span is None, distance(part, scope)) for part in conjuncts(rule.guard)]
     return any(is_built_in and amount for is_built_in, amount in distances), sum(amount for _, amount in distances)
@@ -87,7 +87,7 @@ def disabled_at(system: System, rule: Rule, index: int, state: State) -> Iterato
         yield from _of_rule(rule, who, scope_of(system, state).bind("self", index))
 
 
-def _of_rule(rule: Rule, who: str, scope: Scope) -> Iterator[DisabledStep]:
+def _of_rule(rule: Rule, who: str, scope: EvaluationScope) -> Iterator[DisabledStep]:
     parameters = rule.parameters[rule.process is not None :]
     scopes = list(islice(_bindings(parameters, scope), _MAX_BINDINGS))
     if rule.kind == "arrival":
@@ -111,14 +111,14 @@ def _of_rule(rule: Rule, who: str, scope: Scope) -> Iterator[DisabledStep]:
         yield _explain_disabled(rule, who, min(refused, key=lambda scope: _remoteness(rule, scope)))
 
 
-def _bindings(parameters: Sequence[Parameter], scope: Scope) -> Iterator[Scope]:
+def _bindings(parameters: Sequence[Parameter], scope: EvaluationScope) -> Iterator[EvaluationScope]:
     if not parameters:
         yield scope
     for value in alternatives(parameters[0].over, scope) if parameters else ():
         yield from _bindings(parameters[1:], scope.bind(parameters[0].name, value))
 
 
-def _explain_disabled(rule: Rule, who: str, scope: Scope) -> DisabledStep:
+def _explain_disabled(rule: Rule, who: str, scope: EvaluationScope) -> DisabledStep:
     system = scope.system
     parts = conjuncts(rule.guard)
     at = next(at for at, part in enumerate(parts) if not evaluate(part, scope))
@@ -147,7 +147,7 @@ def _explain_disabled(rule: Rule, who: str, scope: Scope) -> DisabledStep:
     return DisabledStep(rule, who, text, -1 if is_built_in else nearness, others, parts[at], scope)
 
 
-def _needed(rule: Rule, part: Expression, scope: Scope) -> tuple[str, bool]:
+def _needed(rule: Rule, part: Expression, scope: EvaluationScope) -> tuple[str, bool]:
     """Describe a false conjunct, and return whether it is a built-in precondition such as the process being up."""
     system = scope.system
     inside = parts_of(part)
@@ -172,7 +172,7 @@ def _needed(rule: Rule, part: Expression, scope: Scope) -> tuple[str, bool]:
     return _FAULT_NEEDS.get((rule.kind, role)) or _BY_ROLE.get(role, "other values"), role != "cut"
 
 
-def _quorum(rule: Rule, scope: Scope) -> str:
+def _quorum(rule: Rule, scope: EvaluationScope) -> str:
     """Return `a quorum of 3`, or `a quorum` if its size depends on a parameter that is not bound."""
     for part in conjuncts(rule.guard):
         match part:
@@ -184,7 +184,7 @@ def _quorum(rule: Rule, scope: Scope) -> str:
     return "a quorum"
 
 
-def _waiting_for(condition: Expression, scope: Scope) -> tuple[list[str], list[str]]:
+def _waiting_for(condition: Expression, scope: EvaluationScope) -> tuple[list[str], list[str]]:
     """For a condition over a set of processes, return those that satisfy it and those that are missing."""
     match condition:
         case Let(name, value, body):
@@ -241,7 +241,7 @@ def lost_messages(steps: Sequence[Step], finished: Collection[str] = ()) -> Iter
                 yield Reason(text, "")
 
 
-def _finished(final: Expression, scope: Scope) -> Iterator[str]:
+def _finished(final: Expression, scope: EvaluationScope) -> Iterator[str]:
     """Yield the processes that satisfy the body of a `final` condition of the form `forall p in Node: …`."""
     match final:
         case Quantified("forall", name, Literal(ids, Set(Id(process))), body) if final.span is not None:

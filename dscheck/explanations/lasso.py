@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at
 from dscheck.explanations.obstacles import Obstacles, cycle_sample, obstacles_to
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.domains import Clock, Message, Stamp
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Instance, Property, Rule, System
@@ -15,7 +16,7 @@ from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.fairness import ObligationStatus, obligation_statuses
 from dscheck.semantics.normalise import clocks_of, floors_of, normalise
-from dscheck.semantics.replay import NotConfirmed, Run
+from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, transitions
 
 _MAX_GUARDS = 4  # Maximum number of never-enabled steps whose guard is shown.

@@ -24,7 +24,7 @@ from dscheck.record import mutable, record
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.data_flow import Flow, Output, Slots, flow_of, slots_read
 from dscheck.semantics.distance import distance, unmet_parts
-from dscheck.semantics.evaluate import Scope, StepFailed, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import source_of
 from dscheck.semantics.replay import Run
 from dscheck.source import Span
@@ -78,7 +78,7 @@ class _Change:
 
     slot: int
     condition: Expression | None
-    scope: Scope
+    scope: EvaluationScope
     wanted: bool
 
     @property
@@ -208,7 +208,7 @@ class _Search:
             self._expand(*self._waiting.popleft())
         return replace(self._result, reasons=root.reason().because)
 
-    def _require(self, condition: Expression, scope: Scope, parent: _Node, *, wanted: bool) -> None:
+    def _require(self, condition: Expression, scope: EvaluationScope, parent: _Node, *, wanted: bool) -> None:
         """Queue a need for each variable of a condition that has the wrong value."""
         for part, inner, value in unmet_parts(condition, scope, wanted=wanted):
             for slot in sorted(slots_read(part, inner)):

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.explanations.descriptions import Describer, failure_text
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.domains import contains
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import TRUE
@@ -11,9 +12,8 @@ from dscheck.model.lowering.embedding import is_array
 from dscheck.model.range_checks import format_domain
 from dscheck.model.system import Refinement, System
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.evaluate import Scope, StepFailed, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_in_scope
-from dscheck.semantics.replay import NotConfirmed
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 
 
@@ -98,7 +98,7 @@ def _closest_attempt(describer: Describer, index: int, before: State, after: Sta
     return distance(step), Reason(f"{label} {outcome}", "")
 
 
-def _guard_reasons(scope: Scope, index: int) -> Iterator[Reason]:
+def _guard_reasons(scope: EvaluationScope, index: int) -> Iterator[Reason]:
     guard = scope.system.rules[index].guard
     try:
         evaluate(guard, scope)

@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import LimitReached, SearchEnd, guarded
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -14,7 +15,7 @@ from dscheck.options import Limits
 from dscheck.search.exploration import Exploration, PartialResults, Violation
 from dscheck.search.queries import DEADLOCK, queries_of
 from dscheck.semantics.evaluate import Failed, StepFailed
-from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
+from dscheck.semantics.replay import Schedule, ScheduledStep
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.steps import Steps
 

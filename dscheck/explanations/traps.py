@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Instance, Property, System
 from dscheck.results.counterexample import Reason
@@ -9,7 +10,6 @@ from dscheck.search.small_searches import reachable
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.normalise import normalise
-from dscheck.semantics.replay import NotConfirmed
 from dscheck.semantics.step import transitions
 
 MAX_CONFIRMED_STATES = 500  # The reference semantics is slow.

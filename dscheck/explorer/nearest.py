@@ -17,7 +17,7 @@ from dscheck.options import Limits
 from dscheck.results.links import RunLink
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.expectations import end_text
-from dscheck.verdicts.opening import moves_of
+from dscheck.verdicts.next_command import moves_of
 
 
 def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str]:

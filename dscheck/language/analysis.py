@@ -16,8 +16,8 @@ from dscheck.language.findings import Findings
 from dscheck.language.message_flow import Sends, check_flow, sender_of
 from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
+from dscheck.language.scenarios import check_scenarios
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
-from dscheck.language.steering import check_steering
 from dscheck.language.syntax_errors.fix_validation import with_validated_fixes
 from dscheck.language.typechecking.declared_types import type_constants, type_declarations
 from dscheck.language.typechecking.expressions import infer_expression
@@ -101,7 +101,7 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     else:
         all_sends = sends
     check_properties(ctx)
-    check_steering(ctx)
+    check_scenarios(ctx)
     check_assumptions(ctx)
     check_uncalled(ctx)
     check_certificates(ctx)

@@ -46,7 +46,7 @@ from dscheck.model.lowering.quiescence import quiet, refuse_inexact_guards, sile
 from dscheck.model.lowering.quorums import quorum_steps, tally_only_deliveries
 from dscheck.model.lowering.refinement import check_initial_state, initial_flags
 from dscheck.model.lowering.rules import ProcessStep, action_step, own_scope, timeout_step
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import channel, channel_domain, channel_name, channels
 from dscheck.model.range_checks import fit
 from dscheck.model.settings import Configuration, referenced_configuration
@@ -93,9 +93,11 @@ def lower(
     lowering.definitions = {definition.name: definition.body for definition in definitions}
     initial = _initial(lowering)
     properties = properties_of(lowering)
-    constraints = [lower_expression(lowering, formula, Scope(checked.tables)) for formula in configuration.constraints]
+    constraints = [
+        lower_expression(lowering, formula, LoweringScope(checked.tables)) for formula in configuration.constraints
+    ]
     expectations = [
-        lower_expression(lowering, formula, Scope(checked.tables)) for formula in configuration.expectations
+        lower_expression(lowering, formula, LoweringScope(checked.tables)) for formula in configuration.expectations
     ]
     rings = frozenset(name for name, info in checked.processes.items() if info.ring and not info.ordered)
     system = System(
@@ -192,7 +194,7 @@ def _initial(lowering: Lowering) -> Effects:
     # Nondeterministic initial values come late, because every later effect runs once per choice.
     # Other initial values may read a `one` variable.
     for declaration in sorted(checked.shared.values(), key=lambda shared: shared.kind != "one"):
-        effects.extend(initialise(lowering, declaration, Scope(checked.tables)))
+        effects.extend(initialise(lowering, declaration, LoweringScope(checked.tables)))
     for name, info in checked.processes.items():
         effects.append(ForEach("self", lowering.all_ids(name), _initial_process(lowering, info)))
     effects.extend(initial_knowledge(lowering))

@@ -7,6 +7,7 @@ other lines against all explanations, and confirms every result of z3 by concret
 from collections.abc import Mapping
 from dataclasses import replace
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.language import syntax
 from dscheck.limits import Deadline, DeadlineExceeded
 from dscheck.options import Limits
@@ -21,7 +22,6 @@ from dscheck.schedules.formulas import evaluator_of, interpret, vocabulary_of
 from dscheck.schedules.solving import (
     TIMED_OUT,
     Explanation,
-    NotConfirmed,
     Puzzle,
     Undecided,
     another_explanation,

@@ -19,10 +19,6 @@ _SIMPLIFICATION_CPU_SECONDS = 5.0
 """The limit for an optional query: one that only simplifies an explanation and decides no verdict."""
 
 
-class NotConfirmed(Exception):
-    """Concrete evaluation contradicts a result of z3. This is an internal error."""
-
-
 @record
 class Puzzle:
     """A solver that holds the clock rules, and each `given` line under the assumption literal in `markers`."""

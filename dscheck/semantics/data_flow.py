@@ -15,7 +15,7 @@ from dscheck.model.expressions import Bound, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.record import mutable, record
-from dscheck.semantics.evaluate import Scope, StepFailed, elements_of, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements_of, evaluate, scope_of
 from dscheck.semantics.step import Transition
 
 Slots = frozenset[int]
@@ -32,7 +32,7 @@ class Decision:
     """
 
     statement: If
-    scope: Scope
+    scope: EvaluationScope
     truth: bool
     reads: Slots
 
@@ -84,7 +84,7 @@ class _RecordingState(tuple[Value, ...]):  # noqa: SLOT001  (a tuple cannot have
         return super().__getitem__(slot)
 
 
-def slots_read(expression: Expression, scope: Scope) -> Slots:
+def slots_read(expression: Expression, scope: EvaluationScope) -> Slots:
     """Return the slots that evaluating an expression reads, up to its failure if it has no value."""
     state = _RecordingState(scope.state)
     state.reads = set()
@@ -115,7 +115,7 @@ class _Stopped(Exception):
 class _Block:
     """The context of a block: its names, the slots from which each was computed, and the enclosing decisions."""
 
-    scope: Scope
+    scope: EvaluationScope
     sources: Mapping[str, Slots]
     decisions: tuple[Decision, ...]
 

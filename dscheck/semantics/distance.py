@@ -11,14 +11,14 @@ from contextlib import suppress
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Int, Set
 from dscheck.model.expressions import Apply, Conditional, Connective, Expression, Invoke, Let, Quantified, Read
-from dscheck.semantics.evaluate import Scope, StepFailed, elements, evaluate
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
 
 _COMPARISONS = frozenset({"==", "!=", "<", "<=", ">", ">="})
 _BUILT_IN = frozenset({"quiet", "silence"})  # Their definitions would outweigh the rest of a formula.
 _NO_ELEMENT = 10.0  # An `exists` without candidates is further from true than one with a poor candidate.
 
 
-def distance(formula: Expression, scope: Scope, *, wanted: bool = True) -> float:
+def distance(formula: Expression, scope: EvaluationScope, *, wanted: bool = True) -> float:
     """Return 0 if the formula has the wanted value. Otherwise, each comparison that must change adds 0.5 to 1."""
     try:
         return _distance(formula, scope, wanted)
@@ -26,7 +26,7 @@ def distance(formula: Expression, scope: Scope, *, wanted: bool = True) -> float
         return 1.0
 
 
-def _distance(formula: Expression, scope: Scope, wanted: bool) -> float:
+def _distance(formula: Expression, scope: EvaluationScope, wanted: bool) -> float:
     match formula:
         case Apply("not", (negated,)):
             return distance(negated, scope, wanted=not wanted)
@@ -44,7 +44,7 @@ def _distance(formula: Expression, scope: Scope, wanted: bool) -> float:
             definition = scope.system.definitions[name]
             names = [parameter for parameter, _ in definition.parameters]
             given = dict(zip(names, [evaluate(argument, scope) for argument in arguments], strict=True))
-            inner = Scope(scope.system, scope.layout, scope.state, scope.old, given)
+            inner = EvaluationScope(scope.system, scope.layout, scope.state, scope.old, given)
             return distance(definition.body, inner, wanted=wanted)
         case _ if evaluate(formula, scope) == wanted:
             return 0.0
@@ -58,7 +58,7 @@ def _combined(parts: Iterable[float], *, needs_all: bool) -> float:
     return sum(parts) if needs_all else min(parts, default=_NO_ELEMENT)
 
 
-def _gap(left: Expression, right: Expression, scope: Scope) -> float:
+def _gap(left: Expression, right: Expression, scope: EvaluationScope) -> float:
     """Return the difference between two numbers or sets, or infinity for other values."""
     if isinstance(left.domain, Int) and isinstance(right.domain, Int):
         return int(abs(evaluate(left, scope) - evaluate(right, scope)))
@@ -67,7 +67,9 @@ def _gap(left: Expression, right: Expression, scope: Scope) -> float:
     return float("inf")
 
 
-def unmet_parts(formula: Expression, scope: Scope, *, wanted: bool) -> Iterator[tuple[Expression, Scope, bool]]:
+def unmet_parts(
+    formula: Expression, scope: EvaluationScope, *, wanted: bool
+) -> Iterator[tuple[Expression, EvaluationScope, bool]]:
     """Yield the comparisons that must change to give a formula the wanted value, each with the value that it needs.
 
     Only the first element that refutes a `forall` is included, and only the closest element of an `exists`.

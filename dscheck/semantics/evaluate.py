@@ -44,7 +44,7 @@ class StepFailed(Exception):
 
 
 @mutable  # Scopes are never modified, but mutable records are three times as fast to create.
-class Scope:
+class EvaluationScope:
     """The environment in which an expression is evaluated.
 
     Attributes:
@@ -58,13 +58,13 @@ class Scope:
     old: State
     bindings: Mapping[str, Value] = field(default_factory=dict)
 
-    def bind(self, name: str, value: Value) -> "Scope":
+    def bind(self, name: str, value: Value) -> "EvaluationScope":
         """Return this scope with an additional binding."""
-        return Scope(self.system, self.layout, self.state, self.old, {**self.bindings, name: value})
+        return EvaluationScope(self.system, self.layout, self.state, self.old, {**self.bindings, name: value})
 
-    def at(self, state: State) -> "Scope":
+    def at(self, state: State) -> "EvaluationScope":
         """Return this scope with a different current state."""
-        return Scope(self.system, self.layout, state, self.old, self.bindings)
+        return EvaluationScope(self.system, self.layout, state, self.old, self.bindings)
 
     def failure(self, failure: Failure | None, value: Value, domain: Domain) -> StepFailed:
         """Create the exception for a failure that `value` caused."""
@@ -72,12 +72,12 @@ class Scope:
         return StepFailed(failure, show(value, domain, self.system.singletons))
 
 
-def scope_of(system: System, state: State, old: State | None = None, layout: Layout | None = None) -> Scope:
+def scope_of(system: System, state: State, old: State | None = None, layout: Layout | None = None) -> EvaluationScope:
     """Create a scope without bindings. The old state defaults to `state`."""
-    return Scope(system, layout or layout_of(system), state, state if old is None else old)
+    return EvaluationScope(system, layout or layout_of(system), state, state if old is None else old)
 
 
-def evaluate(expression: Expression, scope: Scope) -> Value:
+def evaluate(expression: Expression, scope: EvaluationScope) -> Value:
     """Evaluate an expression, or raise `StepFailed` if it has no value."""
     match expression:
         case Bound():
@@ -117,12 +117,12 @@ def evaluate(expression: Expression, scope: Scope) -> Value:
             definition = scope.system.definitions[name]
             values = [evaluate(argument, scope) for argument in arguments]
             given = {name: value for (name, _), value in zip(definition.parameters, values, strict=True)}
-            return evaluate(definition.body, Scope(scope.system, scope.layout, scope.state, scope.old, given))
+            return evaluate(definition.body, EvaluationScope(scope.system, scope.layout, scope.state, scope.old, given))
         case _:
             assert_never(expression)
 
 
-def elements(over: Expression, scope: Scope) -> Iterator[Value]:
+def elements(over: Expression, scope: EvaluationScope) -> Iterator[Value]:
     """Evaluate a collection and iterate over it in order. This may raise `StepFailed`."""
     return iter(elements_of(evaluate(over, scope), over.domain))
 
@@ -142,12 +142,12 @@ def elements_of(collection: Value, domain: Domain) -> tuple[Value, ...]:
             raise TypeError(f"{domain} is not a collection")
 
 
-def alternatives(over: Expression, scope: Scope) -> tuple[Value, ...]:
+def alternatives(over: Expression, scope: EvaluationScope) -> tuple[Value, ...]:
     """Return the distinct values that a parameter or choice can take. This may raise `StepFailed`."""
     return tuple(dict.fromkeys(elements(over, scope)))
 
 
-def _collected(expression: Collected, scope: Scope) -> Value:
+def _collected(expression: Collected, scope: EvaluationScope) -> Value:
     chosen: list[Value] = []
     for element in elements(expression.over, scope):
         inner = scope.bind(expression.name, element)
@@ -169,7 +169,7 @@ def _collected(expression: Collected, scope: Scope) -> Value:
             return gathered(expression, chosen)
 
 
-def initial_count(counter: str, scope: Scope) -> int:
+def initial_count(counter: str, scope: EvaluationScope) -> int:
     """Return the amount that `on start` added to a counter in the execution that led to the scope's state."""
     total = scope.system.initial_counts.get(counter)
     return 0 if total is None else int(evaluate(total, scope))

@@ -31,7 +31,7 @@ from dscheck.model.values import show
 from dscheck.record import record
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.distance import distance
-from dscheck.semantics.evaluate import Scope, StepFailed, elements, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
 from dscheck.source import Span
 
 _MAX_NON_WITNESSES = 4  # A false `exists` over at most this many elements explains each of them.
@@ -43,17 +43,17 @@ def explain_formula(system: System, expression: Expression, state: State, old: S
     return explain_in_scope(expression, scope_of(system, state, old))
 
 
-def explain_goal(formula: Expression, scope: Scope) -> tuple[Reason, ...]:
+def explain_goal(formula: Expression, scope: EvaluationScope) -> tuple[Reason, ...]:
     """Explain why a goal is false. Of the elements of an `exists`, only the one that comes closest is shown."""
     return tuple(_deduplicate(_Explanation(scope.system, closest=True).reasons(formula, scope), []))
 
 
-def explain_in_scope(expression: Expression, scope: Scope) -> tuple[Reason, ...]:
+def explain_in_scope(expression: Expression, scope: EvaluationScope) -> tuple[Reason, ...]:
     """Explain the value of a formula whose free names are bound in `scope`."""
     return tuple(_deduplicate(_Explanation(scope.system).reasons(expression, scope), []))
 
 
-def values_read(formula: Expression, scope: Scope) -> list[str]:
+def values_read(formula: Expression, scope: EvaluationScope) -> list[str]:
     """Return the variables and local names that determine a formula, with their values: `Node[0].mode = idle`."""
     explanation = _Explanation(scope.system, closest=True)
     variables = {variable.name for variable in scope.system.variables}
@@ -119,7 +119,7 @@ class _Explanation:
     closest: bool = False
     given: dict[str, Callable[[], tuple[Reason, ...]]] = field(default_factory=dict)
 
-    def reasons(self, formula: Expression, scope: Scope) -> Iterator[Reason]:
+    def reasons(self, formula: Expression, scope: EvaluationScope) -> Iterator[Reason]:
         """Yield the reasons for a formula's truth value."""
         match formula:
             case Connective(kind, left, right):
@@ -141,17 +141,19 @@ class _Explanation:
                 definition = self.system.definitions[name]
                 values = [evaluate(argument, scope) for argument in arguments]
                 names = [parameter for parameter, _ in definition.parameters]
-                inner = Scope(scope.system, scope.layout, scope.state, scope.old, dict(zip(names, values, strict=True)))
+                inner = EvaluationScope(
+                    scope.system, scope.layout, scope.state, scope.old, dict(zip(names, values, strict=True))
+                )
                 yield from self._describe(formula, scope, tuple(self.reasons(definition.body, inner)))
             case Literal():
                 return
             case _:
                 yield from self._describe(formula, scope, tuple(self._operands(formula, scope)))
 
-    def _remember(self, name: str, value: Expression, scope: Scope) -> None:
+    def _remember(self, name: str, value: Expression, scope: EvaluationScope) -> None:
         self.given[name] = cache(lambda: tuple(self._operand(value, scope)))  # A name can occur many times.
 
-    def _connective(self, kind: str, left: Expression, right: Expression, scope: Scope) -> Iterator[Reason]:
+    def _connective(self, kind: str, left: Expression, right: Expression, scope: EvaluationScope) -> Iterator[Reason]:
         first = self._value(left, scope)
         if kind == "implies":
             if first and not isinstance(left, Literal):
@@ -165,7 +167,7 @@ class _Explanation:
             yield from self.reasons(left, scope)
             yield from self.reasons(right, scope)
 
-    def _quantified(self, formula: Quantified, scope: Scope) -> Iterator[Reason]:
+    def _quantified(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Reason]:
         """Yield the deciding elements, combining nested quantifiers of the same kind."""
         decisive = formula.kind == "exists"
         if self._value(formula, scope) != decisive:
@@ -186,7 +188,7 @@ class _Explanation:
                     break
         yield Reason(f"for {', '.join(bindings)}", _truth(decisive), tuple(self.reasons(inner, scope)))
 
-    def _non_witnesses(self, formula: Quantified, scope: Scope) -> Iterator[Reason]:
+    def _non_witnesses(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Reason]:
         """For a false `exists` over few elements, explain why each is not a witness."""
         domain = element_of(formula.over.domain)
         tried = list(elements(formula.over, scope))
@@ -198,7 +200,9 @@ class _Explanation:
             reasons = tuple(self.reasons(formula.body, scope.bind(formula.name, element)))
             yield Reason(f"for {formula.name} = {self._show(element, domain)}", "false", reasons)
 
-    def _describe(self, expression: Expression, scope: Scope, because: tuple[Reason, ...] = ()) -> Iterator[Reason]:
+    def _describe(
+        self, expression: Expression, scope: EvaluationScope, because: tuple[Reason, ...] = ()
+    ) -> Iterator[Reason]:
         text = self._text(expression)
         if text or not because:
             parts = tuple(part for part in because if part.text not in {"", text})
@@ -206,7 +210,7 @@ class _Explanation:
         else:
             yield from because  # A generated expression has no source text, so show its operands instead.
 
-    def locals(self, formula: Expression, scope: Scope) -> Iterator[Reason]:
+    def locals(self, formula: Expression, scope: EvaluationScope) -> Iterator[Reason]:
         """Yield the parameters, message fields and `let` names of the enclosing step that a formula uses."""
         span = source_of(formula)
         written = re.findall(r"\w+", "" if span is None else self.system.source.slice(span))
@@ -219,7 +223,7 @@ class _Explanation:
                 case _:
                     pass
 
-    def facts(self, formula: Expression, scope: Scope) -> Iterator[Reason]:
+    def facts(self, formula: Expression, scope: EvaluationScope) -> Iterator[Reason]:
         """Yield each variable that determines a formula once."""
         reported: set[str] = set()
         seen: set[int] = set()
@@ -229,7 +233,7 @@ class _Explanation:
                     reported.add(fact.text)
                     yield fact
 
-    def _operands(self, expression: Expression, scope: Scope) -> Iterator[Reason]:
+    def _operands(self, expression: Expression, scope: EvaluationScope) -> Iterator[Reason]:
         """Yield the values that an expression was computed from."""
         match expression:
             case Apply(_, arguments):
@@ -244,7 +248,7 @@ class _Explanation:
             case _:
                 return
 
-    def _operand(self, expression: Expression, scope: Scope) -> Iterator[Reason]:
+    def _operand(self, expression: Expression, scope: EvaluationScope) -> Iterator[Reason]:
         match expression:
             case Literal() | Bound():
                 yield from self._parameter(expression, scope)
@@ -267,7 +271,7 @@ class _Explanation:
             case _:
                 yield from self._describe(expression, scope, tuple(self._operands(expression, scope)))
 
-    def _parameter(self, expression: Literal | Bound, scope: Scope) -> Iterator[Reason]:
+    def _parameter(self, expression: Literal | Bound, scope: EvaluationScope) -> Iterator[Reason]:
         """Explain a function parameter by its argument. Other names are explained where they are bound."""
         text = self._text(expression)
         if isinstance(expression, Bound):
@@ -285,7 +289,7 @@ class _Explanation:
         if named and text not in self.system.processes and text != getattr(expression, "name", ""):
             yield Reason(text, shown)
 
-    def _read(self, read: Read, scope: Scope) -> Iterator[Reason]:
+    def _read(self, read: Read, scope: EvaluationScope) -> Iterator[Reason]:
         if self.system.variable(read.variable).role == "knowledge":
             return  # This variable is internal. The event comparison that reads it is shown as a unit.
         indices = tuple(self._value(index, scope) for index in read.indices)
@@ -293,7 +297,7 @@ class _Explanation:
         value = self._show(self._value(read, scope), read.domain)
         yield Reason(f"old {name}" if read.old else name, value)
 
-    def _members(self, expression: Collected, scope: Scope) -> Iterator[Reason]:
+    def _members(self, expression: Collected, scope: EvaluationScope) -> Iterator[Reason]:
         """List the elements that were counted or aggregated."""
         domain = element_of(expression.over.domain)
         if expression.condition is None and expression.element == Bound(expression.name, domain):
@@ -314,7 +318,7 @@ class _Explanation:
             shown[_MAX_MEMBERS:] = ["…"]
         yield Reason(expression.name, ", ".join(shown))
 
-    def _value(self, expression: Expression, scope: Scope) -> Value:
+    def _value(self, expression: Expression, scope: EvaluationScope) -> Value:
         try:
             return evaluate(expression, scope)
         except StepFailed:

@@ -8,6 +8,7 @@ replayed is an internal error, never a verdict.
 from collections.abc import Callable
 from typing import NamedTuple
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.record import record
@@ -15,10 +16,6 @@ from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.fairness import Identity, identity, obligations_of
 from dscheck.semantics.normalise import floors_of, normalise
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
-
-
-class NotConfirmed(Exception):
-    """The reference semantics cannot reproduce an execution, which means that the engine is wrong."""
 
 
 class ScheduledStep(NamedTuple):

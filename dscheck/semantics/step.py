@@ -14,7 +14,7 @@ from dscheck.model.expressions import Expression
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.record import mutable, record
-from dscheck.semantics.evaluate import Failed, Scope, StepFailed, alternatives, elements, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, Failed, StepFailed, alternatives, elements, evaluate, scope_of
 
 
 @record
@@ -166,8 +166,8 @@ def message_events(system: System, state: State, transition: Transition) -> Iter
 
 
 def _bindings(
-    parameters: tuple[Parameter, ...], scope: Scope, bound: tuple[Binding, ...], given: tuple[Value, ...]
-) -> Iterator[tuple[tuple[Binding, ...], Scope, Failed | None]]:
+    parameters: tuple[Parameter, ...], scope: EvaluationScope, bound: tuple[Binding, ...], given: tuple[Value, ...]
+) -> Iterator[tuple[tuple[Binding, ...], EvaluationScope, Failed | None]]:
     if not parameters:
         yield bound, scope, None
         return
@@ -183,7 +183,7 @@ def _bindings(
             yield from _bindings(parameters[1:], scope.bind(first.name, value), (*bound, binding), given[1:])
 
 
-def _guarded(rule: Rule, scope: Scope) -> Iterator[_Path]:
+def _guarded(rule: Rule, scope: EvaluationScope) -> Iterator[_Path]:
     start = _Path(scope.state)
     try:
         enabled = evaluate(rule.guard, scope)
@@ -194,7 +194,7 @@ def _guarded(rule: Rule, scope: Scope) -> Iterator[_Path]:
         yield from _run(rule.body, start, scope)
 
 
-def _run(effects: Effects, path: _Path, scope: Scope) -> list[_Path]:
+def _run(effects: Effects, path: _Path, scope: EvaluationScope) -> list[_Path]:
     """Return all continuations of a path through the effects. The current state is the path's, not the scope's."""
     paths = [path]
     for effect in effects:
@@ -202,7 +202,7 @@ def _run(effects: Effects, path: _Path, scope: Scope) -> list[_Path]:
     return paths
 
 
-def _continue_path(effect: Effect, path: _Path, scope: Scope) -> list[_Path]:
+def _continue_path(effect: Effect, path: _Path, scope: EvaluationScope) -> list[_Path]:
     """Return all continuations of a path through one effect. A failed path is returned unchanged."""
     if path.failed is not None:
         return [path]
@@ -212,7 +212,7 @@ def _continue_path(effect: Effect, path: _Path, scope: Scope) -> list[_Path]:
         return [replace(path, failed=stopped.failed)]
 
 
-def _execute(effect: Effect, path: _Path, scope: Scope) -> Iterator[_Path]:
+def _execute(effect: Effect, path: _Path, scope: EvaluationScope) -> Iterator[_Path]:
     """Execute one effect, and raise `StepFailed` if one of its own operands has no value."""
 
     def now(expression: Expression) -> Value:

@@ -8,13 +8,10 @@ from collections.abc import Mapping
 from fractions import Fraction
 from itertools import combinations
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import Plain, Run, comparison_holds, evaluate
 from dscheck.language.formatting.nodes import format_node
-
-
-class NotConfirmed(AssertionError):
-    """A schedule found by z3 violates a line of the block."""
 
 
 def bindings_of(

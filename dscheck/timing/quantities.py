@@ -39,7 +39,7 @@ Quantity = Polynomial | float
 Value = Quantity | Formula
 
 
-class Scope(Protocol):
+class TimingScope(Protocol):
     """Resolves names and collects auxiliary unknowns."""
 
     def named(self, name: str) -> Value:
@@ -55,7 +55,7 @@ class Scope(Protocol):
         """Create an auxiliary unknown."""
 
 
-def value_of(expression: syntax.Expression, scope: Scope) -> Value:
+def value_of(expression: syntax.Expression, scope: TimingScope) -> Value:
     """Translate an expression.
 
     Raises:
@@ -101,7 +101,7 @@ def value_of(expression: syntax.Expression, scope: Scope) -> Value:
             raise Undecided(f"`{format_expression(expression)}` is not supported in a timing block")
 
 
-def quantity_of(expression: syntax.Expression, scope: Scope) -> Quantity:
+def quantity_of(expression: syntax.Expression, scope: TimingScope) -> Quantity:
     """Translate a numeric expression.
 
     Raises:
@@ -113,7 +113,7 @@ def quantity_of(expression: syntax.Expression, scope: Scope) -> Quantity:
     raise Undecided(f"`{format_expression(expression)}` is a Boolean, but a number is required")
 
 
-def formula_of(expression: syntax.Expression, scope: Scope) -> Formula:
+def formula_of(expression: syntax.Expression, scope: TimingScope) -> Formula:
     """Translate a Boolean expression.
 
     Raises:
@@ -138,7 +138,7 @@ def compared(left: Quantity, operator: str, right: Quantity) -> Formula:
     return compare(number(signs[0]), operator, number(signs[1]))
 
 
-def _compared(left: Value, operator: str, right: Value, scope: Scope) -> Formula:
+def _compared(left: Value, operator: str, right: Value, scope: TimingScope) -> Formula:
     if isinstance(left, Polynomial | float) and isinstance(right, Polynomial | float):
         return compared(left, operator, right)
     if isinstance(left, Atom | All | Either) and isinstance(right, Atom | All | Either) and operator in {"==", "!="}:
@@ -147,13 +147,13 @@ def _compared(left: Value, operator: str, right: Value, scope: Scope) -> Formula
     raise Undecided(f"`{operator}` compares a number with a Boolean")
 
 
-def _same(left: Formula, right: Formula, scope: Scope) -> Formula:
+def _same(left: Formula, right: Formula, scope: TimingScope) -> Formula:
     left = _short(left, scope)
     right = _short(right, scope)
     return either_of((all_of((left, right)), all_of((negate(left), negate(right)))))
 
 
-def _short(formula: Formula, scope: Scope) -> Formula:
+def _short(formula: Formula, scope: TimingScope) -> Formula:
     """Return a short equivalent of a formula that will be duplicated (Tseitin encoding).
 
     Otherwise a chain of sixteen `iff` would expand to about a hundred thousand atoms.
@@ -167,7 +167,7 @@ def _short(formula: Formula, scope: Scope) -> Formula:
     return yes
 
 
-def _arithmetic(expression: syntax.Binary, scope: Scope) -> Quantity:
+def _arithmetic(expression: syntax.Binary, scope: TimingScope) -> Quantity:
     left = quantity_of(expression.left, scope)
     right = quantity_of(expression.right, scope)
     match expression.operator:
@@ -216,7 +216,9 @@ def _quotient(expression: syntax.Binary, left: Quantity, right: Quantity) -> Qua
     return scale(left, 1 / divisor)
 
 
-def _call(expression: syntax.Expression, function: str, arguments: Sequence[syntax.Expression], scope: Scope) -> Value:
+def _call(
+    expression: syntax.Expression, function: str, arguments: Sequence[syntax.Expression], scope: TimingScope
+) -> Value:
     match function, arguments:
         case (("min" | "max"), _) if arguments:
             return _extreme(function, [quantity_of(argument, scope) for argument in arguments], scope)
@@ -228,7 +230,7 @@ def _call(expression: syntax.Expression, function: str, arguments: Sequence[synt
     raise Undecided(f"`{format_expression(expression)}` is not supported in a timing block")
 
 
-def _extreme(kind: str, values: list[Quantity], scope: Scope) -> Quantity:
+def _extreme(kind: str, values: list[Quantity], scope: TimingScope) -> Quantity:
     """Return the minimum or maximum of quantities."""
     absorbing = -inf if kind == "min" else inf
     if absorbing in values:
@@ -250,7 +252,7 @@ def _extreme(kind: str, values: list[Quantity], scope: Scope) -> Quantity:
     return result
 
 
-def _if_else(condition: Formula, then: Value, otherwise: Value, scope: Scope) -> Value:
+def _if_else(condition: Formula, then: Value, otherwise: Value, scope: TimingScope) -> Value:
     if condition == TRUE:
         return then
     if condition == FALSE:

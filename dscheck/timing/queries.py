@@ -3,6 +3,7 @@
 from fractions import Fraction
 from typing import Any
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import evaluate
 from dscheck.language.formatting.expressions import format_expression
@@ -12,7 +13,6 @@ from dscheck.options import setting_text
 from dscheck.results.claims import claim_of
 from dscheck.results.verdict import ClaimKind, ClaimResult
 from dscheck.source import SourceFile
-from dscheck.timing.confirm import NotConfirmed
 from dscheck.timing.families import family_of
 from dscheck.timing.formulas import FALSE, TRUE, Formula, negate
 from dscheck.timing.optimum import optimum, simplest_schedule

@@ -13,14 +13,14 @@ from dscheck.tla.context import Context, Hazard
 from dscheck.tla.expressions import WAIVED, record_domain, text_of, translate
 from dscheck.tla.flow import Choice, Flow, Guard, Instruction, as_action
 from dscheck.tla.iteration import element_type, members_of
-from dscheck.tla.scope import Scope, Value, fails, failure_kinds
+from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, Step, define_step, enabled
+from dscheck.tla.steps import Catalogue, ExportedStep, define_step, enabled
 
 
 def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax.Action) -> None:
     """Define an action, with one operator parameter for each of its parameters."""
-    scope = Scope.top(context, role)
+    scope = ExportScope.top(context, role)
     is_fair = bool(action.fairness) and context.features.has_liveness
     own = context.self_binders(role)
     binders = list(own)
@@ -43,7 +43,7 @@ def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax
 
     names = [name for name, _ in binders]
 
-    def define(stem: str, start: Scope) -> Step:
+    def define(stem: str, start: ExportScope) -> ExportedStep:
         entry = guarded(start, context.is_active(role)).then(partial(require, condition=action.when))
         entry = entry.then(lambda scope: Flow.of(effects.tick(scope, action.body)))
         return define_step(context, role, stem, names, entry, action)
@@ -76,7 +76,7 @@ def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax
         catalogue.add_fairness(constant_binders, taken, strong=strong, is_deterministic=step.is_deterministic)
 
 
-def constant_superset(scope: Scope, binder: syntax.Binder, collection: Value) -> str:
+def constant_superset(scope: ExportScope, binder: syntax.Binder, collection: Value) -> str:
     """Return a constant set that includes every value of a parameter. TLC needs that to quantify a temporal formula.
 
     Raises:
@@ -132,12 +132,12 @@ def add_timer(context: Context, catalogue: Catalogue, role: str, timer: str) -> 
     )
 
 
-def _add_timeout(context: Context, catalogue: Catalogue, role: str, timeout: syntax.Timeout) -> Step:
+def _add_timeout(context: Context, catalogue: Catalogue, role: str, timeout: syntax.Timeout) -> ExportedStep:
     timer = timeout.timer.name
     running = context.timers[role, timer].own
     binders = context.self_binders(role)
     names = [name for name, _ in binders]
-    entry = guarded(Scope.top(context, role), tla.conjunction(running, _is_due(context, role, timer)))
+    entry = guarded(ExportScope.top(context, role), tla.conjunction(running, _is_due(context, role, timer)))
     entry = entry.then(partial(require, condition=timeout.when))
     entry = entry.then(lambda scope: Flow.of(effects.tick(scope.write(running, tla.FALSE), timeout.body)))
     step = define_step(context, role, f"timeout_{timer}", names, entry, timeout)
@@ -175,7 +175,7 @@ def _is_due(context: Context, role: str, timer: str) -> str:
 
 def _define_delayed(context: Context, role: str, assumption: syntax.Assume, action: str) -> str:
     """Define the timeout that waits for the condition of an assumption, unless that reads a crashed process."""
-    scope = replace(Scope.top(context, role), in_assumption=True)
+    scope = replace(ExportScope.top(context, role), in_assumption=True)
     condition = text_of(scope, assumption.condition)
     names = list(dict(context.self_binders(role)))
     timeout = tla.call(action, *names)

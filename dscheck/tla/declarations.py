@@ -12,7 +12,7 @@ from dscheck.tla.document import comment, identifier
 from dscheck.tla.expressions import domain_of, record_domain, text_of
 from dscheck.tla.features import contents
 from dscheck.tla.iteration import static_type
-from dscheck.tla.scope import Scope
+from dscheck.tla.scope import ExportScope
 
 
 def declare(context: Context, *, may_fail: bool) -> None:
@@ -63,7 +63,7 @@ def _declare_types(context: Context) -> None:
             context.ids[role] = domains.Range("0", "0", f"{{{name}}}")
             document.define(name, "0", remark)
         else:
-            size = text_of(Scope.top(context), process.declaration.size)
+            size = text_of(ExportScope.top(context), process.declaration.size)
             last = str(int(size) - 1) if size.isdecimal() else tla.infix(size, "-", "1")
             context.ids[role] = domains.Range("0", last, name)
             document.define(name, tla.interval("0", last), remark)

@@ -10,30 +10,30 @@ from dscheck.tla import network
 from dscheck.tla.context import Context
 from dscheck.tla.features import NOW, contents
 from dscheck.tla.flow import Choice, Flow, as_action
-from dscheck.tla.scope import OUTBOX, Scope
+from dscheck.tla.scope import OUTBOX, ExportScope
 from dscheck.tla.statements import Body, deliverable, guarded
 
 
-def add_to(scope: Scope, variable: str, members: str) -> Scope:
+def add_to(scope: ExportScope, variable: str, members: str) -> ExportScope:
     """Add members to a set variable, if the check has that variable."""
     return scope.write(variable, tla.union([scope.read(variable), members])) if scope.context.has(variable) else scope
 
 
-def remove_from(scope: Scope, variable: str, members: str) -> Scope:
+def remove_from(scope: ExportScope, variable: str, members: str) -> ExportScope:
     """Remove members from a set variable, if the check has that variable."""
     return (
         scope.write(variable, tla.infix(scope.read(variable), "\\", members)) if scope.context.has(variable) else scope
     )
 
 
-def retain(scope: Scope, variable: str, condition: str) -> Scope:
+def retain(scope: ExportScope, variable: str, condition: str) -> ExportScope:
     """Keep the members `msg2` of a set variable that satisfy a condition, if the check has that variable."""
     if not scope.context.has(variable):
         return scope
     return scope.write(variable, tla.subset("msg2", scope.read(variable), condition))
 
 
-def tick(scope: Scope, block: syntax.Block) -> Scope:
+def tick(scope: ExportScope, block: syntax.Block) -> ExportScope:
     """Advance the clock of the process if its body can send, emit an event or read `now`."""
     if scope.role not in scope.context.clocks:
         return scope
@@ -43,7 +43,7 @@ def tick(scope: Scope, block: syntax.Block) -> Scope:
     return advance_clock(scope, scope.read(scope.context.clocks[scope.role].own)) if ticks else scope
 
 
-def advance_clock(scope: Scope, time: str) -> Scope:
+def advance_clock(scope: ExportScope, time: str) -> ExportScope:
     """Set the clock of the process to one tick after `time`."""
     context = scope.context
     is_lamport = context.features.clocks[scope.role] == "lamport"
@@ -55,7 +55,7 @@ def advance_clock(scope: Scope, time: str) -> Scope:
     return scope.write(context.clocks[scope.role].own, later)
 
 
-def within_total(scope: Scope) -> str:
+def within_total(scope: ExportScope) -> str:
     """Return the condition that the faults so far fit the `total` budget."""
     context = scope.context
     if context.settings.total is None:
@@ -66,14 +66,14 @@ def within_total(scope: Scope) -> str:
     return f"{total} <= {network.budget(context, 'MaxFaults', context.settings.total)}"
 
 
-def spend(scope: Scope, counter: str, limit: int, amount: str = "1") -> Flow:
+def spend(scope: ExportScope, counter: str, limit: int, amount: str = "1") -> Flow:
     """Count losses, duplicates or cuts, provided that the budgets allow them."""
     scope = scope.write(counter, tla.infix(scope.read(counter), "+", amount))
     maximum = network.budget(scope.context, f"Max{counter.capitalize()}", limit)
     return guarded(scope, tla.conjunction(f"{scope.read(counter)} <= {maximum}", within_total(scope)))
 
 
-def spend_crash(scope: Scope) -> Flow:
+def spend_crash(scope: ExportScope) -> Flow:
     """Count a crash of the process, provided that the budgets allow it."""
     context = scope.context
     role = scope.role
@@ -89,7 +89,7 @@ def spend_crash(scope: Scope) -> Flow:
     return guarded(scope, tla.conjunction(*conditions, within_total(scope)))
 
 
-def go_down(body: Body, scope: Scope) -> Flow:
+def go_down(body: Body, scope: ExportScope) -> Flow:
     """Take the process down: stop its timers and run its `on crash` hook."""
     context = scope.context
     process = context.spec.processes[scope.role]
@@ -100,15 +100,15 @@ def go_down(body: Body, scope: Scope) -> Flow:
     return body.run(scope, process.hooks["crash"].body if "crash" in process.hooks else ())
 
 
-def run_torn(body: Body, start: Scope, block: syntax.Block) -> Flow:
+def run_torn(body: Body, start: ExportScope, block: syntax.Block) -> Flow:
     """Run a body that a crash interrupts: any of its messages leave, and its writes are all kept or all lost."""
     context = start.context
     declared = context.spec.processes[start.role].variables
 
-    def run(scope: Scope) -> Flow:
+    def run(scope: ExportScope) -> Flow:
         return body.run(replace(scope, is_torn=True), block).then(lambda end: Flow.of(replace(end, is_torn=False)))
 
-    def lose_writes(scope: Scope) -> Flow:
+    def lose_writes(scope: ExportScope) -> Flow:
         keys = [context.slots[start.role, name].own for name, variable in declared.items() if variable.kind != "ghost"]
         written = [key for key in keys if scope.read(key) != start.read(key)]
         if not written or not _writes_durable(context, start.role, block):
@@ -144,7 +144,7 @@ def kinds_sent(context: Context, block: syntax.Block) -> set[str]:
     return {part.message.name for part in contents(block, context.spec.tables) if isinstance(part, syntax.Send)}
 
 
-def release(body: Body, scope: Scope, kinds: set[str]) -> Flow:
+def release(body: Body, scope: ExportScope, kinds: set[str]) -> Flow:
     """Move the outbox, which holds messages of these kinds, to the network."""
     context = scope.context
     if OUTBOX not in scope.store:
@@ -163,7 +163,7 @@ def release(body: Body, scope: Scope, kinds: set[str]) -> Flow:
     )
 
 
-def _transmit(scope: Scope, outbox: str, kinds: set[str]) -> Scope:
+def _transmit(scope: ExportScope, outbox: str, kinds: set[str]) -> ExportScope:
     context = scope.context
     features = context.features
     if context.has("network") and (features.is_fifo or kinds.difference(features.kept)):
@@ -185,7 +185,7 @@ def _transmit(scope: Scope, outbox: str, kinds: set[str]) -> Scope:
     return scope
 
 
-def count_votes(scope: Scope, messages: str) -> Scope:
+def count_votes(scope: ExportScope, messages: str) -> ExportScope:
     """Make a set of messages available to the quorum handlers of their receivers, or hold them until a heal."""
     scope = add_to(scope, "pendingVotes", f"PerHandler({messages})")
     if scope.context.has("heldMsgs"):
@@ -198,7 +198,7 @@ def count_votes(scope: Scope, messages: str) -> Scope:
     return add_to(scope, "heardMsgs", messages)
 
 
-def purge(scope: Scope, prime: str = "'") -> Scope:
+def purge(scope: ExportScope, prime: str = "'") -> ExportScope:
     """Drop the messages that this step has made undeliverable."""
     context = scope.context
     if not network.may_drop(context) or not scope.store.keys() & {"downSet", "cutLinks"}:
@@ -213,7 +213,7 @@ def purge(scope: Scope, prime: str = "'") -> Scope:
     return retain(scope, "heardMsgs", f"~(Gone(msg2.to){prime})")
 
 
-def commit(scope: Scope) -> Scope:
+def commit(scope: ExportScope) -> ExportScope:
     """Turn the writes to entries `x[self]` into writes to whole variables."""
     store = dict(scope.store)
     for key, value in scope.store.items():
@@ -224,7 +224,7 @@ def commit(scope: Scope) -> Scope:
     return replace(scope, store=store)
 
 
-def _assignments(scope: Scope) -> list[str]:
+def _assignments(scope: ExportScope) -> list[str]:
     context = scope.context
     store = commit(purge(scope)).store
     conjuncts = [tla.compare(f"{name}'", "=", store[name]) for name in context.variables if name in store]

@@ -18,18 +18,18 @@ from dscheck.tla.document import identifier
 from dscheck.tla.domains import Domain
 from dscheck.tla.features import contents, signed_kinds
 from dscheck.tla.iteration import Iteration, ascending, element_type, is_integer, iterate, members_of, static_type
-from dscheck.tla.scope import Scope, Value, fails, failure_kinds, is_fixed
+from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds, is_fixed
 
 WAIVED = "waived"  # the pseudo-failure of an assumption that reads a crashed process
 
 
-def translate(scope: Scope, node: syntax.Expression, expected: types.Type | None = None) -> Value:
+def translate(scope: ExportScope, node: syntax.Expression, expected: types.Type | None = None) -> Value:
     """Translate an expression. `expected` resolves `{}` to a map or list where the type checker left that open."""
     value = _resolve_empty(scope, _translate(scope, node), scope.type_of(node))
     return unwrapped(scope, node, _resolve_empty(scope, value, expected))
 
 
-def _resolve_empty(scope: Scope, value: Value, wanted: types.Type | Domain | None) -> Value:
+def _resolve_empty(scope: ExportScope, value: Value, wanted: types.Type | Domain | None) -> Value:
     """Replace each `{}` in a value by `<<>>` where a map or list is wanted. The two are different in TLA+."""
     if domains.EMPTY_SET not in domains.parts(value.domain):
         return value
@@ -54,7 +54,7 @@ def _resolve_empty(scope: Scope, value: Value, wanted: types.Type | Domain | Non
     return value if resolved.domain == part else Value(text)
 
 
-def unwrapped(scope: Scope, node: syntax.Expression, value: Value) -> Value:
+def unwrapped(scope: ExportScope, node: syntax.Expression, value: Value) -> Value:
     """Record that an optional value must be present, if the position of `node` needs that."""
     if id(node) not in scope.tables.unwrap:
         return value
@@ -62,17 +62,17 @@ def unwrapped(scope: Scope, node: syntax.Expression, value: Value) -> Value:
     return Value(value.text, domains.present(value.domain))
 
 
-def text_of(scope: Scope, node: syntax.Expression | None) -> str:
+def text_of(scope: ExportScope, node: syntax.Expression | None) -> str:
     """Translate an expression whose domain does not matter. A missing condition is true."""
     return tla.TRUE if node is None else translate(scope, node).text
 
 
-def stored(scope: Scope, node: syntax.Expression, domain: Domain) -> Value:
+def stored(scope: ExportScope, node: syntax.Expression, domain: Domain) -> Value:
     """Translate an expression whose value must fit a declared type."""
     return scope.fit(_resolve_empty(scope, translate(scope, node), domain), domain)
 
 
-def _translate(scope: Scope, node: syntax.Expression) -> Value:
+def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
     if core := scope.tables.core.get(id(node)):
         return translate(scope, core)
     match node:
@@ -149,7 +149,7 @@ def _hull(values: Iterable[Value]) -> Domain:
     return reduce(domains.join, [domains.NOTHING, *(value.domain for value in values)])
 
 
-def _only_if(scope: Scope, condition: str, node: syntax.Expression, expected: types.Type | None = None) -> Value:
+def _only_if(scope: ExportScope, condition: str, node: syntax.Expression, expected: types.Type | None = None) -> Value:
     nested = scope.assuming(condition)
     value = translate(nested, node, expected)
     scope.adopt(nested, condition)
@@ -161,7 +161,7 @@ def _only_if(scope: Scope, condition: str, node: syntax.Expression, expected: ty
 
 def domain_of(context: Context, written: syntax.Type | None) -> Domain:
     """Translate a declared type."""
-    scope = Scope.top(context)
+    scope = ExportScope.top(context)
     spec = context.spec
     match written and spec.unaliased(written):
         case syntax.NamedType("bool"):
@@ -198,7 +198,9 @@ def record_domain(context: Context, name: str) -> domains.Record:
     return domains.Record(tuple((identifier(field.name.name), domain_of(context, field.type)) for field in fields))
 
 
-def construct(scope: Scope, constructor: str, domain: domains.Record, arguments: Sequence[syntax.Expression]) -> str:
+def construct(
+    scope: ExportScope, constructor: str, domain: domains.Record, arguments: Sequence[syntax.Expression]
+) -> str:
     """Build a record or a message, checking its fields."""
     fields = zip(arguments, domain.fields, strict=True)
     return tla.call(constructor, *(stored(scope, argument, field).text for argument, (_, field) in fields))
@@ -207,7 +209,7 @@ def construct(scope: Scope, constructor: str, domain: domains.Record, arguments:
 # --- names and places --------------------------------------------------------------------------
 
 
-def _name(scope: Scope, node: syntax.Name) -> Value:
+def _name(scope: ExportScope, node: syntax.Name) -> Value:
     context = scope.context
     match scope.tables.name.get(id(node)):
         case meanings.LocalMeaning(name):
@@ -231,7 +233,7 @@ def _name(scope: Scope, node: syntax.Name) -> Value:
             return _exactly(context.names[node.name])
 
 
-def _local(scope: Scope, value: Value) -> Value:
+def _local(scope: ExportScope, value: Value) -> Value:
     if value.argument is None or scope.primed:
         return value
     caller, node = value.argument
@@ -239,13 +241,13 @@ def _local(scope: Scope, value: Value) -> Value:
     return translate(replace(scope, tables=caller.tables, locals=caller.locals, bound=bound), node)
 
 
-def variable_named(scope: Scope, node: syntax.Name) -> Variable:
+def variable_named(scope: ExportScope, node: syntax.Name) -> Variable:
     """Return the own or shared variable that a name refers to."""
     meaning = scope.tables.name[id(node)]
     return scope.context.slots[meaning.process if isinstance(meaning, meanings.OwnVariableMeaning) else "", node.name]
 
 
-def _word(scope: Scope, word: str) -> Value:
+def _word(scope: ExportScope, word: str) -> Value:
     context = scope.context
     match word:
         case "none":
@@ -263,7 +265,7 @@ def _word(scope: Scope, word: str) -> Value:
             return Value(word.upper())
 
 
-def _attribute(scope: Scope, node: syntax.Attribute) -> Value:
+def _attribute(scope: ExportScope, node: syntax.Attribute) -> Value:
     context = scope.context
     match scope.tables.attribute[id(node)]:
         case meanings.EndMeaning(role, end):
@@ -282,7 +284,7 @@ def _attribute(scope: Scope, node: syntax.Attribute) -> Value:
             return Value(_entry(scope, role, process, variable), variable.domain)
 
 
-def _entry(scope: Scope, role: str, process: str, variable: Variable) -> str:
+def _entry(scope: ExportScope, role: str, process: str, variable: Variable) -> str:
     if role == scope.role and process == scope.context.self_of(role):
         return scope.read(variable.own)
     if scope.in_assumption:
@@ -291,7 +293,7 @@ def _entry(scope: Scope, role: str, process: str, variable: Variable) -> str:
     return f"{tla.group(whole)}[{process}]" if variable.ids else whole
 
 
-def position_of(scope: Scope, index: syntax.Expression) -> str:
+def position_of(scope: ExportScope, index: syntax.Expression) -> str:
     """Translate a list index, which counts from 0, to a sequence position, which counts from 1."""
     text = text_of(scope, index)
     if text.endswith(" - 1") and tla.precedence(text) is tla.Precedence.SUM:
@@ -299,7 +301,7 @@ def position_of(scope: Scope, index: syntax.Expression) -> str:
     return str(int(text) + 1) if text.isdecimal() else tla.infix(text, "+", "1")
 
 
-def lookup(scope: Scope, collection: Value, key: str) -> Value:
+def lookup(scope: ExportScope, collection: Value, key: str) -> Value:
     """Read an entry of a map or sequence, which fails if there is none."""
     scope.demand(tla.member(key, f"DOMAIN {tla.group(collection.text)}"), "absent")
     domain = collection.domain
@@ -307,7 +309,7 @@ def lookup(scope: Scope, collection: Value, key: str) -> Value:
     return Value(f"{tla.group(collection.text)}[{key}]", entry)
 
 
-def _index(scope: Scope, node: syntax.Index) -> Value:
+def _index(scope: ExportScope, node: syntax.Index) -> Value:
     base = translate(scope, node.base)
     match scope.type_of(node.base):
         case types.Set(types.Id(role)):
@@ -318,7 +320,7 @@ def _index(scope: Scope, node: syntax.Index) -> Value:
             return lookup(scope, base, text_of(scope, node.index))
 
 
-def _slice(scope: Scope, node: syntax.Slice) -> Value:
+def _slice(scope: ExportScope, node: syntax.Slice) -> Value:
     base = translate(scope, node.base)
     length = f"Len({base.text})"
     low = text_of(scope, node.low) if node.low else "0"
@@ -334,7 +336,7 @@ def event_name(role: str, label: str, process: str) -> str:
     return tla.tuple_of([tla.string(label), tla.string(role), process])
 
 
-def _event(scope: Scope, node: syntax.Expression) -> str:
+def _event(scope: ExportScope, node: syntax.Expression) -> str:
     event = scope.tables.event[id(node)]
     if isinstance(node, syntax.Call) and node.arguments:
         process = stored(scope, node.arguments[0], scope.context.ids[event.process]).text
@@ -346,7 +348,7 @@ def _event(scope: Scope, node: syntax.Expression) -> str:
 # --- operators ---------------------------------------------------------------------------------
 
 
-def _binary(scope: Scope, node: syntax.Binary) -> Value:
+def _binary(scope: ExportScope, node: syntax.Binary) -> Value:
     """Translate a chain of operators from the left, without recursion, since it may be very long."""
     chain = [node]
     while isinstance(chain[-1].left, syntax.Binary):
@@ -357,7 +359,7 @@ def _binary(scope: Scope, node: syntax.Binary) -> Value:
     return value
 
 
-def apply_operator(scope: Scope, sign: str, left: Value, static: types.Type, operand: syntax.Expression) -> Value:
+def apply_operator(scope: ExportScope, sign: str, left: Value, static: types.Type, operand: syntax.Expression) -> Value:
     """Apply a binary operator to `left`, whose type is `static`, and to an operand that is not translated yet."""
     match sign:
         case "and":
@@ -395,7 +397,7 @@ def apply_operator(scope: Scope, sign: str, left: Value, static: types.Type, ope
             return Value(text, domains.arithmetic(left.domain, sign, right.domain))
 
 
-def _comparison(scope: Scope, node: syntax.Comparison) -> str:
+def _comparison(scope: ExportScope, node: syntax.Comparison) -> str:
     result = tla.TRUE
     for sign, left, right in zip(node.operators, node.operands, node.operands[1:], strict=False):
         nested = scope if result == tla.TRUE else scope.assuming(result)
@@ -409,7 +411,7 @@ def _comparison(scope: Scope, node: syntax.Comparison) -> str:
 
 
 def _lexicographic(
-    scope: Scope, sign: str, lefts: Sequence[syntax.Expression], rights: Sequence[syntax.Expression]
+    scope: ExportScope, sign: str, lefts: Sequence[syntax.Expression], rights: Sequence[syntax.Expression]
 ) -> str:
     pairs = list(zip(lefts, rights, strict=True))
     left_texts = [translate(scope, left, scope.type_of(right)).text for left, right in pairs]
@@ -426,7 +428,7 @@ def _lexicographic(
     return result
 
 
-def _field_pairs(scope: Scope, left: str, right: str, static: types.Type) -> list[tuple[str, str, types.Type]]:
+def _field_pairs(scope: ExportScope, left: str, right: str, static: types.Type) -> list[tuple[str, str, types.Type]]:
     """Split two ordered records into the pairs of their fields. Any other values form a single pair."""
     if not isinstance(static, types.Record):
         return [(left, right, static)]
@@ -452,7 +454,7 @@ def _ordered(sign: str, left: str, right: str, static: types.Type) -> str:
 # --- collections -------------------------------------------------------------------------------
 
 
-def _literal(scope: Scope, node: syntax.SetOf | syntax.ListOf) -> Value:
+def _literal(scope: ExportScope, node: syntax.SetOf | syntax.ListOf) -> Value:
     static = scope.type_of(node)
     items = [translate(scope, item, element_type(static)) for item in node.items]
     if isinstance(static, types.Map):
@@ -466,7 +468,7 @@ def _generators(binders: Sequence[syntax.Binder], condition: syntax.Expression |
     return [syntax.Generator(binder, condition if binder is binders[-1] else None) for binder in binders]
 
 
-def _enter(scope: Scope, generator: syntax.Generator) -> tuple[Iteration, str, Scope]:
+def _enter(scope: ExportScope, generator: syntax.Generator) -> tuple[Iteration, str, ExportScope]:
     """Start the iteration of a generator. Also returns its filter, and the scope behind that filter."""
     over = generator.binder.over
     loop = iterate(scope, generator.binder, translate(scope, over))
@@ -477,7 +479,7 @@ def _enter(scope: Scope, generator: syntax.Generator) -> tuple[Iteration, str, S
     return loop, condition, loop.inner.assuming(condition)
 
 
-def _leave(loop: Iteration, condition: str, body: Scope) -> str:
+def _leave(loop: Iteration, condition: str, body: ExportScope) -> str:
     """Finish an iteration that visits all members, and return those that pass the filter."""
     loop.inner.adopt(body, condition)
     loop.close()
@@ -485,7 +487,7 @@ def _leave(loop: Iteration, condition: str, body: Scope) -> str:
 
 
 def _quantified(
-    scope: Scope, generators: Sequence[syntax.Generator], node: syntax.Expression, *, universal: bool
+    scope: ExportScope, generators: Sequence[syntax.Generator], node: syntax.Expression, *, universal: bool
 ) -> str:
     if not generators:
         return text_of(scope, node)
@@ -500,7 +502,7 @@ def _quantified(
     return (tla.forall if universal else tla.exists)(loop.name, loop.members, formula)
 
 
-def _total(scope: Scope, generators: Sequence[syntax.Generator], node: syntax.Expression) -> str:
+def _total(scope: ExportScope, generators: Sequence[syntax.Generator], node: syntax.Expression) -> str:
     if not generators:
         return text_of(scope, node)
     loop, condition, body = _enter(scope, generators[0])
@@ -509,7 +511,7 @@ def _total(scope: Scope, generators: Sequence[syntax.Generator], node: syntax.Ex
     return f"Cardinality({members})" if term == "1" else f"Sum({tla.function(loop.name, members, term)})"
 
 
-def _collected(scope: Scope, generators: Sequence[syntax.Generator], node: syntax.Expression) -> Value:
+def _collected(scope: ExportScope, generators: Sequence[syntax.Generator], node: syntax.Expression) -> Value:
     loop, condition, body = _enter(scope, generators[0])
     is_innermost = len(generators) == 1
     value = translate(body, node) if is_innermost else _collected(body, generators[1:], node)
@@ -519,7 +521,7 @@ def _collected(scope: Scope, generators: Sequence[syntax.Generator], node: synta
     )
 
 
-def _comprehension(scope: Scope, node: syntax.Comprehension | syntax.MapComprehension) -> Value:
+def _comprehension(scope: ExportScope, node: syntax.Comprehension | syntax.MapComprehension) -> Value:
     generators = syntax.generators_of(node)
     if isinstance(node, syntax.Comprehension) and node.kind == "set":
         return _collected(scope, generators, node.element)
@@ -540,7 +542,7 @@ def _comprehension(scope: Scope, node: syntax.Comprehension | syntax.MapComprehe
 
 
 def _sequence_of(
-    scope: Scope, generators: Sequence[syntax.Generator], nodes: Sequence[syntax.Expression]
+    scope: ExportScope, generators: Sequence[syntax.Generator], nodes: Sequence[syntax.Expression]
 ) -> tuple[str, list[Domain]]:
     """Return the sequence of the values of one expression, or of the tuples of several, and their domains."""
     if not generators:
@@ -553,7 +555,7 @@ def _sequence_of(
     return f"Flatten({text})" if generators[1:] else text, item_domains
 
 
-def _extreme(scope: Scope, kind: str, values: Value, element: types.Type) -> Value:
+def _extreme(scope: ExportScope, kind: str, values: Value, element: types.Type) -> Value:
     if isinstance(element, types.Vector):
         operator = "VectorFloor" if kind == "min" else "VectorCeiling"
         return Value(tla.call(operator, values.text, scope.context.members(element.process)))
@@ -567,7 +569,7 @@ def _extreme(scope: Scope, kind: str, values: Value, element: types.Type) -> Val
 # --- calls -------------------------------------------------------------------------------------
 
 
-def _call(scope: Scope, node: syntax.Call) -> Value:
+def _call(scope: ExportScope, node: syntax.Call) -> Value:
     context = scope.context
     meaning = scope.tables.call.get(id(node), meanings.BuiltinMeaning(node.function.name))
     match meaning:
@@ -596,24 +598,24 @@ def _call(scope: Scope, node: syntax.Call) -> Value:
             return _collection_builtin(scope, node.function.name, node.arguments[0])
 
 
-def _process(scope: Scope, node: syntax.Expression) -> tuple[str, str]:
+def _process(scope: ExportScope, node: syntax.Expression) -> tuple[str, str]:
     static = scope.type_of(node)
     assert isinstance(static, types.Id)
     return static.process, text_of(scope, node)
 
 
-def _is_down(scope: Scope, role: str, process: str) -> str:
+def _is_down(scope: ExportScope, role: str, process: str) -> str:
     context = scope.context
     may_crash = role in context.features.crashing
     return tla.member(context.address(role, process), scope.read("downSet")) if may_crash else tla.FALSE
 
 
-def _is_byzantine(scope: Scope, role: str, process: str) -> str:
+def _is_byzantine(scope: ExportScope, role: str, process: str) -> str:
     context = scope.context
     return tla.member(context.address(role, process), "byzantine") if role in context.settings.byzantine else tla.FALSE
 
 
-def _process_builtin(scope: Scope, name: str, role: str, process: str) -> Value:
+def _process_builtin(scope: ExportScope, name: str, role: str, process: str) -> Value:
     match name:
         case "crashed":
             return Value(_is_down(scope, role, process))
@@ -629,7 +631,7 @@ def _process_builtin(scope: Scope, name: str, role: str, process: str) -> Value:
             raise AssertionError(f"the built-in function {name} has no translation")
 
 
-def _collection_builtin(scope: Scope, name: str, argument: syntax.Expression) -> Value:
+def _collection_builtin(scope: ExportScope, name: str, argument: syntax.Expression) -> Value:
     collection = translate(scope, argument)
     static = scope.type_of(argument)
     members = members_of(scope, argument, collection)
@@ -659,7 +661,9 @@ def _collection_builtin(scope: Scope, name: str, argument: syntax.Expression) ->
             raise AssertionError(f"the built-in function {name} has no translation")
 
 
-def _signed(scope: Scope, meaning: meanings.BuiltinMeaning, claim: syntax.Expression, signer: syntax.Expression) -> str:
+def _signed(
+    scope: ExportScope, meaning: meanings.BuiltinMeaning, claim: syntax.Expression, signer: syntax.Expression
+) -> str:
     context = scope.context
     arguments = claim.arguments if isinstance(claim, syntax.Call) else ()
     body = tla.call(context.message_names[meaning.message], *(text_of(scope, argument) for argument in arguments))
@@ -675,7 +679,9 @@ def _signed(scope: Scope, meaning: meanings.BuiltinMeaning, claim: syntax.Expres
     return tla.disjunction(_is_byzantine(scope, role, process), was_sent)
 
 
-def arguments_of(scope: Scope, expansion: meanings.Expansion, nodes: Sequence[syntax.Expression]) -> dict[str, Value]:
+def arguments_of(
+    scope: ExportScope, expansion: meanings.Expansion, nodes: Sequence[syntax.Expression]
+) -> dict[str, Value]:
     """Evaluate the arguments of a function or helper, and return them by parameter name."""
     return {
         parameter.name.name: stored(scope, node, domain_of(scope.context, parameter.type))
@@ -684,7 +690,7 @@ def arguments_of(scope: Scope, expansion: meanings.Expansion, nodes: Sequence[sy
 
 
 def _call_function(
-    scope: Scope, function: syntax.Function, expansion: meanings.Expansion, nodes: Sequence[syntax.Expression]
+    scope: ExportScope, function: syntax.Function, expansion: meanings.Expansion, nodes: Sequence[syntax.Expression]
 ) -> Value:
     context = scope.context
     arguments = arguments_of(scope, expansion, nodes)
@@ -695,7 +701,9 @@ def _call_function(
         return translate(replace(scope, tables=expansion.tables, locals=arguments, bound=bound), function.body)
     key = (id(expansion), scope.in_assumption)
     if key not in context.operators:
-        context.operators[key] = _define(Scope(context, expansion.tables, in_assumption=scope.in_assumption), function)
+        context.operators[key] = _define(
+            ExportScope(context, expansion.tables, in_assumption=scope.in_assumption), function
+        )
     operator = context.operators[key]
     reads = context.variables_in(f"{operator.name} {operator.fails}")
     uses_old = scope.primed and meanings.BuiltinMeaning("old") in contents(function.body, expansion.tables)
@@ -714,7 +722,7 @@ def _call_function(
     return Value(tla.call(operator.name, *texts), operator.domain)
 
 
-def _define(scope: Scope, function: syntax.Function) -> Operator:
+def _define(scope: ExportScope, function: syntax.Function) -> Operator:
     """Define the operators for a function. It gets a further definition where its argument types change the text."""
     context = scope.context
     for parameter in function.parameters:

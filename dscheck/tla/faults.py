@@ -8,7 +8,7 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context
 from dscheck.tla.flow import Choice, Flow, Guard
 from dscheck.tla.initial import initial_value
-from dscheck.tla.scope import Scope
+from dscheck.tla.scope import ExportScope
 from dscheck.tla.statements import Body, check_capacity, guarded
 from dscheck.tla.steps import Catalogue, define_step
 
@@ -31,7 +31,7 @@ def add_faults(context: Context, catalogue: Catalogue) -> None:
 
 def _define_crash(context: Context, role: str) -> str:
     binders = context.self_binders(role)
-    flow = guarded(Scope.top(context, role), context.is_active(role))
+    flow = guarded(ExportScope.top(context, role), context.is_active(role))
     flow = flow.then(effects.spend_crash).then(partial(effects.go_down, Body(context)))
     head = tla.call(context.document.derive(f"{role}_crash"), *dict(binders))
     effects.define_action(context, head, flow)
@@ -41,7 +41,7 @@ def _define_crash(context: Context, role: str) -> str:
 def _define_recovery(context: Context, role: str) -> str:
     process = context.spec.processes[role]
     address = context.address(role)
-    scope = effects.remove_from(Scope.top(context, role), "downSet", f"{{{address}}}")
+    scope = effects.remove_from(ExportScope.top(context, role), "downSet", f"{{{address}}}")
     scope = effects.retain(scope, "pendingVotes", f"msg2.vote.to # {address}")
     scope = effects.retain(scope, "heardMsgs" if context.features.is_fifo else "countedMsgs", f"msg2.to # {address}")
     if context.settings.recover[role] is not None:
@@ -63,7 +63,7 @@ def _define_recovery(context: Context, role: str) -> str:
     return effects.for_some(binders, step.either(*dict(binders)))
 
 
-def _strike(scope: Scope, in_queue: str, in_bag: str) -> Flow:
+def _strike(scope: ExportScope, in_queue: str, in_bag: str) -> Flow:
     """Choose any message that is not persistent, and change the queue or bag that holds it."""
     features = scope.context.features
     if not features.is_fifo:
@@ -77,7 +77,7 @@ def _strike(scope: Scope, in_queue: str, in_bag: str) -> Flow:
 
 
 def _define_loss(context: Context) -> str:
-    flow = effects.spend(Scope.top(context), "losses", context.settings.loss)
+    flow = effects.spend(ExportScope.top(context), "losses", context.settings.loss)
     effects.define_action(context, "Lose", flow.then(lambda scope: _strike(scope, "Omit(@, {idx})", "Consume(msg)")))
     return "Lose"
 
@@ -85,7 +85,7 @@ def _define_loss(context: Context) -> str:
 def _define_duplication(context: Context) -> str:
     settings = context.settings
     doubled = r"SubSeq(@, 1, idx) \o SubSeq(@, idx, Len(@))"
-    flow = effects.spend(Scope.top(context), "duplicates", settings.duplicate or 0)
+    flow = effects.spend(ExportScope.top(context), "duplicates", settings.duplicate or 0)
     flow = flow.then(lambda scope: _strike(scope, doubled, "BagAdd(network, msg)"))
     if settings.capacity is not None and settings.full == "drop":
         flow = flow.then(lambda scope: guarded(scope, f"~Overflows({scope.read('network')})"))
@@ -94,13 +94,13 @@ def _define_duplication(context: Context) -> str:
 
 
 def _define_cut(context: Context) -> str:
-    scope = effects.add_to(Scope.top(context), "cutLinks", "{lnk}")
+    scope = effects.add_to(ExportScope.top(context), "cutLinks", "{lnk}")
     effects.define_action(context, "Cut(lnk)", effects.spend(scope, "cuts", context.settings.cut))
     return r"\E lnk \in Links \ cutLinks : Cut(lnk)"
 
 
 def _define_heal(context: Context) -> str:
-    scope = effects.remove_from(Scope.top(context), "cutLinks", "{lnk}")
+    scope = effects.remove_from(ExportScope.top(context), "cutLinks", "{lnk}")
     if context.has("heals"):
         scope = scope.write("heals", "heals + 1")
     if context.has("heldMsgs"):

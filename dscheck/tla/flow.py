@@ -9,7 +9,7 @@ from itertools import groupby
 from dscheck.record import record
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Hazard
-from dscheck.tla.scope import Scope
+from dscheck.tla.scope import ExportScope
 
 
 @record
@@ -39,7 +39,7 @@ class Choice:
 class Leaf:
     """The end of a path. If it `returned`, the rest of its body or helper is skipped."""
 
-    scope: Scope
+    scope: ExportScope
     returned: bool = False
 
 
@@ -63,7 +63,7 @@ class Flow:
     end: Leaf | Fork | None
 
     @staticmethod
-    def of(scope: Scope, *instructions: Instruction) -> "Flow":
+    def of(scope: ExportScope, *instructions: Instruction) -> "Flow":
         """Return the path through the hazards recorded in `scope`, and then through `instructions`."""
         return Flow((*scope.hazards, *instructions), Leaf(scope.assuming()))
 
@@ -92,7 +92,7 @@ class Flow:
             case None:
                 return self
 
-    def then(self, continuation: Callable[[Scope], "Flow"]) -> "Flow":
+    def then(self, continuation: Callable[[ExportScope], "Flow"]) -> "Flow":
         """Continue every path that has not returned."""
         return self.graft(lambda leaf: Flow((), leaf) if leaf.returned else continuation(leaf.scope.assuming()))
 
@@ -127,7 +127,7 @@ def _if(condition: str, then: str, otherwise: str) -> str:
     return f"IF {condition}\n{tla.hanging('THEN ', then)}\n{tla.hanging('ELSE ', otherwise)}"
 
 
-def as_action(flow: Flow, assignments: Callable[[Scope], list[str]], fail: str = "Fail") -> str:
+def as_action(flow: Flow, assignments: Callable[[ExportScope], list[str]], fail: str = "Fail") -> str:
     """Print a tree as a formula. `assignments` gives the conjuncts of a leaf, and `fail` is the failure operator."""
     match flow.end:
         case Leaf(scope):

@@ -11,9 +11,9 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context
 from dscheck.tla.features import Route
 from dscheck.tla.flow import Flow, Guard, Let
-from dscheck.tla.scope import Scope, Value
+from dscheck.tla.scope import ExportScope, Value
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, Repetition, Step, define_handler_step, fair, or_discharged
+from dscheck.tla.steps import Catalogue, ExportedStep, Repetition, define_handler_step, fair, or_discharged
 
 
 @record
@@ -28,7 +28,7 @@ class Handler:
     node: syntax.Handler
     role: str
     routes: tuple[Route, ...]
-    step: Step
+    step: ExportedStep
     may_stay: bool
 
     @property
@@ -50,7 +50,7 @@ def define_handler(context: Context, role: str, node: syntax.Handler) -> Handler
     is_from_sender = context.has_role("msg.from", sender) if sender else tla.TRUE
     matches = tla.conjunction(network.has_kind("msg", kind), context.has_role("msg.to", role), is_from_sender)
 
-    scope = Scope.top(context, role)
+    scope = ExportScope.top(context, role)
     definitions = [Let("self", context.id_at("msg.to"))]
     fields = zip(node.parameters, context.payloads[kind].fields, strict=False)
     bound = [(parameter.name, Value(f"msg.body.{field}", domain)) for parameter, (field, domain) in fields]
@@ -63,7 +63,7 @@ def define_handler(context: Context, role: str, node: syntax.Handler) -> Handler
 
     may_stay = features.is_fifo and kind in features.kept and bool(routes)
 
-    def entry(start: Scope) -> Flow:
+    def entry(start: ExportScope) -> Flow:
         flow = Flow.of(start, Guard(matches), *definitions, Guard(context.is_active(role)))
         flow = flow.then(partial(require, condition=node.when))
         return flow.then(lambda scope: Flow.of(_learn(_consume(scope, kind, routes), routes)))
@@ -72,7 +72,7 @@ def define_handler(context: Context, role: str, node: syntax.Handler) -> Handler
     return Handler(node, role, routes, step, may_stay)
 
 
-def _consume(scope: Scope, kind: str, routes: tuple[Route, ...]) -> Scope:
+def _consume(scope: ExportScope, kind: str, routes: tuple[Route, ...]) -> ExportScope:
     context = scope.context
     features = context.features
     if kind in features.said and context.has("byzantine"):
@@ -90,7 +90,7 @@ def _consume(scope: Scope, kind: str, routes: tuple[Route, ...]) -> Scope:
     return scope.write("network", "IF stays THEN network ELSE Consume(msg)")
 
 
-def _learn(scope: Scope, routes: tuple[Route, ...]) -> Scope:
+def _learn(scope: ExportScope, routes: tuple[Route, ...]) -> ExportScope:
     """Merge the clock and the knowledge of events that `msg` carries into those of its receiver."""
     context = scope.context
     if context.features.events:
@@ -154,7 +154,7 @@ def add_delivery(context: Context, catalogue: Catalogue, handlers: list[Handler]
 def _define_unhandled(context: Context) -> list[str]:
     """Define the deliveries that run no handler, and return their calls."""
     features = context.features
-    scope = Scope.top(context)
+    scope = ExportScope.top(context)
     consumed = scope.write("network", "Consume(msg)") if context.has("network") else scope
     calls = []
     if any(map(context.settings.may_recover, features.crashing)):

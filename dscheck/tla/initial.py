@@ -12,11 +12,11 @@ from dscheck.tla.context import Context, Hazard
 from dscheck.tla.expressions import stored
 from dscheck.tla.flow import Choice, Flow, Fork, Instruction, Leaf, as_action
 from dscheck.tla.iteration import Iteration
-from dscheck.tla.scope import Scope
+from dscheck.tla.scope import ExportScope
 from dscheck.tla.statements import Body, demand_alternatives
 
 
-def initial_value(scope: Scope, node: syntax.Variable) -> str:
+def initial_value(scope: ExportScope, node: syntax.Variable) -> str:
     """Return the initial value of a variable, or the set of them if there are several."""
     domain = scope.context.slots[scope.role, node.name.name].domain
     if not node.several:
@@ -42,9 +42,9 @@ class _Initial:
 
 def define_init(context: Context) -> None:
     """Define `Init`. Variables that no hook writes are assigned first, so that the hooks can read them."""
-    written = {key for leaf in _hooks(Body(context), Scope.top(context)).leaves() for key in leaf.scope.store}
+    written = {key for leaf in _hooks(Body(context), ExportScope.top(context)).leaves() for key in leaf.scope.store}
     body = Body(context)
-    scope = Scope.top(context)
+    scope = ExportScope.top(context)
     conjuncts = _byzantine_choice(context)
     instructions: list[Instruction] = []
     values = {}
@@ -59,7 +59,7 @@ def define_init(context: Context) -> None:
             values[initial.name] = initial.value
     names = [name for name in context.variables if name in values]
 
-    def assignments(end: Scope) -> list[str]:
+    def assignments(end: ExportScope) -> list[str]:
         return [tla.compare(name, "=", end.read(name)) for name in names]
 
     flow = Flow.of(scope, *instructions).then(partial(body.assign, values=values)).then(partial(_hooks, body))
@@ -102,7 +102,7 @@ def _initial_values(context: Context) -> Iterator[_Initial]:
 
 def _declared(context: Context, role: str, node: syntax.Variable) -> _Initial:
     variable = context.slots[role, node.name.name]
-    scope = Scope.top(context, role)
+    scope = ExportScope.top(context, role)
     value = initial_value(scope, node)
     holds_ids = any(part in context.ids.values() for part in domains.parts(variable.domain))
     if node.several and role in context.settings.byzantine and not holds_ids:
@@ -110,7 +110,7 @@ def _declared(context: Context, role: str, node: syntax.Variable) -> _Initial:
         value = tla.conditional(tla.member(context.address(role), "byzantine"), f"AnyOne({value})", value)
     if not variable.ids:
         return _Initial(variable.name, value, node.several, tuple(scope.hazards))
-    everywhere = Scope.top(context)
+    everywhere = ExportScope.top(context)
     Iteration(everywhere, scope, "self", variable.ids, types.Int(), "fixed").close()
     value = tla.renamed(value, "self", "proc")  # the hooks bind `self`, and they may contain this text
     if not node.several:
@@ -122,7 +122,7 @@ def _declared(context: Context, role: str, node: syntax.Variable) -> _Initial:
     return _Initial(variable.name, value, node.several, tuple(everywhere.hazards))
 
 
-def _hooks(body: Body, scope: Scope) -> Flow:
+def _hooks(body: Body, scope: ExportScope) -> Flow:
     """Run the hooks in the order of the declarations and IDs."""
     context = scope.context
     blocks = {
@@ -131,12 +131,14 @@ def _hooks(body: Body, scope: Scope) -> Flow:
         if "start" in process.hooks
     }
     kinds = {kind for block in blocks.values() for kind in effects.kinds_sent(context, block)}
-    parts: list[Callable[[Scope], Flow]] = [partial(_start_all, body, role, block) for role, block in blocks.items()]
+    parts: list[Callable[[ExportScope], Flow]] = [
+        partial(_start_all, body, role, block) for role, block in blocks.items()
+    ]
     flow = body.sequence(replace(scope, is_initial=True), [*parts, partial(effects.release, body, kinds=kinds)])
     return flow.then(lambda end: Flow.of(effects.purge(end, prime="")))
 
 
-def _start_all(body: Body, role: str, block: syntax.Block, scope: Scope) -> Flow:
+def _start_all(body: Body, role: str, block: syntax.Block, scope: ExportScope) -> Flow:
     scope = replace(scope, role=role)
     if scope.context.is_singleton(role):
         return _start(body, block, scope)
@@ -144,7 +146,7 @@ def _start_all(body: Body, role: str, block: syntax.Block, scope: Scope) -> Flow
     return body.loop(scope, scope.assuming(), "self", order, partial(_start, body, block))
 
 
-def _start(body: Body, block: syntax.Block, scope: Scope) -> Flow:
+def _start(body: Body, block: syntax.Block, scope: ExportScope) -> Flow:
     context = scope.context
     ticked = effects.tick(scope, block)
     flow = body.run(ticked, block)

@@ -10,7 +10,7 @@ from dscheck.tla import domains
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Hazard
 from dscheck.tla.document import identifier
-from dscheck.tla.scope import Scope, Value, fails, failure_kinds, is_fixed
+from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds, is_fixed
 
 
 @record
@@ -24,8 +24,8 @@ class Iteration:
         order: `any` for IDs without an order, `ring` if it may start anywhere on a ring, and otherwise `fixed`.
     """
 
-    outer: Scope
-    inner: Scope
+    outer: ExportScope
+    inner: ExportScope
     name: str
     members: str
     element: types.Type
@@ -53,7 +53,7 @@ class Iteration:
         self.outer.add(Hazard(condition, kinds))
 
 
-def members_of(scope: Scope, node: syntax.Expression, collection: Value) -> str:
+def members_of(scope: ExportScope, node: syntax.Expression, collection: Value) -> str:
     """Return the set of the members of a set or list, or of the keys of a map."""
     match scope.type_of(node):
         case types.Map():
@@ -75,7 +75,7 @@ def element_type(collection: types.Type) -> types.Type:
             return types.Int()
 
 
-def iterate(scope: Scope, binder: syntax.Binder, collection: Value) -> Iteration:
+def iterate(scope: ExportScope, binder: syntax.Binder, collection: Value) -> Iteration:
     """Start an iteration over `collection`, which is the value of `binder.over`."""
     static = scope.type_of(binder.over)
     domain = domains.element_of(collection.domain)
@@ -143,14 +143,14 @@ def is_integer(static: types.Type) -> bool:
     return isinstance(static, types.Int | types.Id | types.Stamp | types.Unknown)
 
 
-def ascending(scope: Scope, members: str, element: types.Type) -> str:
+def ascending(scope: ExportScope, members: str, element: types.Type) -> str:
     """Return the members of a set as a sequence, in the order in which loops visit them."""
     if is_integer(element):
         return f"Ascending({members})"
     return f"SortedBy({members}, {_key_operator(scope, element)})"
 
 
-def _key_operator(scope: Scope, static: types.Type) -> str:
+def _key_operator(scope: ExportScope, static: types.Type) -> str:
     """Define the operator that maps the values of a type to integer sequences with the same order."""
     context = scope.context
     signature = ("SortKey", repr(static))
@@ -162,7 +162,7 @@ def _key_operator(scope: Scope, static: types.Type) -> str:
     return context.instances[signature]
 
 
-def _key(scope: Scope, static: types.Type, value: str) -> str:
+def _key(scope: ExportScope, static: types.Type, value: str) -> str:
     match static:
         case types.Bool():
             return f"<<IF {value} THEN 1 ELSE 0>>"

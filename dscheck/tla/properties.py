@@ -14,7 +14,7 @@ from dscheck.tla.behaviour import timers_stopped
 from dscheck.tla.context import Context, Hazard
 from dscheck.tla.expressions import text_of, translate
 from dscheck.tla.iteration import Iteration, members_of
-from dscheck.tla.scope import Scope, Value, fails, failure_kinds
+from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds
 from dscheck.tla.steps import Catalogue
 
 _TEMPORAL_OPERATORS = {"eventually": "<>", "always eventually": "[]<>", "eventually always": "<>[]"}
@@ -98,7 +98,7 @@ class Properties:
         self.exported.append(Property(name, "invariant", operator))
         self.invariants.append(operator)
 
-    def _hazards(self, scope: Scope, name: str, *parameters: str) -> list[Hazard]:
+    def _hazards(self, scope: ExportScope, name: str, *parameters: str) -> list[Hazard]:
         """Combine the hazards of a property into one, with a definition of its own."""
         if not scope.hazards:
             return []
@@ -107,7 +107,7 @@ class Properties:
         return [Hazard(head, failure_kinds(scope.hazards))]
 
     def _predicate(self, node: syntax.Invariant) -> str:
-        scope = Scope.top(self._context)
+        scope = ExportScope.top(self._context)
         formula = text_of(scope, node.condition)
         hazards = self._hazards(scope, node.name.name)
         self._state_failures.append(failure_kinds(hazards, "{}"))
@@ -115,7 +115,7 @@ class Properties:
 
     def _add_reachable(self, node: syntax.Reachable, name: str) -> None:
         context = self._context
-        scope = Scope.top(context)
+        scope = ExportScope.top(context)
         formula = text_of(scope, node.condition)
         hazards = self._hazards(scope, name)
         operator = context.document.derive(f"Never_{name}")
@@ -128,7 +128,7 @@ class Properties:
 
     def _add_step(self, node: syntax.StepProperty, name: str) -> None:
         context = self._context
-        scope = replace(Scope.top(context), primed=True)
+        scope = replace(ExportScope.top(context), primed=True)
         formula = text_of(scope, node.condition)
         hazards = self._hazards(scope, name)
         self._step_failures.append(failure_kinds(hazards, "{}"))
@@ -140,7 +140,7 @@ class Properties:
     def _add_refinement(self, node: syntax.Refines, name: str, abstract: Interface) -> None:
         context = self._context
         derive = context.document.derive
-        scope = Scope.top(context)
+        scope = ExportScope.top(context)
         variable_types = context.spec.referenced[node.name.name].variable_types
         substitutions = dict(abstract.fixed)
         for line in node.mappings:
@@ -179,7 +179,7 @@ class Properties:
 
     def _add_liveness(self, node: syntax.Progress | syntax.Eventually, name: str) -> None:
         context = self._context
-        scope = Scope.top(context)
+        scope = ExportScope.top(context)
         binders = []
         applies = tla.TRUE
         for binder in node.binders:
@@ -218,7 +218,7 @@ class Properties:
             return
         holds = tla.TRUE
         for condition in self._context.settings.constraints:
-            scope = Scope.top(self._context)
+            scope = ExportScope.top(self._context)
             formula = text_of(scope, condition)
             self._state_failures.append(tla.conditional(holds, failure_kinds(scope.hazards, "{}"), "{}"))
             holds = tla.conjunction(holds, tla.negation(fails(scope.hazards)), formula)
@@ -244,7 +244,7 @@ class Properties:
             is_drained = r"\A msg \in InFlight : msg.to \in downSet" if context.has("downSet") else "InFlight = {}"
             accepted = tla.conjunction(is_drained, *timers_stopped(context))
         else:
-            scope = Scope.top(context)
+            scope = ExportScope.top(context)
             accepted = text_of(scope, final.condition)
             accepted = tla.disjunction(fails(scope.hazards), accepted)
             self._state_failures.append(tla.conditional(stuck, failure_kinds(scope.hazards, "{}"), "{}"))

@@ -14,9 +14,9 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context
 from dscheck.tla.expressions import text_of
 from dscheck.tla.flow import Choice, Flow, Guard, Instruction, Let
-from dscheck.tla.scope import Scope, Value
+from dscheck.tla.scope import ExportScope, Value
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, Repetition, Step, define_handler_step, enabled, or_discharged
+from dscheck.tla.steps import Catalogue, ExportedStep, Repetition, define_handler_step, enabled, or_discharged
 
 
 class QuorumHandler:
@@ -61,13 +61,13 @@ class QuorumHandler:
         own = self._own
         address = context.address(self._role)
 
-        def entry(start: Scope) -> Flow:
+        def entry(start: ExportScope) -> Flow:
             flow = guarded(start, context.is_active(self._role)).then(self._gather)
             return flow.then(partial(require, condition=self._node.when))
 
         parameters = [*own, "pool", "newVotes"]
         step = define_handler_step(
-            Scope.top(context, self._role), f"on_quorum_{self._kind}", parameters, entry, self._node
+            ExportScope.top(context, self._role), f"on_quorum_{self._kind}", parameters, entry, self._node
         )
 
         heard = self._heard
@@ -85,7 +85,7 @@ class QuorumHandler:
             with_forgeries = effects.for_some(binders, step.any_variant(*own, tla.union([heard, forged]), forged))
             catalogue.faults.append(tla.conjunction(f"{senders} # {{}}", with_forgeries))
 
-    def _add_obligations(self, catalogue: Catalogue, step: Step) -> tuple[str, str]:
+    def _add_obligations(self, catalogue: Catalogue, step: ExportedStep) -> tuple[str, str]:
         """Add fairness and the repeated runs of the handler. Returns the certain votes and the new ones."""
         context = self._context
         own = self._own
@@ -129,7 +129,7 @@ class QuorumHandler:
         catalogue.reactions.append(effects.for_some(self._binders, reaction))
         return certain, pending
 
-    def _gather(self, scope: Scope) -> Flow:
+    def _gather(self, scope: ExportScope) -> Flow:
         """Choose the shared fields and, where it matters, the senders and one message of each."""
         context = self._context
         node = self._node

@@ -27,7 +27,7 @@ class Value:
 
     text: str
     domain: Domain = domains.UNKNOWN
-    argument: "tuple[Scope, syntax.Expression] | None" = None
+    argument: "tuple[ExportScope, syntax.Expression] | None" = None
 
 
 def read(store: Store, key: str) -> str:
@@ -58,7 +58,7 @@ def is_fixed(kinds: str) -> bool:
 
 
 @record
-class Scope:
+class ExportScope:
     """A point in an expression or body. Translating an expression extends `hazards` and `facts`.
 
     Attributes:
@@ -92,9 +92,9 @@ class Scope:
     is_idle: bool = False
 
     @staticmethod
-    def top(context: Context, role: str = "") -> "Scope":
+    def top(context: Context, role: str = "") -> "ExportScope":
         """Return the scope at the start of a declaration."""
-        return Scope(context, context.spec.tables, role)
+        return ExportScope(context, context.spec.tables, role)
 
     def type_of(self, node: syntax.Expression) -> types.Type:
         """Return the static type of an expression, without its `?`."""
@@ -105,7 +105,7 @@ class Scope:
         """Return the current value of a variable or of an entry `x[self]`."""
         return f"{key}'" if self.primed else read(self.store, key)
 
-    def write(self, key: str, value: str) -> "Scope":
+    def write(self, key: str, value: str) -> "ExportScope":
         """Return the scope after an assignment."""
         return replace(self, store={**self.store, key: value})
 
@@ -118,19 +118,19 @@ class Scope:
         """Return a name for a variable that is bound here, around `texts`."""
         return self.context.document.local(stem, self.names_in_use(*texts))
 
-    def bind(self, name: str, value: Value) -> "Scope":
+    def bind(self, name: str, value: Value) -> "ExportScope":
         """Return the scope in which a name of the spec stands for `value`."""
         return replace(self.reserving(value.text), locals={**self.locals, name: value})
 
-    def reserving(self, text: str) -> "Scope":
+    def reserving(self, text: str) -> "ExportScope":
         """Return the scope in which no variable may be bound with a name that occurs in `text`."""
         return replace(self, bound=self.bound.union(tla.names_in(text)))
 
-    def assuming(self, condition: str = tla.TRUE) -> "Scope":
+    def assuming(self, condition: str = tla.TRUE) -> "ExportScope":
         """Return a nested scope, with hazards of its own, that is only evaluated if `condition` is true."""
         return replace(self, facts=self.facts.union(tla.operands(condition, tla.AND)), hazards=[])
 
-    def adopt(self, nested: "Scope", condition: str) -> None:
+    def adopt(self, nested: "ExportScope", condition: str) -> None:
         """Take over the hazards of `self.assuming(condition)`."""
         if nested.hazards:
             self.add(Hazard(tla.conjunction(condition, fails(nested.hazards)), failure_kinds(nested.hazards)))

@@ -19,7 +19,7 @@ from dscheck.tla.features import contents, signed_kinds
 from dscheck.tla.flow import Choice, Flow, Fork, Guard, Instruction, Leaf, Let, as_outcomes
 from dscheck.tla.iteration import iterate, members_of
 from dscheck.tla.network import may_drop
-from dscheck.tla.scope import OUTBOX, Scope, Value, fails
+from dscheck.tla.scope import OUTBOX, ExportScope, Value, fails
 
 MAX_INLINE_LENGTH = 60  # a longer value gets a name, since it may be used many times
 
@@ -29,17 +29,17 @@ def _field(key: str) -> str:
     return key.removesuffix("[self]")
 
 
-def _written(start: Scope, flow: Flow) -> list[str]:
+def _written(start: ExportScope, flow: Flow) -> list[str]:
     stores = (leaf.scope.store for leaf in flow.leaves())
     return list(dict.fromkeys(key for store in stores for key, value in store.items() if start.store.get(key) != value))
 
 
-def _packed(keys: Sequence[str], scope: Scope, *more: tuple[str, str]) -> str:
+def _packed(keys: Sequence[str], scope: ExportScope, *more: tuple[str, str]) -> str:
     fields = [*((_field(key), scope.read(key)) for key in keys), *more]
     return tla.record_of(fields or [("done", tla.TRUE)])
 
 
-def _unpacked(keys: Sequence[str], scope: Scope, outcome: str) -> Scope:
+def _unpacked(keys: Sequence[str], scope: ExportScope, outcome: str) -> ExportScope:
     store = {**scope.store, **{key: f"{outcome}.{_field(key)}" for key in keys}}
     return replace(scope.assuming(), store=store, bound=scope.bound | {outcome})
 
@@ -61,19 +61,19 @@ class Body:
         self.context = context
         self._names: set[str] = set()
 
-    def name(self, scope: Scope, stem: str) -> str:
+    def name(self, scope: ExportScope, stem: str) -> str:
         """Return a new numbered name."""
         name = self.context.document.local(stem, self._names | scope.names_in_use() | {stem})
         self._names.add(name)
         return name
 
-    def _shortened(self, scope: Scope, stem: str, value: str) -> tuple[str, list[Let]]:
+    def _shortened(self, scope: ExportScope, stem: str, value: str) -> tuple[str, list[Let]]:
         if len(value) <= MAX_INLINE_LENGTH:
             return value, []
         name = self.name(scope, stem)
         return name, [Let(name, value)]
 
-    def assign(self, scope: Scope, values: dict[str, str]) -> Flow:
+    def assign(self, scope: ExportScope, values: dict[str, str]) -> Flow:
         """Store values simultaneously."""
         definitions = []
         for key, value in values.items():
@@ -82,25 +82,25 @@ class Body:
             scope = replace(scope.write(key, text), bound=scope.bound.union(let.name for let in named))
         return Flow.of(scope, *definitions)
 
-    def run(self, scope: Scope, block: syntax.Block) -> Flow:
+    def run(self, scope: ExportScope, block: syntax.Block) -> Flow:
         """Translate a complete body or helper, which `return` leaves."""
         return self._block(scope, block).graft(lambda leaf: Flow.of(leaf.scope))
 
-    def sequence(self, scope: Scope, parts: Sequence[Callable[[Scope], Flow]]) -> Flow:
+    def sequence(self, scope: ExportScope, parts: Sequence[Callable[[ExportScope], Flow]]) -> Flow:
         """Run parts one after another."""
         flow = Flow.of(scope)
         for position, part in enumerate(parts, start=1):
             flow = flow.then(part if position == len(parts) else partial(self._joined, part))
         return flow
 
-    def _block(self, scope: Scope, block: syntax.Block) -> Flow:
+    def _block(self, scope: ExportScope, block: syntax.Block) -> Flow:
         statements: list[syntax.Statement | syntax.Assign] = []
         for statement in block:
             statements += statement.items if isinstance(statement, syntax.Assignments) else [statement]
         flow = self.sequence(scope, [partial(self._statement, node=statement) for statement in statements])
         return _back_in(scope, flow)
 
-    def _statement(self, scope: Scope, node: syntax.Statement | syntax.Assign) -> Flow:
+    def _statement(self, scope: ExportScope, node: syntax.Statement | syntax.Assign) -> Flow:
         match node:
             case syntax.Assignments():
                 return self._block(scope, (node,))
@@ -144,7 +144,7 @@ class Body:
             case _:
                 assert_never(node)
 
-    def _assignment(self, scope: Scope, node: syntax.Assign) -> Flow:
+    def _assignment(self, scope: ExportScope, node: syntax.Assign) -> Flow:
         variable, place, updated = _place(scope, node.target, is_read=node.operator != "=")
         if node.operator == "=":
             value = translate(scope, node.value, scope.type_of(node.target))
@@ -153,13 +153,13 @@ class Body:
             value = expressions.apply_operator(scope, node.operator[0], before, scope.type_of(node.target), node.value)
         text, definitions = self._shortened(scope, variable.name, value.text)
 
-        def store(scope: Scope) -> Flow:
+        def store(scope: ExportScope) -> Flow:
             scope.fit(Value(text, value.domain), place.domain)
             return self.assign(scope, {variable.own: updated(text)})
 
         return Flow.of(scope, *definitions).then(store)
 
-    def _send(self, scope: Scope, node: syntax.Send) -> Flow:
+    def _send(self, scope: ExportScope, node: syntax.Send) -> Flow:
         context = self.context
         kind = node.message.name
         receiver, multiplicity = scope.tables.send_to[id(node)]
@@ -185,7 +185,7 @@ class Body:
         outbox = rf"{tla.group(scope.store[OUTBOX])} \o {messages}" if OUTBOX in scope.store else messages
         return flow.then(partial(self.assign, values={OUTBOX: outbox})).then(_check_outbox)
 
-    def _event(self, scope: Scope, label: str) -> Flow:
+    def _event(self, scope: ExportScope, label: str) -> Flow:
         """Record an event. It replaces the previous one with its label, which everybody forgets."""
         context = self.context
         if meanings.EventMeaning(scope.role, label) not in context.features.events:
@@ -203,7 +203,7 @@ class Body:
             values[OUTBOX] = f"ForgetIn({scope.read(OUTBOX)}, {event})"
         return self.assign(scope, values)
 
-    def _helper(self, scope: Scope, node: syntax.CallHelper) -> Flow:
+    def _helper(self, scope: ExportScope, node: syntax.CallHelper) -> Flow:
         expansion = scope.tables.call[id(node)]
         assert isinstance(expansion, meanings.Expansion)
         assert isinstance(expansion.declaration, syntax.Helper)
@@ -215,7 +215,7 @@ class Body:
             inner = inner.bind(name, Value(text, argument.domain))
         return Flow.of(inner, *definitions).then(partial(self.run, block=expansion.declaration.body))
 
-    def _if(self, scope: Scope, node: syntax.If) -> Flow:
+    def _if(self, scope: ExportScope, node: syntax.If) -> Flow:
         (test, block), *other_branches = node.branches
         condition = text_of(scope, test)
         rest = (replace(node, branches=tuple(other_branches)),) if other_branches else node.otherwise or ()
@@ -223,7 +223,7 @@ class Body:
         otherwise = self._block(scope.assuming(tla.negation(condition)), rest)
         return Flow(tuple(scope.hazards), Fork(condition, then, otherwise))
 
-    def _for(self, scope: Scope, node: syntax.For) -> Flow:
+    def _for(self, scope: ExportScope, node: syntax.For) -> Flow:
         loop = iterate(scope, node.binder, translate(scope, node.binder.over))
         other_orders = ""
         if loop.order != "fixed":
@@ -238,11 +238,11 @@ class Body:
 
     def loop(
         self,
-        scope: Scope,
-        inner: Scope,
+        scope: ExportScope,
+        inner: ExportScope,
         name: str,
         order: str,
-        iteration: Callable[[Scope], Flow],
+        iteration: Callable[[ExportScope], Flow],
         other_orders: str = "",
     ) -> Flow:
         """Translate a loop as a fold over a record of the variables that it writes.
@@ -268,7 +268,7 @@ class Body:
         text = f"{head}, {_packed(keys, scope)}, LAMBDA {state}, {name} :\n{outcomes})"
         return _resume(scope, keys, Choice(self.name(inner, "after"), text), may_fail=may_fail)
 
-    def _joined(self, part: Callable[[Scope], Flow], scope: Scope) -> Flow:
+    def _joined(self, part: Callable[[ExportScope], Flow], scope: ExportScope) -> Flow:
         """Run a part, and join its paths so that at most one of them continues."""
         flow = part(scope.assuming())
         leaves = list(flow.leaves())
@@ -315,25 +315,25 @@ class Body:
         return Flow((*instructions, *rest.instructions), rest.end)
 
 
-def _resume(scope: Scope, keys: Sequence[str], outcome: Choice, *, may_fail: bool) -> Flow:
+def _resume(scope: ExportScope, keys: Sequence[str], outcome: Choice, *, may_fail: bool) -> Flow:
     """Continue with any outcome of a loop or of joined paths."""
     failure = Hazard(rf'"failure" \in DOMAIN {outcome.name}', f"{{{outcome.name}.failure}}")
     return Flow((*scope.hazards, outcome, *[failure] * may_fail), Leaf(_unpacked(keys, scope, outcome.name)))
 
 
-def _back_in(outer: Scope, flow: Flow) -> Flow:
+def _back_in(outer: ExportScope, flow: Flow) -> Flow:
     """Leave the lexical scope of a block, helper or `choose`."""
     return flow.graft(
         lambda leaf: Flow((), Leaf(replace(leaf.scope, tables=outer.tables, locals=outer.locals), leaf.returned))
     )
 
 
-def guarded(scope: Scope, condition: str) -> Flow:
+def guarded(scope: ExportScope, condition: str) -> Flow:
     """Continue only if `condition` is true."""
     return Flow((*scope.hazards, Guard(condition)), Leaf(scope.assuming(condition)))
 
 
-def require(scope: Scope, condition: syntax.Expression | None) -> Flow:
+def require(scope: ExportScope, condition: syntax.Expression | None) -> Flow:
     """Translate a `when` or `require`, one conjunct after the other."""
     if scope.forged is None and scope.context.has("byzantine") and signed_kinds(condition, scope.tables):
         return _require_signatures(scope, condition).then(lambda end: Flow.of(replace(end, forged=None)))
@@ -347,7 +347,7 @@ def require(scope: Scope, condition: syntax.Expression | None) -> Flow:
     return flow
 
 
-def _require_signatures(scope: Scope, condition: syntax.Expression | None) -> Flow:
+def _require_signatures(scope: ExportScope, condition: syntax.Expression | None) -> Flow:
     """Translate a guard that tests signatures. A forging step records a minimal set of those that it needs."""
     context = scope.context
     kinds = sorted(signed_kinds(condition, scope.tables) & context.features.said)
@@ -365,7 +365,7 @@ def _require_signatures(scope: Scope, condition: syntax.Expression | None) -> Fl
     return flow.then(lambda end: Flow.of(end.write("signatures", tla.union([end.read("signatures"), forged]))))
 
 
-def deliverable(scope: Scope) -> str:
+def deliverable(scope: ExportScope) -> str:
     """Return the outbox without the messages that are dropped immediately."""
     context = scope.context
     outbox = scope.read(OUTBOX)
@@ -382,11 +382,11 @@ def deliverable(scope: Scope) -> str:
     return rf"SelectSeq({outbox}, LAMBDA evt2 : evt2.to \notin {gone})"
 
 
-def _check_outbox(scope: Scope) -> Flow:
+def _check_outbox(scope: ExportScope) -> Flow:
     return check_capacity(scope, f"FoldLeft(Enqueue, {scope.read('network')}, {deliverable(scope)})")
 
 
-def check_capacity(scope: Scope, network: str) -> Flow:
+def check_capacity(scope: ExportScope, network: str) -> Flow:
     """Fail or wait, as the settings say, if a channel of `network` holds too many messages."""
     settings = scope.context.settings
     if settings.capacity is None or settings.full == "drop":
@@ -397,14 +397,14 @@ def check_capacity(scope: Scope, network: str) -> Flow:
     return Flow.of(scope)
 
 
-def choice(scope: Scope, name: str, members: str, domain: domains.Domain = domains.UNKNOWN) -> Flow:
+def choice(scope: ExportScope, name: str, members: str, domain: domains.Domain = domains.UNKNOWN) -> Flow:
     """Bind a name of the spec to any member of a set."""
     bound = scope.fresh(name, members)
     inner = scope.assuming(tla.member(bound, members)).bind(name, Value(bound, domain))
     return Flow((*scope.hazards, Choice(bound, tla.group(members, tla.Precedence.TERM))), Leaf(inner))
 
 
-def demand_alternatives(scope: Scope, node: syntax.Expression, members: str) -> None:
+def demand_alternatives(scope: ExportScope, node: syntax.Expression, members: str) -> None:
     """Record that a choice from `members`, the value of `node`, fails if that set is empty."""
     match scope.tables.name.get(id(node), node):
         case meanings.ValuesMeaning() | syntax.SetOf((_, *_)):
@@ -415,7 +415,7 @@ def demand_alternatives(scope: Scope, node: syntax.Expression, members: str) -> 
             scope.demand(tla.compare(members, "#", "{}"), "choice")
 
 
-def _choose(scope: Scope, node: syntax.Choose) -> Flow:
+def _choose(scope: ExportScope, node: syntax.Choose) -> Flow:
     over = node.binder.over
     collection = translate(scope, over)
     members = members_of(scope, over, collection)
@@ -433,7 +433,9 @@ def _choose(scope: Scope, node: syntax.Choose) -> Flow:
     return choice(scope, node.binder.name.name, members, domains.element_of(collection.domain))
 
 
-def _place(scope: Scope, node: syntax.Expression, *, is_read: bool) -> tuple[Variable, Value, Callable[[str], str]]:
+def _place(
+    scope: ExportScope, node: syntax.Expression, *, is_read: bool
+) -> tuple[Variable, Value, Callable[[str], str]]:
     """Resolve the target of an assignment.
 
     Returns:

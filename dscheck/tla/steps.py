@@ -11,14 +11,14 @@ from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context
 from dscheck.tla.features import contents, signed_kinds
 from dscheck.tla.flow import Flow
-from dscheck.tla.scope import Scope
+from dscheck.tla.scope import ExportScope
 from dscheck.tla.statements import Body
 
 Binders = Sequence[tuple[str, str]]
 
 
 @record
-class Step:
+class ExportedStep:
     """The actions that were defined for one action, handler or timeout of the spec.
 
     Attributes:
@@ -32,7 +32,7 @@ class Step:
     torn: str
     is_deterministic: bool
     sends_kept: bool
-    forging: "Step | None" = None
+    forging: "ExportedStep | None" = None
 
     def either(self, *arguments: str) -> str:
         """Return the disjunction of the action and its torn variant."""
@@ -120,8 +120,8 @@ def or_discharged(action: str, fault: str) -> str:
 
 
 def define_handler_step(
-    scope: Scope, stem: str, parameters: Sequence[str], entry: Callable[[Scope], Flow], node: syntax.Handler
-) -> Step:
+    scope: ExportScope, stem: str, parameters: Sequence[str], entry: Callable[[ExportScope], Flow], node: syntax.Handler
+) -> ExportedStep:
     """Define the step of a handler, with a forging variant if it tests signatures and processes may be Byzantine."""
     context = scope.context
     step = define_step(context, scope.role, stem, parameters, entry(scope.assuming()), node)
@@ -138,7 +138,7 @@ def define_step(
     parameters: Sequence[str],
     entry: Flow,
     node: syntax.Action | syntax.Handler | syntax.Timeout | syntax.Hook,
-) -> Step:
+) -> ExportedStep:
     """Define the action that runs the body of `node` after `entry`, and its torn variant if the check has one."""
     kinds = effects.kinds_sent(context, node.body)
 
@@ -157,4 +157,4 @@ def define_step(
     torn = define(f"{name}_torn", entry, effects.run_torn, "The same step, interrupted by a crash.") if may_tear else ""
     chooses = any(isinstance(part, syntax.Choose) for part in contents(node.body, context.spec.tables))
     sends_kept = bool(kinds.intersection(context.features.kept))
-    return Step(name, torn, not (chooses or torn or (sends_kept and context.has("losses"))), sends_kept)
+    return ExportedStep(name, torn, not (chooses or torn or (sends_kept and context.has("losses"))), sends_kept)

@@ -1,6 +1,5 @@
-"""Support for readers and checks that process millions of events: progress reports, and pausing the collector."""
+"""Progress reports of readers and checks that process millions of events."""
 
-import gc
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -22,15 +21,3 @@ def report_progress(unit: str, done: int, total: int | None = None) -> None:
     """Report how many lines, operations or other units have been processed."""
     if (listener := _listener.get()) is not None:
         listener(f"{done:,} {unit}" if total is None else f"{done:,} of {total:,} {unit}")
-
-
-@contextmanager
-def collector_paused() -> Iterator[None]:
-    """Pause the cyclic garbage collector, which would spend a third of the time scanning live events."""
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if was_enabled:
-            gc.enable()

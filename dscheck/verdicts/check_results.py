@@ -69,9 +69,9 @@ def result_of(
     reached = exploration.witnesses.items() if options.witnesses else ()
     if exploration.violations or reached:
         from dscheck.verdicts.counterexamples import counterexample_of, witness_of
-        from dscheck.verdicts.opening import Opener
+        from dscheck.verdicts.next_command import NextCommands
 
-        opener = Opener(checked, plan, options, replay_command(checked, plan, options))
+        opener = NextCommands(checked, plan, options, replay_command(checked, plan, options))
         counterexamples = tuple(
             replace(counterexample_of(system, violation, opener), lower_bound=exploration.lower_bound(name))
             for name, violation in exploration.violations.items()
@@ -133,9 +133,9 @@ def _what_never_happens(
     warnings = cautions(system, exploration, plan.expectation, near_misses)
     if not goals:
         return warnings, ()
-    from dscheck.verdicts.opening import Opener
+    from dscheck.verdicts.next_command import NextCommands
 
-    opener = Opener(checked, plan, options, replay_command(checked, plan, options))
+    opener = NextCommands(checked, plan, options, replay_command(checked, plan, options))
     return warnings, tuple(run for goal in goals for run in near_misses().closest_run(goal, opener))
 
 

@@ -11,18 +11,19 @@ from dscheck.explanations.lasso import explain_lasso
 from dscheck.explanations.obstacles import Obstacles, obstacles_to
 from dscheck.explanations.refinement import explain_refinement
 from dscheck.explanations.traps import explain_trap
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Monitor, Property, Refinement, System
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.search.exploration import Violation
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.explain import explain_formula
-from dscheck.semantics.replay import NotConfirmed, Run, Schedule, replay
+from dscheck.semantics.replay import Run, Schedule, replay
 from dscheck.source import Span
-from dscheck.verdicts.opening import Opener
+from dscheck.verdicts.next_command import NextCommands
 
 
-def counterexample_of(system: System, violation: Violation, opener: Opener | None = None) -> Counterexample:
+def counterexample_of(system: System, violation: Violation, opener: NextCommands | None = None) -> Counterexample:
     """Replay a violation and return it as an explained counterexample.
 
     Raises:
@@ -74,7 +75,7 @@ def _obstacles(system: System, violation: Violation, prop: Property | None, run:
     return Obstacles()
 
 
-def witness_of(system: System, name: str, schedule: Schedule, opener: Opener | None = None) -> Counterexample:
+def witness_of(system: System, name: str, schedule: Schedule, opener: NextCommands | None = None) -> Counterexample:
     """Replay and return a run that satisfies a `reachable` property or attains a tight bound.
 
     Raises:

@@ -29,7 +29,7 @@ from dscheck.semantics.explain import explain_goal
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import replay
 from dscheck.semantics.step import rule_transitions
-from dscheck.verdicts.opening import Opener
+from dscheck.verdicts.next_command import NextCommands
 
 _MAX_CANDIDATES = 100  # The states in which one guard or branch is examined.
 _MAX_LISTED_VALUES = 6
@@ -150,7 +150,7 @@ class NearMisses:
                             if decision.statement.branch == branch:
                                 yield decision, process, number if after is None else after
 
-    def closest_run(self, prop: Property, opener: Opener) -> Iterator[Counterexample]:
+    def closest_run(self, prop: Property, opener: NextCommands) -> Iterator[Counterexample]:
         """Yield a run to the closest state to an unreachable goal, unless the time or memory for it ran out."""
         system = self._system
         ranking: list[tuple[tuple[float, ...], int]] = []

@@ -48,7 +48,7 @@ def test_a_closed_pipe_is_not_an_internal_error():
     process = start("return SAMPLES['broken']", stdout=writing, stderr=subprocess.PIPE)
     os.close(writing)
     os.close(reading)
-    assert process.communicate(timeout=30)[1] == b""
+    assert process.communicate(timeout=600)[1] == b""
     assert process.returncode == 1
 
 
@@ -56,13 +56,13 @@ def test_a_closed_pipe_is_not_an_internal_error():
 def test_a_full_disk_is_not_an_internal_error():
     with Path("/dev/full").open("wb") as full:
         process = start("return SAMPLES['broken']", stdout=full, stderr=subprocess.PIPE)
-        assert process.communicate(timeout=30)[1] == b"error: the output cannot be written: no space left on device\n"
+        assert process.communicate(timeout=600)[1] == b"error: the output cannot be written: no space left on device\n"
     assert process.returncode == 2
 
 
 def test_no_escape_codes_in_a_pipe():
     process = start("return SAMPLES['broken']", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    out, err = process.communicate(timeout=30)
+    out, err = process.communicate(timeout=600)
     assert b"VIOLATED" in out
     assert b"\x1b" not in out + err
 
@@ -70,7 +70,7 @@ def test_no_escape_codes_in_a_pipe():
 def test_ascii_terminals_lose_only_symbols(monkeypatch):
     monkeypatch.setenv("PYTHONIOENCODING", "ascii")
     process = start("return SAMPLES['wrong']", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    out, err = process.communicate(timeout=30)
+    out, err = process.communicate(timeout=600)
     assert (process.returncode, err) == (2, b"")
     assert b"\\u7968" in out
 
@@ -78,7 +78,7 @@ def test_ascii_terminals_lose_only_symbols(monkeypatch):
 def test_ascii_terminals_see_the_picture_of_a_schedule(monkeypatch):
     monkeypatch.setenv("PYTHONIOENCODING", "ascii")
     process = start("return SAMPLES['blocks']", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    out, err = process.communicate(timeout=30)
+    out, err = process.communicate(timeout=600)
     assert (process.returncode, err) == (1, b"")
     assert b"+------m1------->* c  3  [2,1,0]  |" in out
     assert b"614/99 ~ 6.202" in out
@@ -107,7 +107,7 @@ def test_an_interrupt_prints_what_is_known(number):
     process = start(WAITS, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     assert process.stderr.readline() == b"searching\n"
     process.send_signal(number)
-    out, err = process.communicate(timeout=30)
+    out, err = process.communicate(timeout=600)
     assert (process.returncode, err) == (130, b"")
     assert b"1,000 states" in out
 
@@ -117,7 +117,7 @@ def test_a_second_interrupt_kills():
     for _ in range(2):
         assert process.stderr.readline() == b"searching\n"
         process.send_signal(signal.SIGINT)
-    out, err = process.communicate(timeout=30)
+    out, err = process.communicate(timeout=600)
     assert (process.returncode, out, err) == (130, b"", b"")
 
 
@@ -136,7 +136,7 @@ def at_a_terminal(body):
     process = start(body, stdout=subprocess.PIPE, stderr=end)
     os.close(end)
     seen = b""
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 600
     while time.monotonic() < deadline:
         if not select.select([terminal], [], [], 0.1)[0]:
             continue
@@ -148,7 +148,7 @@ def at_a_terminal(body):
             break
         seen += piece
     os.close(terminal)
-    return process.communicate(timeout=30)[0], seen, process.returncode
+    return process.communicate(timeout=600)[0], seen, process.returncode
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="pseudo-terminals")

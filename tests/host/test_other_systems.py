@@ -13,7 +13,7 @@ import pytest
 from dscheck.host import files, macos, memory, terminal
 from dscheck.host.interpreter import deep_recursion
 from dscheck.host.parallel import run_in_parallel
-from dscheck.runtime.last_used import load_last_used
+from dscheck.runtime.loading import load_last_used
 
 
 def test_macos_reports_the_footprint(monkeypatch):

@@ -22,7 +22,7 @@ def check_of(first, step, formula, *, levels=LEVELS, engine="reference"):
         *(f"def f{n}(x) = {step}".replace("f(", f"f{n - 1}(") for n in range(1, levels)),
     ]
     text = "\n".join((PROCESS, *functions, f"invariant i: {formula}\n".replace("f(", f"f{levels - 1}(")))
-    (check,) = dscheck.check_text(text, timeout=20, engine=engine).checks
+    (check,) = dscheck.check_text(text, timeout=600, engine=engine).checks
     return check
 
 

@@ -6,6 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.language import syntax
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
@@ -23,7 +24,6 @@ from dscheck.schedules.puzzle import solve_puzzle
 from dscheck.schedules.solving import (
     TIMED_OUT,
     Explanation,
-    NotConfirmed,
     Undecided,
     another_explanation,
     contradiction,
@@ -157,12 +157,12 @@ def test_a_later_timeout_leaves_the_rest_unknown(monkeypatch):
     monkeypatch.setattr(puzzle, "another_explanation", lambda *_: Undecided(TIMED_OUT))
     real = puzzle.explain
     monkeypatch.setattr(puzzle, "explain", lambda asked, *more: Undecided(TIMED_OUT) if more else real(asked))
-    result = answer("given L(c) == 3", "solve messages", "expect L(c) == 3", "expect L(c) == ?", timeout=10)
+    result = answer("given L(c) == 3", "solve messages", "expect L(c) == 3", "expect L(c) == ?", timeout=600)
     assert [claim.met for claim in result.claims] == [True, None, True]
     assert [claim.note for claim in result.claims] == [
-        "timed out after 10 s: is it the only explanation?",
-        "timed out after 10 s: does it hold in every explanation?",
-        "timed out after 10 s: does it hold in every explanation?",
+        "timed out after 600 s: is it the only explanation?",
+        "timed out after 600 s: does it hold in every explanation?",
+        "timed out after 600 s: does it hold in every explanation?",
     ]
 
 

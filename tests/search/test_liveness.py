@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from dscheck.engines.strategy import explore_system
+from dscheck.internal_errors import NotConfirmed
 from dscheck.language.analysis import read_spec
 from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
@@ -13,7 +14,6 @@ from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, Loop
-from dscheck.semantics.replay import NotConfirmed
 from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of
 

@@ -181,10 +181,16 @@ def test_an_interrupt_ends_the_search_without_losing_what_was_found() -> None:
     assert exploration.statistics.states == 101
 
 
-def test_the_observer_is_notified_about_five_times_a_second() -> None:
+def test_the_observer_is_notified_at_most_five_times_a_second() -> None:
     told: list[Progress] = []
-    exploration = explore(Endless([0], {}), questions(), Limits(timeout=0.7), observer=told.append)
-    assert 1 <= len(told) <= 4
+
+    def observe(progress):
+        told.append(progress)
+        if len(told) == 3:
+            raise KeyboardInterrupt
+
+    exploration = explore(Endless([0], {}), questions(), Limits(), observer=observe)
+    assert told[2].seconds - told[0].seconds > 0.3
     assert 0 < told[0].states <= exploration.statistics.states
     assert told[0].memory_bytes > 1_000_000
     assert all(before.states < after.states for before, after in pairwise(told))

@@ -6,11 +6,12 @@ from itertools import pairwise
 import pytest
 
 from dscheck.engines.strategy import explore_system
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.expressions import Failure
 from dscheck.model.layout import layout_of
 from dscheck.semantics.evaluate import Failed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
-from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep, replay
+from dscheck.semantics.replay import Schedule, ScheduledStep, replay
 from tests.support.systems import ricart_agrawala
 from tests.support.unusual_systems import ZOO
 

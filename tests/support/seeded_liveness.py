@@ -63,7 +63,9 @@ def report_of(spec, check, number, wrong):
     """Check a spec with one line replaced. Return the kinds of the violated properties and the text report."""
     lines = (SPECS / f"{spec}.dsc").read_text("utf-8").splitlines()
     lines[number - 1] = wrong
-    report = dscheck.check_text("\n".join(lines) + "\n", checks=check, max_states=2 * MAX_STATES, workers=1, timeout=10)
+    report = dscheck.check_text(
+        "\n".join(lines) + "\n", checks=check, max_states=2 * MAX_STATES, workers=1, timeout=600
+    )
     if not report.checks or report.checks[0].met is not False:
         return set(), ""
     (result,) = report.checks

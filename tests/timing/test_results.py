@@ -7,8 +7,9 @@ from fractions import Fraction
 import pytest
 import z3
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.results.verdict import Outcome
-from dscheck.timing.confirm import NotConfirmed, bindings_of, confirm, run_of
+from dscheck.timing.confirm import bindings_of, confirm, run_of
 from dscheck.timing.quantities import Undecided
 from dscheck.timing.unsat_cores import minimal_core
 from tests.support.timing_blocks import answered, block_of, claim, values

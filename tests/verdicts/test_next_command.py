@@ -7,7 +7,7 @@ import shlex
 import pytest
 
 from dscheck.cli.commands import run
-from dscheck.verdicts import opening
+from dscheck.verdicts import next_command
 
 COUNTER = """protocol Counter
 const TOP = 2
@@ -73,7 +73,7 @@ def test_the_next_command_opens_the_printed_run(case, tmp_path, capsys, monkeypa
 
 
 def test_a_run_too_long_for_the_explorer_is_drawn(tmp_path, capsys, monkeypatch):
-    monkeypatch.setattr(opening, "MAX_STEPS", 3)
+    monkeypatch.setattr(next_command, "MAX_STEPS", 3)
     output = report(tmp_path, capsys, "invariant low: Log.total < 3")
     (command,) = re.findall(r"^    next  dscheck (.*) > counterexample.html$", output, re.MULTILINE)
     assert run(shlex.split(command)) == 1

@@ -10,13 +10,13 @@ from contextlib import contextmanager
 from typing import assert_never
 
 from dscheck.engines.generated.emit_expressions import Expressions, States
-from dscheck.engines.generated.emit_obligations import Obligations
 from dscheck.engines.generated.lines import Lines
 from dscheck.engines.simplify import Known
 from dscheck.model.analysis.traversal import has_requirement, splits
 from dscheck.model.domains import element_of
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Bound, Expression, Literal
+from dscheck.model.system import Rule
 
 Continuation = Callable[[str], None]  # emits the remaining code, given the name of the successor list
 
@@ -209,3 +209,27 @@ class Body:
         """Emit an expression whose value is unused, if evaluating it can fail."""
         if self._simplifier.can_fail(expression):
             self._lines.put(self._text(expression, after, known))
+
+
+class Obligations:
+    """Emits the fairness obligations of one rule, as defined in `semantics.fairness`."""
+
+    def __init__(self, expressions: Expressions, rule: Rule) -> None:
+        self._numbers = {name: number for number, name in enumerate(expressions.names.system.obligations)}
+        self._rule = rule
+        self._expressions = expressions
+
+    def text(self, known: Known) -> str:
+        """Return source for the obligations of the edge with the parameter bindings in `known`."""
+        always: list[str] = []
+        sometimes: list[str] = []
+        simplifier = self._expressions.simplifier
+        for obligation, key, condition in simplifier.obligations(self._rule, known):
+            parts = (self._expressions.text(simplifier.simplify(part, known), States()) for part in key)
+            text = f"({', '.join([str(self._numbers[obligation]), *parts])},)"
+            if isinstance(condition, Literal):
+                always.append(text)
+            else:
+                sometimes.append(f"(({text},) if {self._expressions.text(condition, States())} else ())")
+        first = f"({', '.join(always)},)" if always else "()"
+        return " + ".join([first, *sometimes] if always or not sometimes else sometimes)

@@ -24,7 +24,7 @@ from dscheck.engines.checkpoints import PLAN, STATE, checkpoint_errors, read_doc
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import PROGRAM_PARTS
-from dscheck.engines.native.library import Buffer, Part, Program, Search
+from dscheck.engines.native.library import Buffer, NativeSearch, Part, Program
 from dscheck.engines.native.supervisor import SavedLevels
 from dscheck.host.files import open_for_update, sync_file, sync_folder
 from dscheck.options import StoreKind
@@ -133,14 +133,14 @@ class CheckpointFiles:
             raise CheckpointError(f"{self.folder / STATE} is damaged") from problem
         self._restore(program, own)
 
-    def restore_search(self, search: Search) -> bool:
+    def restore_search(self, search: NativeSearch) -> bool:
         """See `Checkpoints`."""
         if self._known is not None:
             self._restore(search, {name: kept for name, kept in self._saved_parts.items() if name not in PROGRAM_PARTS})
             self.restored = True
         return self.restored
 
-    def _restore(self, target: Program | Search, saved: dict[str, _SavedPart]) -> None:
+    def _restore(self, target: Program | NativeSearch, saved: dict[str, _SavedPart]) -> None:
         with checkpoint_errors(self.folder):
             parts = [self._part(name, kept) for name, kept in saved.items()]
         if not target.restore(parts):
@@ -193,7 +193,7 @@ class CheckpointFiles:
 
     # --- saving ---------------------------------------------------------------------------------------------
 
-    def save(self, program: Program, search: Search, seconds: float) -> None:
+    def save(self, program: Program, search: NativeSearch, seconds: float) -> None:
         """See `Checkpoints`.
 
         Raises:
@@ -244,7 +244,7 @@ class CheckpointFiles:
         self._last_end = time.monotonic()
         self._last_took = self._last_end - start_time
 
-    def _write_all(self, search: Search, parts: Sequence[Part], seconds: float) -> None:
+    def _write_all(self, search: NativeSearch, parts: Sequence[Part], seconds: float) -> None:
         report = search.report()
         kept = {part.name: self._write(part) for part in parts}
         sync_folder(self.folder)

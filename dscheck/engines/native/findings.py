@@ -5,8 +5,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from dscheck.engines.native.ffi import BoundStatus
-from dscheck.engines.native.library import NativeFinding, Search
+from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -14,7 +15,7 @@ from dscheck.search.exploration import PartialResults
 from dscheck.search.queries import DEADLOCK, BoundQuery, LivenessQuery, PropertyKind, Queries
 from dscheck.search.stepper import Edge
 from dscheck.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
-from dscheck.semantics.replay import NotConfirmed, Schedule
+from dscheck.semantics.replay import Schedule
 
 _MaybeFinding = NativeFinding | None
 _FAILURES = tuple(FAILURES)  # by number
@@ -23,7 +24,7 @@ _FAILURES = tuple(FAILURES)  # by number
 def results_of(
     system: System,
     queries: Queries,
-    search: Search | PartitionedFindings,
+    search: NativeSearch | PartitionedFindings,
     schedules: ScheduleBuilder,
     failures: Sequence[Failed],
 ) -> PartialResults:
@@ -78,7 +79,7 @@ class _Formula(NamedTuple):
 
 class _Reader:
     def __init__(
-        self, system: System, queries: Queries, search: Search | PartitionedFindings, schedules: ScheduleBuilder
+        self, system: System, queries: Queries, search: NativeSearch | PartitionedFindings, schedules: ScheduleBuilder
     ) -> None:
         self.system = system
         self.queries = queries
@@ -196,7 +197,7 @@ class _Reader:
 
     def _run(self, number: int) -> None:
         query = self.queries.runs[number]
-        assert isinstance(self.search, Search), "bounds are checked on a recorded graph"
+        assert isinstance(self.search, NativeSearch), "bounds are checked on a recorded graph"
         match self.search.bound_status(number):
             case BoundStatus.RUN_FOUND:
                 schedule, _ = self.schedules.through(*self.search.run(number))

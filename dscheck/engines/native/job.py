@@ -9,7 +9,7 @@ from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
 from dscheck.engines.native.findings import results_of
-from dscheck.engines.native.library import Runtime, Search
+from dscheck.engines.native.library import NativeSearch, Runtime
 from dscheck.engines.native.model import ModelStepper, NativeModel
 from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
@@ -69,7 +69,7 @@ class SearchJob:
             model = NativeModel(self.runtime, self.compiled, options.workers, max_bytes)
             if checkpoints is not None:
                 checkpoints.restore_program(model.program)
-            search = Search(self.runtime, model.program, queries, options)
+            search = NativeSearch(self.runtime, model.program, queries, options)
         except MemoryError:
             return self.exploration(SearchEnd.MAX_MEMORY, ReportStruct(), PartialResults(), supervisor)
         with ExitStack() as owner:
@@ -103,7 +103,7 @@ class SearchJob:
             max_bytes=max_bytes,
         )
 
-    def schedules(self, model: NativeModel, search: Search | PartitionedFindings) -> ScheduleBuilder:
+    def schedules(self, model: NativeModel, search: NativeSearch | PartitionedFindings) -> ScheduleBuilder:
         """Return the object that reconstructs the runs of a search."""
         if self.request.symmetry is None:
             return ScheduleBuilder(search, model, ModelStepper(model))
@@ -154,7 +154,7 @@ class SearchJob:
 
 
 def _run_search(
-    model: NativeModel, search: Search, supervisor: Supervisor, checkpoints: Checkpoints | None
+    model: NativeModel, search: NativeSearch, supervisor: Supervisor, checkpoints: Checkpoints | None
 ) -> SearchEnd:
     if checkpoints is not None and checkpoints.restore_search(search):
         supervisor.seconds_before = checkpoints.seconds_before

@@ -1,6 +1,6 @@
 """Python wrappers for the runtime's programs and searches.
 
-A `Search` is used by one thread. Its calls release the GIL and wait for a bounded time, so that Ctrl-C is handled
+A `NativeSearch` is used by one thread. Its calls release the GIL and wait for a bounded time, so that Ctrl-C is handled
 between them.
 """
 
@@ -171,7 +171,7 @@ class Part:
     data: Buffer
 
 
-class Search:
+class NativeSearch:
     """A breadth-first search in the runtime. Leaving its `with` block frees it.
 
     Attributes:

@@ -20,18 +20,19 @@ from dscheck.engines.native.ffi import (
     Status,
 )
 from dscheck.engines.native.findings import sort_violations
-from dscheck.engines.native.library import Search
+from dscheck.engines.native.library import NativeSearch
 from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.queries import progress_formulas
 from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
+from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import LimitReached, SearchEnd, end_of
 from dscheck.record import mutable, record
 from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.fair_cycles import with_exit
 from dscheck.search.obligation_numbers import ObligationNumbers, ObligationSets
 from dscheck.search.queries import LivenessQuery
-from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
+from dscheck.semantics.replay import Schedule, ScheduledStep
 
 _CHECK_INTERVAL = 4096  # Lists decoded between checks of the limits.
 
@@ -41,7 +42,7 @@ class LivenessChecker:
     """Checks the liveness properties after a search has finished."""
 
     model: NativeModel
-    search: Search
+    search: NativeSearch
     schedules: ScheduleBuilder
     supervisor: Supervisor
 
@@ -123,7 +124,7 @@ class _FairnessData:
         numbers: assigns an index to each obligation.
     """
 
-    def __init__(self, model: NativeModel, search: Search, check_limits: Callable[[], None]) -> None:
+    def __init__(self, model: NativeModel, search: NativeSearch, check_limits: Callable[[], None]) -> None:
         fairness = model.queries.fairness
         assert fairness is not None, "there are liveness properties"
         self._obligations = model.system.obligations

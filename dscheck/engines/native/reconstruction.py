@@ -6,18 +6,19 @@ so its runs are replayed from the initial state by choosing the successor with t
 
 from collections.abc import Callable, Iterable, Sequence
 
-from dscheck.engines.native.library import NativeFinding, Search
+from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.model import NativeModel
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State
 from dscheck.model.system import Obligation
 from dscheck.record import record
 from dscheck.search.stepper import Edge, FairEdge, Stepper
 from dscheck.semantics.fairness import Identity, identity
-from dscheck.semantics.replay import NotConfirmed, Schedule, ScheduledStep
+from dscheck.semantics.replay import Schedule, ScheduledStep
 
 
 class PartitionedFindings:
-    """The findings of a partitioned search and the runs to them, with the same interface as `Search`."""
+    """The findings of a partitioned search and the runs to them, with the same interface as `NativeSearch`."""
 
     def __init__(self, initial: Sequence[tuple[int, ...]], findings: int) -> None:
         self.found: list[NativeFinding | None] = [None] * findings
@@ -33,15 +34,15 @@ class PartitionedFindings:
         return position
 
     def findings(self) -> list[NativeFinding | None]:
-        """See `Search`."""
+        """See `NativeSearch`."""
         return self.found
 
     def state(self, position: int) -> tuple[int, ...]:
-        """See `Search`."""
+        """See `NativeSearch`."""
         return self._states[position]
 
     def parent(self, position: int) -> int | None:
-        """See `Search`."""
+        """See `NativeSearch`."""
         return self._parents[position]
 
 
@@ -54,7 +55,7 @@ class ScheduleBuilder:
         stepper: recomputes a step when the model cannot identify it directly.
     """
 
-    search: Search | PartitionedFindings
+    search: NativeSearch | PartitionedFindings
     model: NativeModel
     stepper: Stepper
 
@@ -149,7 +150,7 @@ class ScheduleBuilder:
             target_state = self.model.unpack(words)
             return lambda state: state == target_state
         search = self.search
-        assert isinstance(search, Search), "only the fingerprint store discards states"
+        assert isinstance(search, NativeSearch), "only the fingerprint store discards states"
         mark = search.fingerprint(position)
         return lambda state: search.fingerprint_of(self.model.pack(state)) == mark
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Protocol
 
 from dscheck.engines.native.ffi import ReportStruct, Status
-from dscheck.engines.native.library import Program, Search
+from dscheck.engines.native.library import NativeSearch, Program
 from dscheck.engines.request import Level, Request
 from dscheck.host.memory import resident_bytes
 from dscheck.limits import LimitReached, SearchEnd, end_of, memory_limit
@@ -67,10 +67,10 @@ class Checkpoints(Protocol):
     def restore_program(self, program: Program) -> None:
         """Load the saved values and codes, if there are any, into a new program."""
 
-    def restore_search(self, search: Search) -> bool:
+    def restore_search(self, search: NativeSearch) -> bool:
         """Load the saved states into a new search of that program. Return whether there were any."""
 
-    def save(self, program: Program, search: Search, seconds: float) -> None:
+    def save(self, program: Program, search: NativeSearch, seconds: float) -> None:
         """Save a search that is paused between two levels."""
 
     def journals(self) -> Path:
@@ -121,7 +121,7 @@ class Supervisor:
         timeout = self.limits.timeout
         return None if timeout is None else max(0.0, timeout - (time.monotonic() - self._started))
 
-    def run(self, search: Search, save: Callable[[], None] | None) -> SearchEnd:
+    def run(self, search: NativeSearch, save: Callable[[], None] | None) -> SearchEnd:
         """Run a search to its end, calling `save` at each pause, and return why it ended."""
         levels = self._levels(search, save)
         try:
@@ -147,7 +147,7 @@ class Supervisor:
             yield Level(report.queue, report.transitions)
             self.is_analysing = False
 
-    def _levels(self, search: Search, save: Callable[[], None] | None) -> Iterator[ReportStruct]:
+    def _levels(self, search: NativeSearch, save: Callable[[], None] | None) -> Iterator[ReportStruct]:
         self._poll(search)  # a small search would be over before its limits are checked
         status = search.start()
         while status in {Status.RUNNING, Status.AT_LEVEL}:
@@ -159,7 +159,7 @@ class Supervisor:
                 search.resume()
             status = search.wait(_SLICE)
 
-    def _poll(self, search: Search) -> None:
+    def _poll(self, search: NativeSearch) -> None:
         if end := self.check_limits(search):
             raise LimitReached(end)
 
@@ -199,7 +199,7 @@ class Supervisor:
             raise problems[0]
         return end
 
-    def _stop(self, search: Search, end: SearchEnd) -> SearchEnd:
+    def _stop(self, search: NativeSearch, end: SearchEnd) -> SearchEnd:
         """Stop the workers and wait for them."""
         search.stop()
         status = search.start()  # The interrupt may have preceded the start. Workers started now exit immediately.

@@ -26,7 +26,7 @@ from dscheck.engines.parameterized.logic import (
 )
 from dscheck.engines.parameterized.quiescence import may_be_quiet, must_be_quiet
 from dscheck.engines.parameterized.solver import Attempt, Prover, attempts
-from dscheck.engines.parameterized.statements import Step
+from dscheck.engines.parameterized.statements import SymbolicStep
 from dscheck.engines.parameterized.steps import DownLimits, initialization, steps_of, within_down_limits
 from dscheck.engines.parameterized.symbols import HEAD, Symbol
 from dscheck.engines.parameterized.values import Queue
@@ -111,7 +111,7 @@ class Obligations:
         )
         return _QUOTED.sub(lambda name: self._after.get(name[0], name[0]), text) if after else text
 
-    def script(self, step: Step) -> str:
+    def script(self, step: SymbolicStep) -> str:
         """Return the SMT-LIB definitions of a step and of its successor state. They follow the `preamble`."""
         lines = list(step.lines)
         for key, symbol in self.vocabulary.symbols.items():
@@ -186,7 +186,7 @@ class Obligations:
         for step in self.steps:
             yield self.script(step), "true" if step is self.steps[0] else assumed, self._goals(step, pairs)
 
-    def _goals(self, step: Step, pairs: Sequence[tuple[str, str, str]]) -> dict[str, tuple[str, str]]:
+    def _goals(self, step: SymbolicStep, pairs: Sequence[tuple[str, str, str]]) -> dict[str, tuple[str, str]]:
         """Map each formula that must be unsatisfiable to the assumption most likely to refute it, and a description."""
         written = [symbol.text for key, symbol in self.vocabulary.symbols.items() if step.now[key] != symbol.text]
         written += [line.result.text for line in self.lines if not isinstance(line, str)]

@@ -32,7 +32,7 @@ _INDEPENDENT_ITERATIONS = (
 )
 
 
-class Step(StateUpdate):
+class SymbolicStep(StateUpdate):
     """One step of an arbitrary member of a process set.
 
     Attributes:
@@ -73,7 +73,9 @@ class Step(StateUpdate):
         """Set a timer flag or the `up` flag of the acting process."""
         self.store((name, ""), [self.own], number(on), path)
 
-    def run(self, when: syntax.Expression | None, body: syntax.Block, heard: Value = None, expired: str = "") -> "Step":
+    def run(
+        self, when: syntax.Expression | None, body: syntax.Block, heard: Value = None, expired: str = ""
+    ) -> "SymbolicStep":
         """Require the guard, stop the `expired` timer, advance the clock past the timestamps in `heard`, run the
         body.
         """

@@ -23,7 +23,7 @@ from dscheck.engines.parameterized.logic import (
     or_,
 )
 from dscheck.engines.parameterized.quiescence import may_be_silent
-from dscheck.engines.parameterized.statements import Step, expanded_nodes
+from dscheck.engines.parameterized.statements import SymbolicStep, expanded_nodes
 from dscheck.engines.parameterized.symbols import Key
 from dscheck.engines.parameterized.values import Maybe, Size, SymbolicMap, Value, filtered
 from dscheck.engines.parameterized.vocabulary import Vocabulary
@@ -35,13 +35,13 @@ DownLimits = Mapping[
 ]  # the number of members of each process set that may be down simultaneously
 
 
-def initialization(vocabulary: Vocabulary, down_limits: DownLimits) -> Step:
+def initialization(vocabulary: Vocabulary, down_limits: DownLimits) -> SymbolicStep:
     """Return the step that leads from any state to an initial state.
 
     Raises:
         Untranslatable: An initial value or `on start` hook is outside the supported fragment.
     """
-    step = Step(vocabulary, "the start")
+    step = SymbolicStep(vocabulary, "the start")
     checked = vocabulary.lowering.checked
     for key, symbol in vocabulary.symbols.items():
         values = vocabulary.values(symbol.result) or [step.unknown(vocabulary.sort(symbol.result), ())]
@@ -94,7 +94,7 @@ def _root(target: syntax.Expression) -> syntax.Expression:
     return _root(target.base) if isinstance(target, syntax.Index | syntax.Attribute) else target
 
 
-def _tear_start(step: Step, info: ProcessInfo, before: Mapping[Key, str]) -> None:
+def _tear_start(step: SymbolicStep, info: ProcessInfo, before: Mapping[Key, str]) -> None:
     """Let any processes crash in `on start` and lose its writes.
 
     A crash that keeps the writes needs no variant: it equals a complete start, a crash and message losses.
@@ -126,7 +126,7 @@ def _require_independent_hooks(vocabulary: Vocabulary) -> None:
                 )
 
 
-def _lose_writes(step: Step, info: ProcessInfo, before: Mapping[Key, str], path: str = "true") -> None:
+def _lose_writes(step: SymbolicStep, info: ProcessInfo, before: Mapping[Key, str], path: str = "true") -> None:
     """Restore the variables of the process, except ghosts, to their values in `before`."""
     lost = {f"{info.name}.{name}" for name, variable in info.variables.items() if variable.kind != "ghost"}
     for key, symbol in step.vocabulary.symbols.items():
@@ -140,7 +140,7 @@ def _hook_body(info: ProcessInfo, event: str) -> syntax.Block:
 
 
 @contextmanager
-def _for_all_members(step: Step, info: ProcessInfo) -> Iterator[None]:
+def _for_all_members(step: SymbolicStep, info: ProcessInfo) -> Iterator[None]:
     sort = step.processes(info.name).sort
     with nullcontext(number(0)) if sort == INT else step.in_parallel(sort, lambda _: 0) as own:
         step.act_as(own, info.name)
@@ -162,7 +162,9 @@ def within_down_limits(translator: ExpressionTranslator, down_limits: DownLimits
     return and_(*formulas)
 
 
-def steps_of(vocabulary: Vocabulary, written: Mapping[str, set[str]], down_limits: DownLimits) -> Iterator[Step]:
+def steps_of(
+    vocabulary: Vocabulary, written: Mapping[str, set[str]], down_limits: DownLimits
+) -> Iterator[SymbolicStep]:
     """Yield all steps. `written` maps the name of a step to the variables that its body assigns.
 
     Raises:
@@ -180,7 +182,7 @@ def steps_of(vocabulary: Vocabulary, written: Mapping[str, set[str]], down_limit
         yield from _protocol_steps(vocabulary, info)
         if not settings.may_crash(info.name):
             continue
-        yield _crash(Step(vocabulary, "crash", info.name), info, down_limits)
+        yield _crash(SymbolicStep(vocabulary, "crash", info.name), info, down_limits)
         lost = {f"{info.name}.{name}" for name, variable in info.variables.items() if variable.kind != "ghost"}
         durable = {f"{info.name}.{name}" for name, variable in info.variables.items() if variable.kind == "durable"}
         for step in _protocol_steps(vocabulary, info) if settings.torn else ():
@@ -200,25 +202,25 @@ def steps_of(vocabulary: Vocabulary, written: Mapping[str, set[str]], down_limit
     yield from _losses(vocabulary)
 
 
-def _losses(vocabulary: Vocabulary) -> Iterator[Step]:
+def _losses(vocabulary: Vocabulary) -> Iterator[SymbolicStep]:
     """Yield the steps that lose a message. None is needed for a receiver that never recovers."""
     settings = vocabulary.lowering.configuration
     anywhere = settings.loss or settings.cut or settings.torn or settings.capacity is not None
     for channel, kinds in vocabulary.channels.items():
         receiver = channel.partition("->")[2]
         for kind in kinds if anywhere or (settings.may_crash(receiver) and settings.may_recover(receiver)) else ():
-            step = Step(vocabulary, f"loses {kind}", receiver, up=None if anywhere else False)
+            step = SymbolicStep(vocabulary, f"loses {kind}", receiver, up=None if anywhere else False)
             network.take(step, kind, channel, step.own, in_order=False)
             step.is_fault = True
             yield step
 
 
-def _go_down(step: Step, info: ProcessInfo, path: str = "true") -> None:
+def _go_down(step: SymbolicStep, info: ProcessInfo, path: str = "true") -> None:
     for name in (f"up {info.name}", *(f"{info.name}.{timer}" for timer in info.timers)):
         step.set_flag(name, on=False, path=path)
 
 
-def _crash(step: Step, info: ProcessInfo, down_limits: DownLimits) -> Step:
+def _crash(step: SymbolicStep, info: ProcessInfo, down_limits: DownLimits) -> SymbolicStep:
     step.is_fault = True
     _go_down(step, info)
     step.require(within_down_limits(step, down_limits))
@@ -226,8 +228,8 @@ def _crash(step: Step, info: ProcessInfo, down_limits: DownLimits) -> Step:
     return step
 
 
-def _recovery(vocabulary: Vocabulary, info: ProcessInfo, *, loses_writes: bool = False) -> Step:
-    step = Step(vocabulary, "recover", info.name, up=False)
+def _recovery(vocabulary: Vocabulary, info: ProcessInfo, *, loses_writes: bool = False) -> SymbolicStep:
+    step = SymbolicStep(vocabulary, "recover", info.name, up=False)
     for name, variable in info.variables.items():
         if not variable.kind:
             step.initialise(f"{info.name}.{name}", variable)
@@ -240,15 +242,15 @@ def _recovery(vocabulary: Vocabulary, info: ProcessInfo, *, loses_writes: bool =
     return step
 
 
-def _protocol_steps(vocabulary: Vocabulary, info: ProcessInfo) -> Iterator[Step]:
+def _protocol_steps(vocabulary: Vocabulary, info: ProcessInfo) -> Iterator[SymbolicStep]:
     checked = vocabulary.lowering.checked
     for name, action in info.actions.items():
-        step = Step(vocabulary, name, info.name)
+        step = SymbolicStep(vocabulary, name, info.name)
         for parameter in action.parameters:
             step.env = step.env.bind(parameter.name, step.any_of(step.members(step.value(parameter.over, step.env))))
         yield step.run(action.when, action.body)
     for timeout in info.timeouts:
-        step = Step(vocabulary, f"timeout {timeout.timer.name}", info.name)
+        step = SymbolicStep(vocabulary, f"timeout {timeout.timer.name}", info.name)
         timer = f"{info.name}.{timeout.timer.name}"
         step.require(step.scalar(step.variable(timer, step.own)).text)
         step.run(timeout.when, timeout.body, expired=timer)
@@ -262,11 +264,11 @@ def _protocol_steps(vocabulary: Vocabulary, info: ProcessInfo) -> Iterator[Step]
         for sender, receiver in sorted(checked.senders[handler.message.name]):
             if receiver == info.name and checked.sender_of.get(id(handler)) in {None, sender}:
                 yield _delivery(
-                    Step(vocabulary, f"on {handler.message.name}", info.name), handler, f"{sender}->{receiver}"
+                    SymbolicStep(vocabulary, f"on {handler.message.name}", info.name), handler, f"{sender}->{receiver}"
                 )
 
 
-def _delivery(step: Step, handler: syntax.Handler, channel: str) -> Step:
+def _delivery(step: SymbolicStep, handler: syntax.Handler, channel: str) -> SymbolicStep:
     sender: Value
     if handler.threshold is None:
         sender, fields = network.take(step, handler.message.name, channel, step.own, in_order=True)
@@ -279,7 +281,7 @@ def _delivery(step: Step, handler: syntax.Handler, channel: str) -> Step:
     return step.run(handler.when, handler.body, fields)
 
 
-def _quorum(step: Step, handler: syntax.Handler, channel: str, wanted: Value) -> tuple[Value, Value]:
+def _quorum(step: SymbolicStep, handler: syntax.Handler, channel: str, wanted: Value) -> tuple[Value, Value]:
     """Choose the senders of a quorum and their message fields. An `each` field becomes a map from the senders."""
     kind = handler.message.name
     before = ExpressionTranslator(step.vocabulary)

@@ -13,13 +13,13 @@ import numpy as np
 from dscheck.engines.probabilistic.decision_process import DecisionProcess, Label, Mask, Numbers
 from dscheck.engines.probabilistic.kernels import Kernels
 from dscheck.engines.probabilistic.recording import EdgeLabel, RecordedGraph
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
 from dscheck.search.obligation_numbers import ObligationNumbers
 from dscheck.search.queries import Fairness
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.normalise import clocks_of
-from dscheck.semantics.replay import NotConfirmed
 
 _ALONE = -1  # The key of a choice or branch that belongs to a single edge.
 

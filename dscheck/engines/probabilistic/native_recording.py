@@ -13,7 +13,7 @@ import numpy as np
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled, compile_system
 from dscheck.engines.native.ffi import Answer
-from dscheck.engines.native.library import Search
+from dscheck.engines.native.library import NativeSearch
 from dscheck.engines.native.model import NativeModel
 from dscheck.engines.probabilistic.decision_process import Numbers, offsets
 from dscheck.engines.probabilistic.recording import EdgeLabel, Log, RecordedGraph, logging_rule
@@ -56,7 +56,7 @@ class ChoiceRecorder:
         # Runs are reconstructed in the original system, which has the same states and steps.
         return compile_system(logging, replace(queries, formulas=formulas), initial)._replace(system=system)
 
-    def keep(self, model: NativeModel, search: Search) -> None:
+    def keep(self, model: NativeModel, search: NativeSearch) -> None:
         """See `GraphRecorder`."""
         self.recording = NativeRecording(model, search, self._goal_formulas)
 
@@ -70,7 +70,7 @@ class ChoiceRecorder:
 class NativeRecording:
     """A finished search. With one worker, it has numbered the states without gaps and stored the edges in order."""
 
-    def __init__(self, model: NativeModel, search: Search, goal_formulas: dict[str, int]) -> None:
+    def __init__(self, model: NativeModel, search: NativeSearch, goal_formulas: dict[str, int]) -> None:
         self.search = search
         self._model = model
         self._goal_formulas = goal_formulas
@@ -113,7 +113,7 @@ def _labelling_rule(number: int, rule: Rule) -> Rule:
     return replace(rule, body=(Count(_RULE_COUNTER, Literal(number, Int(number, number))), *body))
 
 
-def _decode_labels(model: NativeModel, search: Search) -> Iterator[EdgeLabel]:
+def _decode_labels(model: NativeModel, search: NativeSearch) -> Iterator[EdgeLabel]:
     """Decode the distinct vectors of increments."""
     graph = search.graph()
     lists = search.fair_tables().obligation_lists

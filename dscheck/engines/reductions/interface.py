@@ -12,6 +12,7 @@ from typing import Any, Protocol, Self, TypeVar
 from dscheck.diagnostics import Refused
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.precedence import Precedence
+from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import guarded
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System
@@ -19,7 +20,7 @@ from dscheck.options import Limits
 from dscheck.record import record
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.normalise import normalise
-from dscheck.semantics.replay import NotConfirmed, Schedule, replay
+from dscheck.semantics.replay import Schedule, replay
 from dscheck.semantics.step import rule_transitions
 
 _Result = TypeVar("_Result")

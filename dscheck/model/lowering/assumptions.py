@@ -35,7 +35,7 @@ from dscheck.model.lowering.context import (
     negation,
 )
 from dscheck.model.lowering.expressions import lower_expression
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.system import Assumption, Definition, Property, Rule
 
 DELAYS = "it delays a timeout"
@@ -71,10 +71,12 @@ def assumptions_of(lowering: Lowering) -> tuple[Assumption, ...]:
 
 def _condition(lowering: Lowering, process: str, node: syntax.Assume) -> Expression:
     own = Bound("self", lowering.id_domain(process))
-    return lower_expression(lowering, node.condition, Scope(lowering.checked.tables, process, {"self": own}))
+    return lower_expression(lowering, node.condition, LoweringScope(lowering.checked.tables, process, {"self": own}))
 
 
-def assumption_guard(lowering: Lowering, info: ProcessInfo, timer: str, scope: Scope, ready: Expression) -> Expression:
+def assumption_guard(
+    lowering: Lowering, info: ProcessInfo, timer: str, scope: LoweringScope, ready: Expression
+) -> Expression:
     """Return the guard that an assumption adds to a timeout, or true if its timer has no assumption.
 
     `ready` is the rest of the timeout's guard. The condition for a delay is recorded in `lowering.delays`.

@@ -10,7 +10,7 @@ from dscheck.model.domains import Int, element_of
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Failure, Literal, Read
 from dscheck.model.lowering.byzantine import honest, signed
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, negation
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sets import subsets
 from dscheck.model.range_checks import unwrap
 from dscheck.source import Span
@@ -30,7 +30,11 @@ def value_arguments(call: syntax.Call, builtin: BuiltinMeaning) -> tuple[syntax.
 
 
 def lower_builtin(
-    lowering: Lowering, builtin: BuiltinMeaning, arguments: tuple[Expression, ...], call: syntax.Call, scope: Scope
+    lowering: Lowering,
+    builtin: BuiltinMeaning,
+    arguments: tuple[Expression, ...],
+    call: syntax.Call,
+    scope: LoweringScope,
 ) -> Expression:
     """Lower a call of a built-in function, given its lowered value arguments."""
     span = call.span
@@ -96,7 +100,7 @@ def total(name: str, over: Expression, condition: Expression | None, element: Ex
     return Collected("sum", name, over, condition, element, of, span=span)
 
 
-def _is_up(lowering: Lowering, who: Expression, scope: Scope) -> Expression:
+def _is_up(lowering: Lowering, who: Expression, scope: LoweringScope) -> Expression:
     assert isinstance(who.domain, domains.Id)
     return lowering.is_up(who.domain.process, who, old=scope.old)
 

@@ -26,7 +26,7 @@ from dscheck.model.lowering.rules import (
     own_scope,
     self_parameter,
 )
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import channel
 from dscheck.model.system import Parameter, Rule
 
@@ -114,7 +114,7 @@ def if_effective(lowering: Lowering, step: ProcessStep, mark: Effects) -> Effect
     return (If(true_or_failing(changes(lowering, step.rule.body), lowering.unordered), mark, ()),) if mark else ()
 
 
-def handler_scope(lowering: Lowering, info: ProcessInfo) -> Scope:
+def handler_scope(lowering: Lowering, info: ProcessInfo) -> LoweringScope:
     """Create the scope of a handler, reserving the rule's parameter names `sender` and `message`."""
     scope = own_scope(lowering, info)
     scope.notes.names |= {"sender", "message"}

@@ -10,11 +10,11 @@ from dscheck.model.effects import EVENT, Count, Effects, ForEach, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.lowering.happens_before import knows, past
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import ONE, channel, channels
 
 
-def lower_event(lowering: Lowering, label: str, scope: Scope) -> Effects:
+def lower_event(lowering: Lowering, label: str, scope: LoweringScope) -> Effects:
     """Lower an `event` statement. If no checked property compares its label, it is only counted."""
     assert scope.process is not None
     scope.notes.needs_tick = True

@@ -39,14 +39,14 @@ from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction
 from dscheck.model.lowering.flattening import flat_map, merged_maps
 from dscheck.model.lowering.happens_before import Event, compare
 from dscheck.model.lowering.repeated_calls import repeated_calls, should_hoist
-from dscheck.model.lowering.scope import Scope, internal
+from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.lowering.sets import in_interval, included, intersection, lower_range, lower_slice
 from dscheck.model.lowering.symmetry_whitelist import audit_expression
 from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_empties
 from dscheck.source import Span
 
 
-def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: Scope) -> Expression:
+def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: LoweringScope) -> Expression:
     """Lower an expression in a scope."""
     if core := scope.tables.core.get(id(expression)):
         lowered = lower_expression(lowering, core, scope)
@@ -62,7 +62,7 @@ def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: S
     return lowered
 
 
-def _lower(lowering: Lowering, expression: syntax.Expression, scope: Scope) -> Expression:
+def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringScope) -> Expression:
     span = expression.span
 
     def lower(part: syntax.Expression) -> Expression:
@@ -154,7 +154,7 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: Scope) -> E
             raise AssertionError(f"the type checker allows no {type(expression).__name__} here")
 
 
-def bind(lowering: Lowering, binder: syntax.Binder, scope: Scope) -> tuple[str, Expression, Scope]:
+def bind(lowering: Lowering, binder: syntax.Binder, scope: LoweringScope) -> tuple[str, Expression, LoweringScope]:
     """Lower the binder `name in collection`. Return the IR name, the collection and the inner scope."""
     over = lower_expression(lowering, binder.over, scope)
     inner, name = scope.bind(binder.name.name, element_of(over.domain))
@@ -165,7 +165,7 @@ def _comprehension(
     lowering: Lowering,
     node: syntax.Comprehension | syntax.MapComprehension,
     generators: tuple[syntax.Generator, ...],
-    scope: Scope,
+    scope: LoweringScope,
 ) -> Expression:
     """Lower a comprehension from its remaining generators. A map comprehension gives the list of its entries."""
     name, over, inner = bind(lowering, generators[0].binder, scope)
@@ -185,7 +185,7 @@ def _comprehension(
     return Collected("list", name, over, test, element, domain, span=node.span)
 
 
-def _map_comprehension(lowering: Lowering, node: syntax.MapComprehension, scope: Scope) -> Expression:
+def _map_comprehension(lowering: Lowering, node: syntax.MapComprehension, scope: LoweringScope) -> Expression:
     entries = _comprehension(lowering, node, syntax.generators_of(node), scope)
     entry = internal("entry", element_of(entries.domain))
     domain = domains.Map(*domains.inner_domains(entry.domain))
@@ -194,14 +194,16 @@ def _map_comprehension(lowering: Lowering, node: syntax.MapComprehension, scope:
     return Collected("map", entry.name, entries, None, tuple_of(fields_of(entry)), domain, span=node.span)
 
 
-def _empty(lowering: Lowering, expression: syntax.SetOf | syntax.MapOf | syntax.ListOf, scope: Scope) -> Expression:
+def _empty(
+    lowering: Lowering, expression: syntax.SetOf | syntax.MapOf | syntax.ListOf, scope: LoweringScope
+) -> Expression:
     domain = lowering.domain_of_static(scope.tables.type_of[id(expression)])
     if not isinstance(domain, domains.Set | domains.Map | domains.List):
         domain = domains.UNTYPED_LIST if isinstance(expression, syntax.ListOf) else domains.UNTYPED_SET
     return empty_collection(domain, expression.span)
 
 
-def _name(lowering: Lowering, expression: syntax.Name, scope: Scope) -> Expression:
+def _name(lowering: Lowering, expression: syntax.Name, scope: LoweringScope) -> Expression:
     span = expression.span
     match scope.tables.name[id(expression)]:
         case checked.ConstantMeaning(name):
@@ -237,7 +239,7 @@ def _at(expression: Expression, span: Span) -> Expression:
     return replace(expression, span=span) if isinstance(expression, Bound | Literal) else expression
 
 
-def _word(lowering: Lowering, word: str, expression: syntax.Name, scope: Scope) -> Expression:
+def _word(lowering: Lowering, word: str, expression: syntax.Name, scope: LoweringScope) -> Expression:
     span = expression.span
     match word:
         case "true" | "false":
@@ -263,14 +265,19 @@ def _word(lowering: Lowering, word: str, expression: syntax.Name, scope: Scope) 
 
 
 def read_variable(
-    lowering: Lowering, process: str, name: str, indices: tuple[Expression, ...], scope: Scope, span: Span | None = None
+    lowering: Lowering,
+    process: str,
+    name: str,
+    indices: tuple[Expression, ...],
+    scope: LoweringScope,
+    span: Span | None = None,
 ) -> Read:
     """Return a read of a process variable."""
     domain = lowering.domain(lowering.checked.processes[process].variables[name].type)
     return replace(Read(f"{process}.{name}", indices, domain, scope.old), span=span)
 
 
-def _attribute(lowering: Lowering, expression: syntax.Attribute, scope: Scope) -> Expression:
+def _attribute(lowering: Lowering, expression: syntax.Attribute, scope: LoweringScope) -> Expression:
     match scope.tables.attribute[id(expression)]:
         case checked.EndMeaning(process, end):
             return lowering.end_of(process, end, expression.span)
@@ -288,7 +295,7 @@ def _attribute(lowering: Lowering, expression: syntax.Attribute, scope: Scope) -
             return Apply("field", (base, at), base.domain.fields[position][1], span=expression.span)
 
 
-def _call(lowering: Lowering, expression: syntax.Call, scope: Scope) -> Expression:
+def _call(lowering: Lowering, expression: syntax.Call, scope: LoweringScope) -> Expression:
     if scope.repeated and expression in scope.repeated:
         return scope.repeated[expression]
     match scope.tables.call[id(expression)]:
@@ -315,8 +322,8 @@ def _call(lowering: Lowering, expression: syntax.Call, scope: Scope) -> Expressi
 
 
 def inside(
-    lowering: Lowering, call: syntax.Call | syntax.CallHelper, expansion: checked.Expansion, scope: Scope
-) -> tuple[Scope, list[tuple[str, Expression]]]:
+    lowering: Lowering, call: syntax.Call | syntax.CallHelper, expansion: checked.Expansion, scope: LoweringScope
+) -> tuple[LoweringScope, list[tuple[str, Expression]]]:
     """Return the scope for inlining a function or helper, and the named arguments to evaluate before its body.
 
     The body sees the caller's process, but none of the caller's other names.
@@ -344,7 +351,7 @@ def inside(
     return inner, lets
 
 
-def _expand(lowering: Lowering, call: syntax.Call, expansion: checked.Expansion, scope: Scope) -> Expression:
+def _expand(lowering: Lowering, call: syntax.Call, expansion: checked.Expansion, scope: LoweringScope) -> Expression:
     """Inline a function call."""
     assert isinstance(expansion.declaration, syntax.Function)
     inner, lets = inside(lowering, call, expansion, scope)
@@ -365,7 +372,9 @@ def _expand(lowering: Lowering, call: syntax.Call, expansion: checked.Expansion,
     return body
 
 
-def _argument(lowering: Lowering, argument: syntax.Expression, parameter: syntax.Parameter, scope: Scope) -> Expression:
+def _argument(
+    lowering: Lowering, argument: syntax.Expression, parameter: syntax.Parameter, scope: LoweringScope
+) -> Expression:
     """Lower an argument, with a range check if the parameter has a declared type."""
     value = lower_expression(lowering, argument, scope)
     if parameter.type is None or parameter.type == syntax.NamedType("int"):
@@ -374,7 +383,7 @@ def _argument(lowering: Lowering, argument: syntax.Expression, parameter: syntax
 
 
 def _symbolic_membership(
-    lowering: Lowering, element: syntax.Expression, collection: syntax.Expression, scope: Scope, span: Span
+    lowering: Lowering, element: syntax.Expression, collection: syntax.Expression, scope: LoweringScope, span: Span
 ) -> Expression | None:
     """Lower `x in a..b` or `x in subsets(s)` without building the set. Return None for other collections."""
     match collection:
@@ -393,7 +402,7 @@ def _quantifier(
     kind: OneOf["forall", "exists"],
     binders: tuple[syntax.Binder, ...],
     body: syntax.Expression,
-    scope: Scope,
+    scope: LoweringScope,
     expression: syntax.Quantifier,
 ) -> Expression:
     if not binders:
@@ -403,8 +412,8 @@ def _quantifier(
     return Quantified(kind, name, over, rest, BOOL, expression.span)
 
 
-def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: Scope) -> Expression:
-    def build(position: int, inside: Scope) -> Expression:
+def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: LoweringScope) -> Expression:
+    def build(position: int, inside: LoweringScope) -> Expression:
         if position == len(expression.generators):
             return lower_expression(lowering, expression.element, inside)
         generator = expression.generators[position]
@@ -434,7 +443,7 @@ def _aggregate(lowering: Lowering, expression: syntax.Aggregate, scope: Scope) -
     return build(0, scope)
 
 
-def _event(lowering: Lowering, operand: syntax.Expression, scope: Scope) -> Event:
+def _event(lowering: Lowering, operand: syntax.Expression, scope: LoweringScope) -> Event:
     """Lower an event operand: `enter(p)`, or `enter` for a singleton process."""
     meaning = scope.tables.event[id(operand)]
     who: Expression = lowering.id_literal(meaning.process, 0)
@@ -445,7 +454,7 @@ def _event(lowering: Lowering, operand: syntax.Expression, scope: Scope) -> Even
     return Event(meaning, who)
 
 
-def lower_condition(lowering: Lowering, when: syntax.Expression | None, scope: Scope) -> Expression:
+def lower_condition(lowering: Lowering, when: syntax.Expression | None, scope: LoweringScope) -> Expression:
     """Lower an optional `when` clause."""
     return TRUE if when is None else lower_expression(lowering, when, scope)
 

@@ -30,7 +30,7 @@ from dscheck.model.lowering.rules import (
     self_parameter,
     tick,
 )
-from dscheck.model.lowering.scope import Scope, internal
+from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.lowering.sending import (
     BOTH,
     ONE,
@@ -268,7 +268,7 @@ def _recoveries(lowering: Lowering, info: ProcessInfo) -> Iterator[Rule]:
         yield replace(rule, guard=guard, body=(*effects, *torn), torn=True)
 
 
-def initialise(lowering: Lowering, variable: syntax.Variable, scope: Scope) -> Effects:
+def initialise(lowering: Lowering, variable: syntax.Variable, scope: LoweringScope) -> Effects:
     """Assign the initial value, or any of several, to a variable of `self` or to a shared variable."""
     name = variable.name.name
     domain = lowering.domain(variable.type)

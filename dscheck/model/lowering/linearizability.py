@@ -43,7 +43,7 @@ from dscheck.model.lowering.embedding import Embedding, list_of
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.failure_conditions import compare, exists, forall, length
 from dscheck.model.lowering.flattening import entry_at
-from dscheck.model.lowering.scope import Scope, internal
+from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.range_checks import as_member, fit
 from dscheck.model.system import Monitor, Parameter, Property, Variable
 
@@ -60,7 +60,9 @@ def monitor_of(lowering: Lowering) -> "MonitorBuilder | None":
     return None if item is None else MonitorBuilder(lowering, item)
 
 
-def lower_operation(lowering: Lowering, statement: syntax.InvokeOperation | syntax.Respond, scope: Scope) -> Effects:
+def lower_operation(
+    lowering: Lowering, statement: syntax.InvokeOperation | syntax.Respond, scope: LoweringScope
+) -> Effects:
     """Lower `invoke` or `respond`. They do nothing in a check that does not select the property."""
     nodes = statement.arguments if isinstance(statement, syntax.InvokeOperation) else (statement.result,)
     # Reading `now` advances the clock in every check. In a referenced spec, the operands may have no types.
@@ -138,7 +140,7 @@ class MonitorBuilder:
         empty = empty_object(self._built_in, key, element, self._client, integers(self._lowering))
         state: Expression = empty
         for setting in self._item.settings:
-            value = lower_expression(self._lowering, setting.value, Scope(self._lowering.checked.tables))
+            value = lower_expression(self._lowering, setting.value, LoweringScope(self._lowering.checked.tables))
             state = fit(value, empty.domain, "the initial value", setting.span)
         return Apply("list", (state,), domains.List(empty.domain, 1))
 
@@ -163,7 +165,9 @@ class MonitorBuilder:
         origin = Monitor(self._pending, self._candidates)
         return Property(item.name.name, "invariant", condition, text=text, span=item.span, origin=origin)
 
-    def invoke(self, statement: syntax.InvokeOperation, arguments: Sequence[Expression], scope: Scope) -> Effect:
+    def invoke(
+        self, statement: syntax.InvokeOperation, arguments: Sequence[Expression], scope: LoweringScope
+    ) -> Effect:
         """Record an invocation. If the client's previous operation is still pending, it stays so forever."""
         name = statement.operation.name
         client = self._client_of(scope)
@@ -177,7 +181,7 @@ class MonitorBuilder:
         )
         return LetIn(operation.name, self._new_operation(name, values, statement), body)
 
-    def respond(self, statement: syntax.Respond, results: Sequence[Expression], scope: Scope) -> Effect:
+    def respond(self, statement: syntax.Respond, results: Sequence[Expression], scope: LoweringScope) -> Effect:
         """Record a response, keeping the candidates that agree with it."""
         name = statement.operation.name
         client = self._client_of(scope)
@@ -197,11 +201,11 @@ class MonitorBuilder:
         )
         return LetIn(response.name, self._new_operation(name, {RESULT: results[0]} if results else {}, statement), body)
 
-    def _event(self, kind: str, scope: Scope) -> Bound:
+    def _event(self, kind: str, scope: LoweringScope) -> Bound:
         _, name = scope.bind_statement(HISTORY_EVENT + kind, self._operation)
         return Bound(name, self._operation)
 
-    def _client_of(self, scope: Scope) -> Expression:
+    def _client_of(self, scope: LoweringScope) -> Expression:
         own = scope.local["self"]
         ids = tuple(own if role == scope.process else Literal(None, domain) for role, domain in self._client.fields)
         return Apply("tuple", ids, self._client)

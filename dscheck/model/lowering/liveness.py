@@ -18,7 +18,7 @@ from dscheck.model.lowering.antecedents import antecedents_of
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.persistent_messages import nothing_expired
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.system import Instance, Property, PropertyKind
 from dscheck.model.values import show
 from dscheck.source import Span
@@ -54,7 +54,7 @@ def _text(lowering: Lowering, item: syntax.Progress | syntax.Eventually) -> str:
 
 
 def _instances(lowering: Lowering, item: syntax.Progress | syntax.Eventually) -> Iterator[Instance]:
-    for bindings, scope, belongs in _bindings(lowering, item.binders, Scope(lowering.checked.tables)):
+    for bindings, scope, belongs in _bindings(lowering, item.binders, LoweringScope(lowering.checked.tables)):
         left = belongs
         if isinstance(item, syntax.Progress):
             left = conjunction(belongs, lower_expression(lowering, item.left, scope))
@@ -70,8 +70,8 @@ def _instances(lowering: Lowering, item: syntax.Progress | syntax.Eventually) ->
 
 
 def _bindings(
-    lowering: Lowering, binders: tuple[syntax.Binder, ...], scope: Scope
-) -> Iterator[tuple[dict[str, str], Scope, Expression]]:
+    lowering: Lowering, binders: tuple[syntax.Binder, ...], scope: LoweringScope
+) -> Iterator[tuple[dict[str, str], LoweringScope, Expression]]:
     """Yield each candidate binding as text, as a scope, and with the formula that its values are in range."""
     if not binders:
         yield {}, scope, TRUE

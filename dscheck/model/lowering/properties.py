@@ -20,7 +20,7 @@ from dscheck.model.lowering.liveness import liveness_property
 from dscheck.model.lowering.persistent_messages import expiry_conditions
 from dscheck.model.lowering.quiescence import default_final
 from dscheck.model.lowering.refinement import refinement_properties
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.system import Property, PropertyKind
 from dscheck.record import mutable
 
@@ -30,7 +30,7 @@ QUIET = "quiet"
 
 def counters_of(lowering: Lowering) -> frozenset[str]:
     """Return the counters that the selected `bound` and `mean` properties use."""
-    scope = Scope(lowering.checked.tables)
+    scope = LoweringScope(lowering.checked.tables)
     bounds = [item for item in lowering.selected_properties.values() if isinstance(item, syntax.Bound)]
     sums = [_linear_form(lowering, bound, scope).coefficients for bound in bounds]
     sums += [
@@ -72,7 +72,7 @@ def _comparisons(node: syntax.Expression, tables: checked.Tables, seen: set[int]
 
 def properties_of(lowering: Lowering) -> tuple[Property, ...]:
     """Lower the selected properties, each `tight` after its bound, followed by the assumptions and `final`."""
-    scope = Scope(lowering.checked.tables)
+    scope = LoweringScope(lowering.checked.tables)
     properties: list[Property] = []
     tight = {item.bound.name: item for item in lowering.checked.tights}
     for name, item in lowering.selected_properties.items():
@@ -107,7 +107,7 @@ def properties_of(lowering: Lowering) -> tuple[Property, ...]:
     return tuple(map(_with_quiet_vacuity_check, properties))
 
 
-def _final(lowering: Lowering, scope: Scope) -> Property:
+def _final(lowering: Lowering, scope: LoweringScope) -> Property:
     """Create the deadlock property: every state without a protocol step satisfies `final`."""
     final = lowering.checked.final
     if final is None:
@@ -141,7 +141,7 @@ class _LinearForm:
     limit: Expression
 
 
-def _bound(lowering: Lowering, item: syntax.Bound, scope: Scope, text: str) -> Property:
+def _bound(lowering: Lowering, item: syntax.Bound, scope: LoweringScope, text: str) -> Property:
     form = _linear_form(lowering, item, scope)
     condition: Expression = TRUE
     antecedents: tuple[tuple[str, Expression], ...] = ()
@@ -153,7 +153,7 @@ def _bound(lowering: Lowering, item: syntax.Bound, scope: Scope, text: str) -> P
     return Property(item.name.name, "bound", condition, counters, form.limit, antecedents, text, item.span)
 
 
-def _cost(lowering: Lowering, item: syntax.Mean, scope: Scope) -> dict[str, int]:
+def _cost(lowering: Lowering, item: syntax.Mean, scope: LoweringScope) -> dict[str, int]:
     """Return the positive coefficients of the counters in a `mean`."""
     coefficients, _ = _split(lowering, item.cost, scope)
     if any(factor < 0 for factor in coefficients.values()):
@@ -172,7 +172,7 @@ def _refuse_persistent_deliveries(
             raise lowering.refuse("DS0507", message, item.span, f"count `sent({kind})`")
 
 
-def _linear_form(lowering: Lowering, item: syntax.Bound, scope: Scope) -> _LinearForm:
+def _linear_form(lowering: Lowering, item: syntax.Bound, scope: LoweringScope) -> _LinearForm:
     condition = None
     comparison = item.condition
     if isinstance(comparison, syntax.Binary) and comparison.operator == "implies":
@@ -193,7 +193,9 @@ def _minus(left: Expression, right: Expression) -> Expression:
     return Apply("-", (left, right), arithmetic("-", left.domain, right.domain))
 
 
-def _split(lowering: Lowering, expression: syntax.Expression, scope: Scope) -> tuple[dict[str, int], Expression]:
+def _split(
+    lowering: Lowering, expression: syntax.Expression, scope: LoweringScope
+) -> tuple[dict[str, int], Expression]:
     """Split a linear expression into the coefficients of its counters and a remainder without counters."""
     if not _counts(expression, scope):
         return {}, lower_expression(lowering, expression, scope)
@@ -229,7 +231,7 @@ def _factor(lowering: Lowering, expression: syntax.Expression) -> int:
         raise lowering.refuse("DS0413", "a counter may only be multiplied by a constant", error.span) from None
 
 
-def _counts(expression: syntax.Expression, scope: Scope) -> bool:
+def _counts(expression: syntax.Expression, scope: LoweringScope) -> bool:
     """Return whether the expression contains a counter."""
     match expression:
         case syntax.Call():

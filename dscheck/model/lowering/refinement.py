@@ -16,7 +16,7 @@ from dscheck.model.lowering.context import BOOL, Lowering, conjunction, disjunct
 from dscheck.model.lowering.embedding import Embedding
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.failure_conditions import failure_condition
-from dscheck.model.lowering.scope import Scope, internal
+from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.range_checks import fit, with_typed_empties
 from dscheck.model.system import Property, Refinement, Variable
 
@@ -63,7 +63,7 @@ def refinement_properties(lowering: Lowering, item: syntax.Refines) -> tuple[Pro
 def _mapping(lowering: Lowering, item: syntax.Refines, *, old: bool = False) -> Expression:
     """Return the tuple of the mapped values, in the order of the abstract variables."""
     lines = {".".join(filter(None, mapped_variable(line))): line for line in item.mappings}
-    scope = Scope(lowering.checked.tables, old=old)
+    scope = LoweringScope(lowering.checked.tables, old=old)
     values = []
     for variable in lowering.referenced[item.name.name].variables:
         line = lines[variable.name]

@@ -27,7 +27,7 @@ from dscheck.model.lowering.context import (
 )
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
-from dscheck.model.lowering.scope import RuleNotes, Scope
+from dscheck.model.lowering.scope import LoweringScope, RuleNotes
 from dscheck.model.lowering.sending import ONE
 from dscheck.model.lowering.signatures import forging_paths, honest_paths, honestly_signed, needs_signatures
 from dscheck.model.lowering.statements import lower_block
@@ -69,10 +69,10 @@ def _with_condition(guard: Expression, condition: Expression) -> Expression:
     return conjunction(*safe, condition, *parts[len(safe) :])
 
 
-def own_scope(lowering: Lowering, info: ProcessInfo) -> Scope:
+def own_scope(lowering: Lowering, info: ProcessInfo) -> LoweringScope:
     """Create the scope of a process body, in which only `self` is bound."""
     own = Bound("self", lowering.id_domain(info.name))
-    return Scope(lowering.checked.tables, info.name, {"self": own}, notes=RuleNotes())
+    return LoweringScope(lowering.checked.tables, info.name, {"self": own}, notes=RuleNotes())
 
 
 def self_parameter(lowering: Lowering, process: str) -> Parameter:
@@ -88,7 +88,7 @@ def without_leading_requirements(effects: Effects) -> Effects:
     return effects[position:]
 
 
-def bodies(lowering: Lowering, block: syntax.Block, scope: Scope) -> tuple[Effects, Effects]:
+def bodies(lowering: Lowering, block: syntax.Block, scope: LoweringScope) -> tuple[Effects, Effects]:
     """Lower a body and its torn variant. The variant is empty unless torn crashes are enabled."""
     names = set(scope.notes.names)
     before = scope.notes.sends

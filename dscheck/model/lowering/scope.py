@@ -28,7 +28,7 @@ class RuleNotes:
 
 
 @record
-class Scope:
+class LoweringScope:
     """A lexical scope.
 
     Attributes:
@@ -48,17 +48,17 @@ class Scope:
     repeated: Mapping[syntax.Call, Expression] = field(default_factory=dict)
     old_arguments: Mapping[str, Callable[[], Expression]] = field(default_factory=dict)
 
-    def with_local(self, name: str, meaning: Expression) -> "Scope":
+    def with_local(self, name: str, meaning: Expression) -> "LoweringScope":
         """Return this scope with an additional name."""
         return replace(self, local={**self.local, name: meaning})
 
-    def bind(self, name: str, domain: Domain) -> tuple["Scope", str]:
+    def bind(self, name: str, domain: Domain) -> tuple["LoweringScope", str]:
         """Bind a variable. Return the new scope and an IR name that shadows no other."""
         taken = {meaning.name for meaning in self.local.values() if isinstance(meaning, Bound)}
         fresh = fresh_name(name, taken)
         return self.with_local(name, Bound(fresh, domain)), fresh
 
-    def bind_statement(self, name: str, domain: Domain) -> tuple["Scope", str]:
+    def bind_statement(self, name: str, domain: Domain) -> tuple["LoweringScope", str]:
         """Bind a variable like `bind`, with an IR name that is unique among the rule's statements."""
         taken = self.notes.names | {m.name for m in self.local.values() if isinstance(m, Bound)}
         fresh = fresh_name(name, taken)

@@ -28,7 +28,7 @@ from dscheck.model.lowering.context import (
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.happens_before import knowledge_fields, sent_knowledge
 from dscheck.model.lowering.persistent_messages import keep, mailbox_of
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.range_checks import fit
 from dscheck.source import Span
 
@@ -147,7 +147,7 @@ def can_heal(lowering: Lowering) -> Expression:
     return budget_is_positive("heals left", heal) if heal else FALSE
 
 
-def lower_send(lowering: Lowering, statement: syntax.Send, scope: Scope, *, torn: bool) -> Effects:
+def lower_send(lowering: Lowering, statement: syntax.Send, scope: LoweringScope, *, torn: bool) -> Effects:
     """Lower a `send` statement."""
     assert scope.process is not None
     receiver_role, many = scope.tables.send_to[id(statement)]
@@ -172,7 +172,7 @@ def lower_send(lowering: Lowering, statement: syntax.Send, scope: Scope, *, torn
     return (LetIn(name, message, (ForEach(to, target, body),)),)
 
 
-def _message(lowering: Lowering, statement: syntax.Send, pair: tuple[str, str], scope: Scope) -> Expression:
+def _message(lowering: Lowering, statement: syntax.Send, pair: tuple[str, str], scope: LoweringScope) -> Expression:
     name = statement.message.name
     domain = lowering.kind_domain(name) if lowering.is_stored_in_set(name) else message_domain(lowering, *pair)
     fields = domain.kind(name).fields
@@ -187,7 +187,13 @@ def _message(lowering: Lowering, statement: syntax.Send, pair: tuple[str, str], 
 
 
 def _send_one(
-    lowering: Lowering, statement: syntax.Send, scope: Scope, message: Bound, receiver: Expression, *, torn: bool
+    lowering: Lowering,
+    statement: syntax.Send,
+    scope: LoweringScope,
+    message: Bound,
+    receiver: Expression,
+    *,
+    torn: bool,
 ) -> Effects:
     assert scope.process is not None
     assert isinstance(receiver.domain, domains.Id)
@@ -220,7 +226,7 @@ def _send_one(
     return effects
 
 
-def _perhaps_lost(lowering: Lowering, scope: Scope, arrives: Effects, dropped: Effects) -> Effects:
+def _perhaps_lost(lowering: Lowering, scope: LoweringScope, arrives: Effects, dropped: Effects) -> Effects:
     """Add the choice of losing a persistent message, which can happen only when it is sent."""
     _, name = scope.bind_statement("lost!", BOOL)
     possible = conjunction(is_left(lowering, "losses left"), faults_left(lowering))

@@ -17,14 +17,14 @@ from dscheck.model.lowering.events import lower_event
 from dscheck.model.lowering.expressions import inside, lower_additive, lower_expression
 from dscheck.model.lowering.linearizability import lower_operation
 from dscheck.model.lowering.probabilistic_choice import validate_probabilistic_choices, weighted_choice, with_key_checks
-from dscheck.model.lowering.scope import Scope
+from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import lower_send
 from dscheck.model.lowering.symmetry_whitelist import audit_loop
 from dscheck.model.range_checks import fit, unwrap
 from dscheck.source import Span
 
 
-def lower_block(lowering: Lowering, block: syntax.Block, scope: Scope, *, torn: bool = False) -> Effects:
+def lower_block(lowering: Lowering, block: syntax.Block, scope: LoweringScope, *, torn: bool = False) -> Effects:
     """Lower a body. With `torn`, each message may remain unsent because the process crashes during the step."""
     effects = _Body(lowering, torn).block(tuple(block), scope)
     validate_probabilistic_choices(lowering, effects)
@@ -42,7 +42,7 @@ class _Body:
         self.torn = torn
         self.length = 0
 
-    def block(self, statements: Sequence[syntax.Statement], scope: Scope) -> Effects:
+    def block(self, statements: Sequence[syntax.Statement], scope: LoweringScope) -> Effects:
         effects: list[Effect] = []
         for position, statement in enumerate(statements):
             if isinstance(statement, syntax.Return):
@@ -59,14 +59,16 @@ class _Body:
             effects.extend(self.statement(statement, scope))
         return tuple(effects)
 
-    def local_value(self, statement: syntax.LocalValue, rest: Sequence[syntax.Statement], scope: Scope) -> Effect:
+    def local_value(
+        self, statement: syntax.LocalValue, rest: Sequence[syntax.Statement], scope: LoweringScope
+    ) -> Effect:
         """Lower a `let` together with the rest of its block."""
         self.grow(statement.span)
         value = lower_expression(self.lowering, statement.value, scope)
         inner, name = scope.bind_statement(statement.name.name, value.domain)
         return LetIn(name, value, self.block(rest, inner))
 
-    def branch(self, statement: syntax.If, scope: Scope, rest: syntax.Block) -> Effects:
+    def branch(self, statement: syntax.If, scope: LoweringScope, rest: syntax.Block) -> Effects:
         """Lower an `if`, appending `rest` to every branch that does not return."""
         lowering = self.lowering
         notes = scope.notes
@@ -114,7 +116,7 @@ class _Body:
             branches.append((body[0].span if body else condition.span, written_else))
         return numbers[id(condition)]
 
-    def statement(self, statement: syntax.Statement, scope: Scope) -> Effects:
+    def statement(self, statement: syntax.Statement, scope: LoweringScope) -> Effects:
         lowering = self.lowering
         self.grow(statement.span)
         match statement:
@@ -160,7 +162,7 @@ class _Body:
                 choice = Choose(name, over, self.block(body, inner), failure)
                 return (weighted_choice(choice) if statement.by_chance else choice,)
 
-    def helper(self, statement: syntax.CallHelper, scope: Scope) -> Effects:
+    def helper(self, statement: syntax.CallHelper, scope: LoweringScope) -> Effects:
         """Inline a helper call."""
         expansion = scope.tables.call[id(statement)]
         assert isinstance(expansion, checked.Expansion)
@@ -173,7 +175,7 @@ class _Body:
 
     # Assignment
 
-    def assign(self, item: syntax.Assign, scope: Scope) -> Write:
+    def assign(self, item: syntax.Assign, scope: LoweringScope) -> Write:
         lowering = self.lowering
         path: list[syntax.Index | syntax.Attribute] = []
         target = item.target
@@ -198,7 +200,7 @@ class _Body:
         path: list[syntax.Index | syntax.Attribute],
         item: syntax.Assign,
         value: Expression,
-        scope: Scope,
+        scope: LoweringScope,
     ) -> Expression:
         """Return `container` with the assignment applied to the element at `path`."""
         if path or item.operator != "=":

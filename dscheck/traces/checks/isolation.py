@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from dscheck.host.interpreter import gc_paused
 from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.history_order import order_is_uncertain, why_order_is_refuted, why_unordered
 from dscheck.traces.causality.tie_breaks import strictest_orders
@@ -20,7 +21,6 @@ from dscheck.traces.histories.isolation.levels import STRICT, Levels
 from dscheck.traces.histories.isolation.observations import Observations, Untraceable
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
-from dscheck.traces.long_runs import collector_paused
 from dscheck.traces.options import ISOLATION_LEVELS, UNSET, IsolationLevel
 
 CHECK = "isolation"
@@ -57,7 +57,7 @@ def check(
         seconds: the CPU time for searching the version order.
         with_order: list a strictly serial order, if there is one.
     """
-    with collector_paused():
+    with gc_paused():
         try:
             table = OperationTable(trace.events, built_in_words(conventions))
             if not len(table):

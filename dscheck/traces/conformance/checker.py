@@ -9,6 +9,7 @@ may be hidden.
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.host.interpreter import gc_paused
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
@@ -38,7 +39,6 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.long_runs import collector_paused
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard"}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
@@ -68,7 +68,7 @@ class _Problem:
     distinct: list[Event]
 
 
-@collector_paused()
+@gc_paused()
 def conforms(
     trace: Trace,
     system: System,

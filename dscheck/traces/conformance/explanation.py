@@ -14,7 +14,7 @@ from dscheck.model.expressions import Expression, Let, Literal, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
 from dscheck.record import record
-from dscheck.semantics.evaluate import Scope, StepFailed, evaluate, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import RecordedStep
@@ -29,7 +29,7 @@ from dscheck.traces.conformance.missing_messages import (
 from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
 from dscheck.traces.conformance.nearest import matches_arguments, matches_message, nearest_bindings, nearest_values
 from dscheck.traces.conformance.properties import describe_violation, reason_lines
-from dscheck.traces.conformance.search import Explanation, Search, SearchResult
+from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.event_descriptions import counted, described, witness
 from dscheck.traces.events.event import Event, Trace
@@ -83,7 +83,7 @@ def rejected(
     return TraceFinding(NAME, TraceOutcome.REJECTED, reason, events, core, kind, data=data or {})
 
 
-def explain_rejection(trace: Trace, search: Search, found: SearchResult) -> TraceFinding:
+def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding:
     """Explain why the search could not match the next recorded step."""
     item, sources = _stuck(search, found)
     matcher = search.moves.matcher
@@ -118,7 +118,7 @@ def explain_rejection(trace: Trace, search: Search, found: SearchResult) -> Trac
     return rejected("\n".join(shown), (witness(event, "refused"),), core, best.kind, data)
 
 
-def violation_finding(trace: Trace, search: Search, found: SearchResult) -> TraceFinding | None:
+def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding | None:
     """Report the first property violation along the execution that was found, if there is one."""
     path = found.furthest[0].path()
     at, violation = next(
@@ -169,13 +169,13 @@ def _describe_prefix(explanations: int, steps: int) -> str:
     return f"{explanations:,} explanations of {before} before it" if steps else f"{explanations:,} initial states"
 
 
-def _stuck(search: Search, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
+def _stuck(search: ConformanceSearch, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
     """Return the first unmatched step and the search states that precede it."""
     item, first = search.step_order.first_after({candidate.read for candidate in found.furthest})
     return item, [candidate for candidate in found.furthest if candidate.read == first][:200]
 
 
-def _nearest(search: Search, item: RecordedStep, explanation: Explanation) -> _NearMiss:
+def _nearest(search: ConformanceSearch, item: RecordedStep, explanation: Explanation) -> _NearMiss:
     matcher = search.moves.matcher
     state = explanation.state
     rules = sorted(item.rules)
@@ -292,7 +292,7 @@ def _blocked(matcher: StepMatcher, item: RecordedStep, state: State, index: int,
     return _NearMiss((6, 0), (f"`{rule.name}` has nothing to choose from: {of}",), slots)
 
 
-def _first_false(matcher: StepMatcher, rule: Rule, scope: Scope) -> _NearMiss:
+def _first_false(matcher: StepMatcher, rule: Rule, scope: EvaluationScope) -> _NearMiss:
     passed = 0
     for conjunct in conjuncts(rule.guard):
         try:
@@ -319,7 +319,7 @@ def _first_false(matcher: StepMatcher, rule: Rule, scope: Scope) -> _NearMiss:
     return _NearMiss((4, -passed), (f"`{rule.name}` is disabled",))
 
 
-def _closed(conjunct: Expression, rule: Rule, scope: Scope) -> Expression:
+def _closed(conjunct: Expression, rule: Rule, scope: EvaluationScope) -> Expression:
     """Wrap a conjunct in bindings for the rule's parameters, so that it has no free variables."""
     closed = conjunct
     for parameter in reversed(rule.parameters):
@@ -328,7 +328,7 @@ def _closed(conjunct: Expression, rule: Rule, scope: Scope) -> Expression:
     return closed
 
 
-def _slots_read(conjunct: Expression, scope: Scope) -> tuple[int, ...]:
+def _slots_read(conjunct: Expression, scope: EvaluationScope) -> tuple[int, ...]:
     """Return the state slots that a conjunct reads, where their indices can be evaluated."""
     slots = []
     for part in parts_of(conjunct):
@@ -344,7 +344,7 @@ def _slots_read(conjunct: Expression, scope: Scope) -> tuple[int, ...]:
 
 
 def _core(
-    trace: Trace, search: Search, item: RecordedStep, slots: Sequence[int], way: Sequence[Explanation]
+    trace: Trace, search: ConformanceSearch, item: RecordedStep, slots: Sequence[int], way: Sequence[Explanation]
 ) -> tuple[Witness, ...]:
     event = item.first.event
     core: dict[int, Witness] = {item.index: witness(event, "refused")}

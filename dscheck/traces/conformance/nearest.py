@@ -11,7 +11,7 @@ from dscheck.model.domains import Value
 from dscheck.model.expressions import Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
-from dscheck.semantics.evaluate import Scope, StepFailed, elements, scope_of
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, scope_of
 from dscheck.traces.conformance.candidates import Choices, parameter_constraints
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.step_matcher import StepMatcher
@@ -43,13 +43,15 @@ def nearest_values(matcher: StepMatcher, item: RecordedStep, rule: Rule, state: 
     return choices
 
 
-def nearest_bindings(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: Scope) -> Iterator[Scope | Read]:
+def nearest_bindings(
+    matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: EvaluationScope
+) -> Iterator[EvaluationScope | Read]:
     """Yield a bounded number of scopes that bind all parameters, or the variable that makes a range empty."""
     near = nearest_values(matcher, item, rule, scope.state)
     return islice(_bindings(rule, 1 if item.actor is not None else 0, scope, near), _MAX_BINDINGS)
 
 
-def matches_arguments(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: Scope) -> bool:
+def matches_arguments(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: EvaluationScope) -> bool:
     """Return whether a binding agrees with the recorded arguments."""
     shown = [parameter for parameter in rule.parameters if parameter.shown]
     return all(
@@ -60,7 +62,7 @@ def matches_arguments(matcher: StepMatcher, item: RecordedStep, rule: Rule, scop
     )
 
 
-def matches_message(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: Scope) -> bool:
+def matches_message(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: EvaluationScope) -> bool:
     """Return whether a binding agrees with the recorded message."""
     if rule.kind != "arrival":
         return True
@@ -74,7 +76,7 @@ def matches_message(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope:
     return matcher.is_message(message, value, sender, item.actor)
 
 
-def _bindings(rule: Rule, at: int, scope: Scope, offered: Choices) -> Iterator[Scope | Read]:
+def _bindings(rule: Rule, at: int, scope: EvaluationScope, offered: Choices) -> Iterator[EvaluationScope | Read]:
     if at == len(rule.parameters):
         yield scope
         return

@@ -83,7 +83,7 @@ class SearchResult:
 
 
 @record
-class Search:
+class ConformanceSearch:
     """The search for an execution that matches the recorded steps.
 
     Attributes:

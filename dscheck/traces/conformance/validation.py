@@ -23,7 +23,7 @@ from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.independence import Independence
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.search import Search, SearchLimitExceeded
+from dscheck.traces.conformance.search import ConformanceSearch, SearchLimitExceeded
 from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, one_interleaving
 from dscheck.traces.event_descriptions import counted, witness
 from dscheck.traces.events.event import Trace
@@ -140,7 +140,7 @@ class Validation:
         return self._independence.eager()
 
     def _search(self, order: StepOrder) -> TraceFinding:
-        search = Search(self._moves, order, self._properties, self._sends_only)
+        search = ConformanceSearch(self._moves, order, self._properties, self._sends_only)
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:

@@ -25,7 +25,7 @@ from dscheck.traces.real_time.bounds_on_time import (
     time_system,
 )
 from dscheck.traces.real_time.difference_constraints import Times
-from dscheck.traces.real_time.proofs import Step, clock_witness, contradiction, describe_steps, steps_of
+from dscheck.traces.real_time.proofs import ProofStep, clock_witness, contradiction, describe_steps, steps_of
 from dscheck.traces.time_formatting import format_duration, format_timeline
 
 OUTLASTS_LEASE = "held beyond its lease"
@@ -37,7 +37,7 @@ def released_sections(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> l
     return [section for section in sections if section.end is not None and not trace.events[section.end].holds]
 
 
-def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[Step]) -> Exclusion | None:
+def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[ProofStep]) -> Exclusion | None:
     """Return the result for a contradictory cycle of bounds, if one of them is the duration of a lease."""
     if not any(step.why is BoundKind.LEASE for step in cycle):
         return None

@@ -15,7 +15,7 @@ _MERGEABLE = frozenset({BoundKind.CLOCK_SLOW, BoundKind.CLOCK_FAST, BoundKind.NO
 
 
 @record
-class Step:
+class ProofStep:
     """The sum of consecutive constraints of one kind: `x[target] - x[source] <= most`."""
 
     why: BoundKind
@@ -24,7 +24,7 @@ class Step:
     most: Fraction
 
 
-def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) -> list[Step]:
+def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) -> list[ProofStep]:
     """Convert a path of constraints to proof steps, merging consecutive constraints along a node or the file.
 
     Args:
@@ -40,7 +40,7 @@ def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) 
     turns = range(1, len(chosen)) if cycle else ()
     start = next((turn for turn in turns if not joins(chosen[turn - 1], chosen[turn])), 0)  # a boundary between steps
     bounds = system.bounds
-    steps: list[Step] = []
+    steps: list[ProofStep] = []
     before = -1
     for at in (*chosen[start:], *chosen[:start]):
         source = bounds.source[at]
@@ -52,12 +52,12 @@ def steps_of(system: TimeSystem, chosen: Sequence[int], *, cycle: bool = False) 
             source = last.source
             most = last.most + most
             why = last.why if why in (BoundKind.PERIOD_START, BoundKind.PERIOD_END) else why
-        steps.append(Step(why, source, target, most))
+        steps.append(ProofStep(why, source, target, most))
         before = at
     return steps
 
 
-def describe_steps(system: TimeSystem, steps: Sequence[Step], unit: str) -> str:
+def describe_steps(system: TimeSystem, steps: Sequence[ProofStep], unit: str) -> str:
     """Describe each step on an indented line."""
     lines = [describe_step(system, step, unit) for step in steps[:_MAX_STEPS]]
     if len(steps) > _MAX_STEPS:
@@ -65,7 +65,7 @@ def describe_steps(system: TimeSystem, steps: Sequence[Step], unit: str) -> str:
     return "".join(f"\n  {line}" for line in lines)
 
 
-def describe_step(system: TimeSystem, step: Step, unit: str) -> str:
+def describe_step(system: TimeSystem, step: ProofStep, unit: str) -> str:
     """Describe one step with its values."""
     events = system.columns.events
     source, target = (events[at] if at < len(events) else None for at in (step.source, step.target))
@@ -91,7 +91,7 @@ def describe_step(system: TimeSystem, step: Step, unit: str) -> str:
     return templates[step.why](source, target)
 
 
-def witnesses(system: TimeSystem, steps: Sequence[Step], unit: str) -> tuple[Witness, ...]:
+def witnesses(system: TimeSystem, steps: Sequence[ProofStep], unit: str) -> tuple[Witness, ...]:
     """Return the events of the steps, with their timestamps."""
     events = system.columns.events
     named = dict.fromkeys(at for step in steps for at in (step.source, step.target) if at < len(events))
@@ -104,7 +104,7 @@ def clock_witness(event: Event, unit: str, role: str = "") -> Witness:
     return witness(event, ", ".join(part for part in (role, shown) if part))
 
 
-def contradiction(system: TimeSystem, steps: Sequence[Step], unit: str) -> Fault:
+def contradiction(system: TimeSystem, steps: Sequence[ProofStep], unit: str) -> Fault:
     """Explain a negative cycle. If it has exactly one delay or lease bound, present that bound as violated."""
     events = system.columns.events
     by = -sum(step.most for step in steps)
@@ -140,7 +140,7 @@ def contradiction(system: TimeSystem, steps: Sequence[Step], unit: str) -> Fault
     return Fault("contradiction", reason + describe_steps(system, steps, unit), core)
 
 
-def _by_skew(system: TimeSystem, step: Step, unit: str) -> str:
+def _by_skew(system: TimeSystem, step: ProofStep, unit: str) -> str:
     later = step.why is BoundKind.NOT_LATER
     event = system.columns.events[step.target if later else step.source]
     real = system.origin + (step.most if later else -step.most)

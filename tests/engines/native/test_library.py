@@ -19,7 +19,7 @@ from dscheck.engines.native.ffi import (
     Store,
     queries_struct,
 )
-from dscheck.engines.native.library import Part, Search, runtime_library
+from dscheck.engines.native.library import NativeSearch, Part, runtime_library
 from dscheck.engines.native.partitioned import partition
 from dscheck.runtime.cache import load_library
 from dscheck.runtime.folder import cache_location
@@ -191,7 +191,7 @@ class TestSearch:
     @pytest.mark.parametrize("store", [Store.PLAIN, Store.FINGERPRINT])
     def test_the_whole_grid(self, store, grid):
         runtime, model = grid
-        with Search(runtime, model, questions(), SearchOptions(workers=2, store=store)) as search:
+        with NativeSearch(runtime, model, questions(), SearchOptions(workers=2, store=store)) as search:
             assert search.seed([(0, 0)]) is Status.RUNNING
             assert finished(search) is Status.EXHAUSTED
             report = search.report()
@@ -219,20 +219,20 @@ class TestSearch:
     )
     def test_limits(self, options, status, grid):
         runtime, model = grid
-        with Search(runtime, model, questions(), SearchOptions(**options)) as search:
+        with NativeSearch(runtime, model, questions(), SearchOptions(**options)) as search:
             seeded = search.seed([(0, 0)])
             assert (finished(search) if seeded is Status.RUNNING else seeded) is status
 
     def test_a_finding_that_stops(self, grid):
         runtime, model = grid
-        with Search(runtime, model, questions(stops_at_bad=True), SearchOptions()) as search:
+        with NativeSearch(runtime, model, questions(stops_at_bad=True), SearchOptions()) as search:
             search.seed([(0, 0)])
             assert finished(search) is Status.FOUND
             assert search.findings()[ALWAYS].depth == 6
 
     def test_fingerprints(self, grid):
         runtime, model = grid
-        with Search(runtime, model, questions(), SearchOptions(store=Store.FINGERPRINT)) as search:
+        with NativeSearch(runtime, model, questions(), SearchOptions(store=Store.FINGERPRINT)) as search:
             search.seed([(0, 0)])
             assert finished(search) is Status.EXHAUSTED
             assert search.fingerprint(0) == search.fingerprint_of((0, 0))
@@ -240,7 +240,7 @@ class TestSearch:
     def test_a_run(self, grid):
         runtime, model = grid
         raised = NativeBoundQuery(condition=0, limit=1, tight=False, coefficients=(1,))
-        with Search(runtime, model, questions([raised]), SearchOptions(keep_edges=True)) as search:
+        with NativeSearch(runtime, model, questions([raised]), SearchOptions(keep_edges=True)) as search:
             search.seed([(0, 0)])
             assert finished(search) is Status.EXHAUSTED
             assert search.bound_status(0) is BoundStatus.RUN_FOUND
@@ -256,7 +256,7 @@ class TestSearch:
     def test_restored_from_its_parts(self, buffer, grid, tmp_path):
         runtime, model = grid
         options = SearchOptions(pause_from=True)
-        with Search(runtime, model, questions(), options) as search:
+        with NativeSearch(runtime, model, questions(), options) as search:
             search.seed([(0, 0)])
             status = finished(search)
             for _ in range(3):
@@ -269,17 +269,17 @@ class TestSearch:
                 for part in search.parts()
             ]
         assert parts
-        with Search(runtime, model, questions(), SearchOptions()) as search:
+        with NativeSearch(runtime, model, questions(), SearchOptions()) as search:
             assert search.restore(parts)
             assert search.report().states < 25
             assert finished(search) is Status.EXHAUSTED
             assert (search.report().states, search.report().transitions) == (25, 40)
-        with Search(runtime, model, questions(), SearchOptions()) as search:
+        with NativeSearch(runtime, model, questions(), SearchOptions()) as search:
             assert not search.restore(parts[:1])
 
     def test_a_closed_search_raises(self, grid):
         runtime, model = grid
-        search = Search(runtime, model, questions(), SearchOptions())
+        search = NativeSearch(runtime, model, questions(), SearchOptions())
         search.close()
         search.close()
         with pytest.raises(ValueError, match="closed"):
@@ -287,7 +287,7 @@ class TestSearch:
 
     def test_stopped_before_its_end(self, grid):
         runtime, model = grid
-        with Search(runtime, model, questions(), SearchOptions(pause_from=True)) as search:
+        with NativeSearch(runtime, model, questions(), SearchOptions(pause_from=True)) as search:
             search.seed([(0, 0)])
             assert finished(search) is Status.AT_LEVEL
             search.stop()

@@ -12,12 +12,12 @@ import pytest
 
 from dscheck.engines.native import liveness
 from dscheck.engines.strategy import explore_system
+from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import SearchEnd
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
-from dscheck.semantics.replay import NotConfirmed
 from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of
 from tests.properties.test_semantics_cases import CASES, systems_of
@@ -142,8 +142,8 @@ def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch)
             status, found = original(self, fairness, question)
         return status, found
 
-    original = liveness.Search.lasso
-    monkeypatch.setattr(liveness.Search, "lasso", again)
+    original = liveness.NativeSearch.lasso
+    monkeypatch.setattr(liveness.NativeSearch, "lasso", again)
     ends = {"timeout": SearchEnd.TIMEOUT, "interrupt": SearchEnd.INTERRUPTED, "memory": SearchEnd.MAX_MEMORY}
     check_limits = liveness.Supervisor.check_limits
 
@@ -164,15 +164,15 @@ def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch)
 INTERRUPTED = """
 import os, signal, sys, threading
 from dscheck.cli.commands import run
-from dscheck.engines.native.library import Search
-loop = Search.lasso
+from dscheck.engines.native.library import NativeSearch
+loop = NativeSearch.lasso
 def again(search, *arguments):
     threading.Timer(0.3, os.kill, (os.getpid(), signal.SIGINT)).start()
     found = loop(search, *arguments)
     while found[0] == 0:
         found = loop(search, *arguments)
     return found
-Search.lasso = again
+NativeSearch.lasso = again
 sys.exit(run(sys.argv[1:]))
 """
 
@@ -185,14 +185,16 @@ def test_a_real_interrupt_waits_for_c() -> None:
 
 
 def test_a_missing_lasso_is_an_internal_error(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(liveness.Search, "lasso", lambda *_: (liveness.Status.RUNNING, liveness.LassoStruct(found=2)))
+    monkeypatch.setattr(
+        liveness.NativeSearch, "lasso", lambda *_: (liveness.Status.RUNNING, liveness.LassoStruct(found=2))
+    )
     with pytest.raises(NotConfirmed, match="but has no counterexample"):
         explore_system(lock(2, 2), "native")
 
 
 def test_no_memory_for_cycles_is_a_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     """`liveness_driver.c` tests that C returns this status."""
-    monkeypatch.setattr(liveness.Search, "lasso", lambda *_: (liveness.Status.MAX_MEMORY, liveness.LassoStruct()))
+    monkeypatch.setattr(liveness.NativeSearch, "lasso", lambda *_: (liveness.Status.MAX_MEMORY, liveness.LassoStruct()))
     found = explore_system(lock(2, 2), "native")
     assert found.end is SearchEnd.MAX_MEMORY
     assert found.outcomes["served"] is Outcome.UNKNOWN

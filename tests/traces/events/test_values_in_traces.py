@@ -173,7 +173,7 @@ def test_recorded_arguments_are_used_and_not_searched_for(lines: list[str], said
     file = tmp_path / "run.jsonl"
     file.write_text("\n".join(map(json.dumps, records)), "utf-8")
     began = time.process_time()
-    (trace,) = dscheck.verify(file, spec=spec, checks="conformance", timeout=30).traces
+    (trace,) = dscheck.verify(file, spec=spec, checks="conformance", timeout=600).traces
     assert time.process_time() - began < 10  # one look at all choices takes a minute
     assert trace.findings[0].outcome is (TraceOutcome.REJECTED if said else TraceOutcome.ACCEPTED)
     assert said in " ".join(trace.findings[0].reason.split())

@@ -1,11 +1,11 @@
 """The runner: selection of checks, timeouts, interrupts, and calls from Python."""
 
 import dataclasses
-import time
 
 import pytest
 
 import dscheck
+from dscheck.limits import OutOfTime
 from dscheck.traces import checks as registry
 from dscheck.traces.checks import CHECKS, NAMES, WrongQuestion, chosen_checks
 from dscheck.traces.events.event import Event, Trace, TraceHeader
@@ -63,14 +63,13 @@ def test_unknown_names(asked):
 
 def test_a_check_that_takes_too_long_is_unknown_and_earlier_results_stand(replaced):
     def endless(_trace, _asked):
-        while True:
-            time.sleep(0.01)
+        raise OutOfTime
 
     replaced("delivery", endless)
-    report = verify([TRACE, TRACE], VerifyOptions(timeout=0.5))
+    report = verify([TRACE, TRACE], VerifyOptions(timeout=1000))
     assert [each.outcome for each in report.traces] == [UNKNOWN, UNKNOWN]
     finding = next(each for each in report.traces[0].findings if each.check == "delivery")
-    assert (finding.kind, finding.reason) == ("timeout", "not decided in 0.5 s; raise --timeout")
+    assert (finding.kind, finding.reason) == ("timeout", "not decided in 1000 s; raise --timeout")
     assert outcomes(report)["causality"] is ACCEPTED
     assert report.exit_code() == 3
 

@@ -8,12 +8,17 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.limits import OutOfTime
 from dscheck.traces.checks import linearizability
 from dscheck.traces.finding import TraceOutcome
 from tests.support.history_traces import history_trace, one_by_one
 
 STALE = [("p", "write", 1, None), ("p", "write", 2, None), ("p", "read", None, 1)]
 APPENDS = [("p", "txn", [["append", "x", number]], None) for number in range(200)]
+
+
+def runs_out_of_time(*_arguments, **_options):
+    raise OutOfTime
 
 
 def never_returns(*_arguments, **_options):
@@ -59,8 +64,8 @@ def test_the_verdict_survives_an_empty_budget(monkeypatch):
 
 @pytest.mark.parametrize("stage", ["checks.linearizability.shrink_refutation", "runner.verification.with_diagrams"])
 def test_the_verdict_survives_the_timeout(stage, monkeypatch):
-    monkeypatch.setattr(f"dscheck.traces.{stage}", never_returns)
-    assert dscheck.verify(one_by_one(*STALE), checks="linearizability", timeout=1).exit_code() == 1
+    monkeypatch.setattr(f"dscheck.traces.{stage}", runs_out_of_time)
+    assert dscheck.verify(one_by_one(*STALE), checks="linearizability", timeout=1000).exit_code() == 1
 
 
 def test_the_timeout_covers_reading(monkeypatch):

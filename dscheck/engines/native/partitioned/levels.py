@@ -23,8 +23,8 @@ from dscheck.engines.native.partitioned.partition import (
 from dscheck.engines.native.partitioned.worker_pool import WorkerLost, WorkerPool
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Checkpoints, SavedLevels, Supervisor
+from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import LimitReached
-from dscheck.semantics.replay import NotConfirmed
 
 _MAX_FRUITLESS_LOSSES = 5  # Consecutive worker losses without progress before the search gives up.
 

@@ -9,7 +9,7 @@ from dscheck.engines.parameterized.constants import constant_text
 from dscheck.engines.parameterized.inference.circuit import FALSE, TRUE, Circuit, Formulas, Solver, Wires
 from dscheck.engines.parameterized.logic import BOOL, STAMP, Choice, Definition, Line, or_
 from dscheck.engines.parameterized.obligations import SAFE, Clause, Obligations
-from dscheck.engines.parameterized.statements import Step
+from dscheck.engines.parameterized.statements import SymbolicStep
 from dscheck.engines.parameterized.symbols import Symbol
 from dscheck.model import domains
 
@@ -25,7 +25,7 @@ class Options(NamedTuple):
 class Move(NamedTuple):
     """A grounded step. `after` has the next value of each state input."""
 
-    step: Step
+    step: SymbolicStep
     possible: int
     fails: int
     after: Sequence[int]
@@ -136,7 +136,7 @@ class Instance(Circuit):
         self.options |= dict.fromkeys({*wires} - {TRUE}, Options(wires, hints, sort == STAMP))
         return wires[0] if sort == BOOL else dict(enumerate(wires))
 
-    def _move(self, step: Step, allowed: int) -> Move:
+    def _move(self, step: SymbolicStep, allowed: int) -> Move:
         self._read(step.lines)
         after = dict(zip(self.state, self.state, strict=True))
         for symbol, cells in self._cells.items():

@@ -32,7 +32,6 @@ from dscheck.traces.formats.service_logs.system_logs import covers, recognized_m
 from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import maps_attributes
 from dscheck.traces.formats.time_bases import with_declared_time_bases
-from dscheck.traces.long_runs import collector_paused
 
 
 def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:
@@ -156,7 +155,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         options, note = _with_recognized_mapping(source, options)
         reader, why = (reader, why) if options.mapping is None else choose(source, name, options)
     try:
-        with collector_paused(), gc_paused():  # collecting among millions of live events would take a third of the time
+        with gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
         traces = [with_declared_time_bases(trace, source.name) for trace in traces]
     except TraceError as error:

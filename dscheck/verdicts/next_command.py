@@ -25,7 +25,7 @@ def moves_of(system: System, run: Run) -> tuple[Move, ...]:
 
 
 @record
-class Opener:
+class NextCommands:
     """Builds the commands that open the runs of one check.
 
     Attributes:

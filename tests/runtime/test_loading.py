@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.runtime import last_used
+from dscheck.runtime import loading
 from dscheck.runtime.cache import load_library
-from dscheck.runtime.last_used import load_last_used, remember_library
+from dscheck.runtime.loading import load_last_used, remember_library
 from dscheck.runtime.recipes import Recipe, file_status
 
 
@@ -17,8 +17,8 @@ def source(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """The only source file, with an old timestamp. Its status is read afresh each time, as by another process."""
     path = tmp_path / "answer.c"
     path.write_text("int answer(void) { return 7; }\n")
-    monkeypatch.setattr(last_used, "source_files", lambda: (file_status(path),))
-    monkeypatch.setattr(last_used, "_TIMESTAMP_RESOLUTION", 0)
+    monkeypatch.setattr(loading, "source_files", lambda: (file_status(path),))
+    monkeypatch.setattr(loading, "_TIMESTAMP_RESOLUTION", 0)
     return path
 
 
@@ -48,7 +48,7 @@ def test_a_source_that_was_just_edited_is_not_relied_on(
     library: Path, cache_folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     next(cache_folder.glob("*.known")).unlink()
-    monkeypatch.setattr(last_used, "_TIMESTAMP_RESOLUTION", 3600 * 10**9)
+    monkeypatch.setattr(loading, "_TIMESTAMP_RESOLUTION", 3600 * 10**9)
     remember_library(str(library))
     assert load_last_used() is None
 

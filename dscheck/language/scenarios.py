@@ -8,7 +8,7 @@ from dscheck.language.scopes import PROPERTY, Context
 from dscheck.language.typechecking.expectations import check_condition
 
 
-def check_steering(ctx: Context) -> None:
+def check_scenarios(ctx: Context) -> None:
     """Check the formulas and names in all scenarios and clauses."""
     scenarios = ctx.declarations.scenarios
     for check in ctx.declarations.checks.values():
