@@ -118,3 +118,15 @@ def test_a_result_lists_the_faults_that_its_budgets_exclude(settings, assumption
     )
     (result,) = dscheck.check_text(spec).checks
     assert (result.met, result.assumptions) == (True, assumptions)
+
+
+@pytest.mark.parametrize(("total", "states"), [(1, 5), (2, 6)])
+def test_a_torn_step_that_loses_a_message_stays_within_the_total(total, states):
+    """The numbers of states are those that TLC finds."""
+    spec = (
+        "protocol Total\nmessage M kept\nprocess P:\n    var s: bool = false\n    action a when not s:\n"
+        "        s = true\n        send M to self\n    on M:\n        pass\nfinal: true\n"
+        f"check c: network.loss = 1, faults.crash = 1, faults.torn = true, faults.total = {total} expect holds\n"
+    )
+    (result,) = dscheck.check_text(spec, reduce="none").checks
+    assert result.statistics.states == states

@@ -213,7 +213,7 @@ def _send_one(
         else:
             arrives = (*room_needed(lowering, where, statement.span, may_wait=scope.notes.may_wait), *arrives)
     if lowering.is_persistent(kind) and lowering.configuration.loss:
-        arrives = _perhaps_lost(lowering, scope, arrives, dropped)
+        arrives = _perhaps_lost(lowering, scope, arrives, dropped, torn=torn)
     effects = sign(lowering, kind, message, sender) + (arrives if lost == FALSE else (If(lost, dropped, arrives),))
     counter = f"sent {statement.message.name}"
     if counter in lowering.counters:
@@ -226,10 +226,15 @@ def _send_one(
     return effects
 
 
-def _perhaps_lost(lowering: Lowering, scope: LoweringScope, arrives: Effects, dropped: Effects) -> Effects:
+def _perhaps_lost(
+    lowering: Lowering, scope: LoweringScope, arrives: Effects, dropped: Effects, *, torn: bool
+) -> Effects:
     """Add the choice of losing a persistent message, which can happen only when it is sent."""
     _, name = scope.bind_statement("lost!", BOOL)
     possible = conjunction(is_left(lowering, "losses left"), faults_left(lowering))
+    if torn and (total := lowering.configuration.total) and not lowering.link_format_1:
+        # The crash that ends the step needs a unit of the total budget too.
+        possible = conjunction(possible, Apply(">", (Read("faults in total", (), Int(0, total)), ONE), BOOL))
     over = Conditional(possible, BOTH, Literal(frozenset({False}), BOTH.domain), BOTH.domain)
     body = If(Bound(name, BOOL), (*dropped, *spending(lowering, "losses left", "faults in total")), arrives)
     return (Choose(name, over, (body,), Failure("choice", "nothing to choose from")),)
