@@ -32,6 +32,7 @@ from dscheck.model.plans import Plan, plans_of, unused_override_warnings
 from dscheck.model.system import System
 from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.progress import Observer, Progress, quiet
+from dscheck.property_kinds import Method
 from dscheck.record import record
 from dscheck.results.graph import GraphTooLarge, StateGraph
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
@@ -461,7 +462,7 @@ def _check_by_search(check: _RunningCheck) -> CheckResult:
     options, expectation = check.options, check.plan.expectation
     searched = constrained(check.system)
     recorder = None
-    if any(prop.kind in {"chance", "mean"} for prop in check.system.properties):
+    if any(prop.method is Method.PROBABILITIES for prop in check.system.properties):
         from dscheck.verdicts.probabilistic import recorder_for
 
         recorder = recorder_for(check.system, expectation)
@@ -522,7 +523,7 @@ def _compare_with_expectation(check: _RunningCheck, searched: System, exploratio
 
 def _with_chances(check: _RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
     """Compute the probabilities and means of the spec, on the graph of `recorder` if the search has recorded one."""
-    if not any(isinstance(prop, syntax.Chance | syntax.Mean) for prop in check.checked.properties.values()):
+    if not any(syntax.described(prop).method is Method.PROBABILITIES for prop in check.checked.properties.values()):
         return result
     from dscheck.verdicts.probabilistic import with_chances
 

@@ -12,6 +12,7 @@ from dscheck.limits import LimitReached, SearchEnd, guarded
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.options import Limits
+from dscheck.property_kinds import KINDS, Claim
 from dscheck.search.exploration import Exploration, PartialResults, Violation
 from dscheck.search.queries import DEADLOCK, queries_of
 from dscheck.semantics.evaluate import Failed, StepFailed
@@ -42,7 +43,8 @@ def with_shortened_runs(system: System, exploration: Exploration, limits: Limits
     notes = [
         f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps"
         for name, violation in violations.items()
-        if (bound := shortened.lower_bound(name)) is not None and violation.kind != "release"
+        if (bound := shortened.lower_bound(name)) is not None
+        and KINDS[violation.kind].claim is not Claim.EXPECTED_VIOLATION
     ]
     return replace(shortened, notes=(*exploration.notes, *notes))
 

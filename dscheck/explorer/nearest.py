@@ -14,6 +14,7 @@ from dscheck.model.lowering.context import disjunction, enabled_somewhere, negat
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Property, Refinement, Rule, System
 from dscheck.options import Limits
+from dscheck.property_kinds import Method
 from dscheck.results.links import RunLink
 from dscheck.semantics.replay import replay
 from dscheck.verdicts.expectations import end_text
@@ -79,7 +80,7 @@ def _system_for_goal(position: Position, goal: str) -> System:
     if target is None:
         system = with_formula(position, goal)
         target = next(prop for prop in system.properties if prop.name == FORMULA)
-    if target.kind in {"reachable", "chance", "mean"}:
+    if target.method in {Method.GOAL, Method.PROBABILITIES}:
         target = Property(FORMULA, "invariant", negation(target.condition))
     return replace(system, properties=(target,))
 

@@ -15,6 +15,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.layout import State
 from dscheck.model.lower import lower
 from dscheck.model.system import Monitor, Property, Refinement, System
+from dscheck.property_kinds import Claim, Method
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.results.links import FORMAT_2, MAX_STEPS, Move, RunLink, spec_checksum
 from dscheck.semantics.evaluate import StepFailed, evaluate, initial_count, scope_of
@@ -180,7 +181,7 @@ class Position:
     def _truth(self, prop: Property) -> Iterator[PropertyStatus]:
         states = self.run.states
         scope = scope_of(self.system, self.state, states[-2:][0])
-        if prop.kind == "always reachable":
+        if prop.method is Method.TRAPS:
             yield PropertyStatus(prop.name, "depends on all later states")
         elif prop.instances:
             yield self._liveness_status(prop)
@@ -204,9 +205,9 @@ class Position:
                 Reason(counter_text(name), str(count + initial_count(name, scope))) for name, count in counts.items()
             )
             yield PropertyStatus(prop.name, "violated" if wrong else "holds here", wrong, reasons)
-        elif prop.kind not in {"tight", "release"}:
+        elif prop.method is not Method.COUNTERS and prop.claim is not Claim.EXPECTED_VIOLATION:
             true = evaluate(prop.condition, scope)
-            is_goal = prop.kind in {"reachable", "chance", "mean"}
+            is_goal = prop.claim in {Claim.WITNESS, Claim.QUANTITY}
             words = ("not reached here", "reached") if is_goal else ("violated", "holds here")
             words = ("no step is enabled", "none: this is a valid final state") if prop.kind == "final" else words
             reasons = (

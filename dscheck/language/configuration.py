@@ -11,6 +11,7 @@ from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.typechecking.declared_types import check_range
 from dscheck.language.typechecking.expectations import check
 from dscheck.language.types import Int
+from dscheck.property_kinds import Method
 from dscheck.record import record
 from dscheck.source import Span
 
@@ -189,9 +190,7 @@ def _check_chance_claim(ctx: Context, claim: syntax.ChanceClaim) -> None:
 
 def _check_length(ctx: Context, expectation: syntax.ExpectViolates) -> None:
     declaration = ctx.declarations.properties.get(expectation.property.name)
-    if isinstance(declaration, syntax.Eventually) and declaration.form == "always reachable":
-        return
-    if expectation.steps is not None and isinstance(declaration, syntax.Progress | syntax.Eventually):
+    if expectation.steps is not None and declaration and syntax.described(declaration).method is Method.FAIR_CYCLES:
         ctx.findings.error(
             "DS0421",
             f"a step count cannot be given for the liveness property `{expectation.property.name}`",

@@ -63,21 +63,8 @@ def _symbols(declaration: syntax.Declaration, source: SourceFile) -> Iterator[Sy
             yield _symbol(name, "process", detail, span, inner)
         case syntax.SharedVariable(variable):
             yield _symbol(variable.name, "variable", source.words(variable.type.span), span)
-        case (
-            syntax.Invariant(name)
-            | syntax.StepProperty(name)
-            | syntax.Reachable(name)
-            | syntax.Chance(name)
-            | syntax.Mean(name)
-            | syntax.Bound(name)
-            | syntax.Refines(name)
-            | syntax.Linearizable(name)
-        ):
-            yield _symbol(name, "property", _keyword(span, source), span)
-        case syntax.Progress(name):
-            yield _symbol(name, "property", "progress", span)
-        case syntax.Eventually(name, _, form):
-            yield _symbol(name, "property", form, span)
+        case _ if isinstance(declaration, syntax.Property):
+            yield _symbol(declaration.name, "property", syntax.kind_of(declaration), span)
         case syntax.Scenario(name):
             yield _symbol(name, "check", "scenario", span)
         case syntax.Check(name):

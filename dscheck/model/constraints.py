@@ -13,6 +13,7 @@ from dscheck.model.domains import Set
 from dscheck.model.expressions import Apply, Conditional, Connective, Expression, Invoke, Let, Literal
 from dscheck.model.lowering.context import BOOL, negation
 from dscheck.model.system import Parameter, Property, Rule, System
+from dscheck.property_kinds import Method
 
 CONSTRAINT = "the constraint"  # An auxiliary invariant, which fails where the constraint has no value.
 
@@ -74,7 +75,7 @@ def _restricted_parameter(parameter: Parameter, constraint: Expression) -> Param
 
 def _ignoring_self_loop(prop: Property, constraint: Expression, held_before: Expression) -> Property:
     """A pruned state meets every liveness goal, so the remaining counterexamples are those of the whole system."""
-    if prop.kind in {"step", "release"}:
+    if prop.method is Method.STEPS:
         return replace(prop, condition=Connective("implies", held_before, prop.condition, BOOL))
     instances = (replace(one, right=Connective("implies", constraint, one.right, BOOL)) for one in prop.instances)
     return replace(prop, instances=tuple(instances))

@@ -15,6 +15,7 @@ from typing import Literal as OneOf
 from dscheck.model.domains import Bool, Domain, Id, Set
 from dscheck.model.effects import Effects
 from dscheck.model.expressions import Expression, Literal, Read
+from dscheck.property_kinds import KINDS, Claim, Method, PropertyKind
 from dscheck.record import record
 from dscheck.source import SourceFile, Span
 
@@ -188,27 +189,6 @@ class Definition:
     body: Expression
 
 
-PropertyKind = OneOf[
-    "invariant",
-    "step",
-    "reachable",
-    "chance",
-    "mean",
-    "bound",
-    "tight",
-    "final",
-    "assumption",
-    "release",
-    "progress",
-    "eventually",
-    "always eventually",
-    "eventually always",
-    "always reachable",
-]
-LIVENESS_KINDS = frozenset({"progress", "eventually", "always eventually", "eventually always", "always reachable"})
-"""The kinds of property that are checked on the recorded state graph."""
-
-
 @record
 class Instance:
     """A liveness property for one binding of its parameters: `left` leads to `right`.
@@ -253,9 +233,7 @@ class Property:
     Attributes:
         name: A unique name. A tightness property is called `tight NAME`. Only the two parts of a refinement share
             a name: a step property, followed by an invariant that is false from a wrong initial state on.
-        kind: `invariant`, `reachable`, `final` and `assumption` refer to one state; `step` and `release` refer to
-            two, and liveness properties to infinite executions. An assumption is checked as an invariant. A
-            release is checked as a step property that is expected to be violated.
+        kind: A key of `property_kinds.KINDS`, which says how it is checked.
         condition: The formula. For `bound` and `tight`, the condition under which the limit applies.
         counters: The coefficient of each counter in a bound `sum of coefficient × counter <= limit`. A bound with
             `>=` is stored with both sides negated. For `mean`, the coefficients of the cost, which are positive.
@@ -278,6 +256,16 @@ class Property:
     instances: tuple[Instance, ...] = ()
     declared: Expression | None = field(default=None, compare=False, repr=False)
     origin: Refinement | Monitor | None = field(default=None, compare=False)
+
+    @property
+    def method(self) -> Method:
+        """How a search checks it."""
+        return KINDS[self.kind].method
+
+    @property
+    def claim(self) -> Claim:
+        """What it claims."""
+        return KINDS[self.kind].claim
 
 
 @record

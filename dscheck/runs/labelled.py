@@ -16,6 +16,7 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.plans import plans_of
 from dscheck.model.system import RuleKind, System
 from dscheck.model.values import as_json
+from dscheck.property_kinds import KINDS, Method
 from dscheck.record import record
 from dscheck.results.counterexample import Counterexample
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
@@ -96,8 +97,9 @@ class SpecRuns:
         self.steps = Steps(system, STEPPER)
         self._known: dict[State, tuple[Label, ...]] = {}
         self._observer = StepMatcher(system, match_nodes(system, self.nodes), {})
-        self._invariants = [prop for prop in system.properties if prop.kind == "invariant"]
-        self._step_properties = [prop for prop in system.properties if prop.kind == "step"]
+        monitored = [prop for prop in system.properties if KINDS[prop.kind].is_monitored]
+        self._invariants = [prop for prop in monitored if prop.method is Method.STATES]
+        self._step_properties = [prop for prop in monitored if prop.method is Method.STEPS]
 
     @classmethod
     def of(cls, path: str, check: str | None = None, constants: Mapping[str, str] | None = None) -> "SpecRuns":

@@ -16,6 +16,7 @@ from collections.abc import Callable, Sequence
 from operator import mul
 
 from dscheck.model.expressions import Literal
+from dscheck.property_kinds import Claim
 from dscheck.record import record
 from dscheck.search.exploration import PartialResults
 from dscheck.search.queries import BoundQuery
@@ -92,7 +93,7 @@ class Rounds:
         self._graph = graph
         self._store = store
         self._stepper = stepper
-        self._tight = query.property.kind == "tight"
+        self._tight = query.property.claim is Claim.WITNESS
         self._gains: list[int] = []  # Indexed like `Graph.increments`.
         self._counted: list[bool] = []
         self._limits: list[int | None] = []  # By state position. None where the bound does not apply.

@@ -9,10 +9,10 @@ from dataclasses import field
 from typing import Any
 
 from dscheck.limits import SearchEnd
-from dscheck.model.system import LIVENESS_KINDS, Property
+from dscheck.model.system import Property
+from dscheck.property_kinds import KINDS, Claim, Depth, Method, PropertyKind
 from dscheck.record import mutable, record
 from dscheck.results.verdict import Outcome, Statistics
-from dscheck.search.queries import PropertyKind
 from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.replay import Schedule
 
@@ -154,9 +154,9 @@ class PartialResults:
     def settled(self, prop: Property, schedule: Schedule | None) -> None:
         """Record the result of a bound or tightness property: an execution, or None if there is none."""
         if schedule is None:
-            self.run_outcomes[prop.name] = Outcome.HOLDS if prop.kind == "bound" else Outcome.VIOLATED
-        elif prop.kind == "bound":
-            self.violated(prop.name, "bound", schedule)
+            self.run_outcomes[prop.name] = Outcome.HOLDS if prop.claim is Claim.SAFETY else Outcome.VIOLATED
+        elif prop.claim is Claim.SAFETY:
+            self.violated(prop.name, prop.kind, schedule)
         else:
             self.witnesses[prop.name] = schedule
 
@@ -176,7 +176,7 @@ class PartialResults:
                     self.depths[name] = steps
             elif violation.loop is None:
                 # The rounds of a bound find its shortest counterexample first, however the search ends.
-                is_shortest = end is SearchEnd.EXHAUSTED or kind == "bound"
+                is_shortest = end is SearchEnd.EXHAUSTED or KINDS[kind].method is Method.COUNTERS
                 self.depths[name] = violation.length - 1 if is_shortest else min(steps, violation.length - 1)
 
     def exploration(
@@ -191,11 +191,11 @@ class PartialResults:
                 return Outcome.HOLDS
             if name in self.unjudged:
                 return Outcome.UNKNOWN
-            if kind in {"bound", "tight"}:
+            if KINDS[kind].method is Method.COUNTERS:
                 return self.run_outcomes.get(name, Outcome.UNKNOWN)
             if end is not SearchEnd.EXHAUSTED:
                 return Outcome.UNKNOWN
-            return Outcome.VIOLATED if kind == "reachable" else Outcome.HOLDS
+            return Outcome.VIOLATED if KINDS[kind].claim is Claim.WITNESS else Outcome.HOLDS
 
         return Exploration(
             end=end,
@@ -213,11 +213,12 @@ class PartialResults:
 
 def _checked_steps(kind: PropertyKind, end: SearchEnd, depth: int) -> int:
     """Return the length up to which an incomplete breadth-first search has checked all executions, or -1."""
-    if kind in {"invariant", "assumption", "step", "release"}:
-        # At depth 0, a limit may have stopped the search among the initial states.
-        return depth if depth or end is SearchEnd.MAX_DEPTH else -1
-    if kind in {"deadlock", "failure"}:  # `final` is evaluated, and may fail, only when a state is expanded.
-        return depth if end is SearchEnd.MAX_DEPTH else depth - 1
-    if kind == "bound" or kind in LIVENESS_KINDS - {"always reachable"}:
-        return depth if end is SearchEnd.MAX_DEPTH else -1
-    return -1  # The other kinds depend on executions of every length.
+    match KINDS[kind].depth:
+        case Depth.STORED:  # At depth 0, a limit may have stopped the search among the initial states.
+            return depth if depth or end is SearchEnd.MAX_DEPTH else -1
+        case Depth.EXPANDED:
+            return depth if end is SearchEnd.MAX_DEPTH else depth - 1
+        case Depth.DEPTH_LIMIT:
+            return depth if end is SearchEnd.MAX_DEPTH else -1
+        case Depth.NONE:
+            return -1

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field, replace
 
+from dscheck.property_kinds import Method
 from dscheck.record import mutable
 from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.fair_cycles import find_lasso, with_exit
@@ -63,7 +64,7 @@ class _LivenessChecker:
         except _FormulaFailed:
             self.results.violations.pop(name, None)
             return
-        if query.kind == "always reachable":
+        if query.property.method is Method.TRAPS:
             trap = self._first_trap(right, left)
             if trap is not None:
                 self.results.violated(name, query.kind, self.store.schedule(trap), instance=query.instance)

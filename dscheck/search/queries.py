@@ -1,20 +1,17 @@
 """Groups the properties of a system by how a search checks them, and numbers their formulas."""
 
 from collections import defaultdict
-from typing import Literal as OneOf
 
 from dscheck.model.domains import Clock
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import Layout, layout_of
 from dscheck.model.system import Obligation, Property, System
-from dscheck.model.system import PropertyKind as StatedKind
+from dscheck.property_kinds import KINDS, Method, PropertyKind
 from dscheck.record import record
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.normalise import clocks_of
 
 DEADLOCK = "deadlock"  # The implicit property that every final state satisfies `final`.
-
-PropertyKind = OneOf[StatedKind, "deadlock", "failure"]
 
 
 @record
@@ -104,25 +101,25 @@ def queries_of(system: System) -> Queries:
         return queried.setdefault(expression, len(queried))
 
     kinds: dict[str, PropertyKind] = {}
-    grouped: dict[str, list[Property]] = defaultdict(list)
+    grouped: dict[Method, list[Property]] = defaultdict(list)
+    for item in sorted(system.properties, key=lambda prop: list(KINDS).index(prop.kind)):
+        grouped[item.method].append(item)
     antecedents: dict[tuple[str, str], int] = {}
     for item in system.properties:
-        grouped[item.kind].append(item)
-        if item.kind != "final":
+        if item.method is not Method.FINAL_STATES:
             kinds[item.name] = item.kind
         for text, left in item.antecedents:
             antecedents[item.name, text] = number(left)
-    reachable = {prop.name: number(prop.condition) for prop in grouped["reachable"]}
-    final = tuple(number(prop.condition) for prop in grouped["final"])
+    reachable = {prop.name: number(prop.condition) for prop in grouped[Method.GOAL]}
+    final = tuple(number(prop.condition) for prop in grouped[Method.FINAL_STATES])
     runs = tuple(
         BoundQuery(prop, number(prop.condition), number(prop.limit), _coefficients(system, prop))
-        for prop in (*grouped["bound"], *grouped["tight"])
+        for prop in grouped[Method.COUNTERS]
         if prop.limit is not None
     )
     progress = tuple(
         LivenessQuery(prop, prop.kind, place, number(one.left), number(one.right), one.initially, one.lasting)
         for prop in system.properties
-        if prop.kind != "final"
         for place, one in enumerate(prop.instances)
     )
     layout = layout_of(system)
@@ -130,8 +127,8 @@ def queries_of(system: System) -> Queries:
         kinds[DEADLOCK] = "deadlock"
     for failure in FAILURES:
         kinds.setdefault(failure, "failure")
-    always = grouped["invariant"] + grouped["assumption"]
-    steps = grouped["step"] + grouped["release"]
+    always = grouped[Method.STATES]
+    steps = grouped[Method.STEPS]
     return Queries(
         formulas=Formulas(
             always=tuple(prop.condition for prop in always),

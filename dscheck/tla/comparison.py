@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Literal
 
+from dscheck.property_kinds import KINDS
 from dscheck.record import record
 from dscheck.results.verdict import CheckResult, Outcome, PropertyResult
 from dscheck.tla import harness
@@ -121,7 +122,7 @@ class Comparison:
         return any(run.property == name and run.lower_bound is not None for run in self.result.counterexamples)
 
     def _reason_to_skip(self, ours: PropertyResult, theirs: Property | None) -> str | None:
-        if theirs is None or ours.kind in ("bound", "tight", "chance", "mean"):
+        if theirs is None or not KINDS[ours.kind].is_exported:
             return f"`{ours.kind}` is not exported"
         if ours.outcome is Outcome.UNKNOWN or (theirs.kind == "liveness" and ours.outcome is Outcome.HOLDS_WITHIN):
             return "dscheck did not decide it"

@@ -20,6 +20,13 @@ from dscheck.tla.effects import kinds_sent
 from dscheck.tla.features import contents
 from dscheck.tla.properties import Interface, Properties, Property
 
+_OMISSION_REMARKS = {
+    "chance": "; probabilistic choices become nondeterministic",
+    "mean": ", an expected value, which TLA+ cannot express",
+    "linearizable": ", with its `invoke` and `respond`",
+    "always reachable": ", which TLA+ cannot express",
+}
+
 
 @record
 class Omission:
@@ -209,18 +216,10 @@ def _omissions(context: Context, plan: Plan) -> Iterator[Omission]:
     line_of = spec.source.line_of
     yield from block_omissions(spec)
     for node in context.features.properties:
-        if isinstance(node, syntax.Chance):
-            yield Omission(
-                line_of(node.span), f"`chance {node.name.name}`; probabilistic choices become nondeterministic"
-            )
-        elif isinstance(node, syntax.Mean):
-            yield Omission(line_of(node.span), f"`mean {node.name.name}`, an expected value, which TLA+ cannot express")
-        elif isinstance(node, syntax.Linearizable):
-            yield Omission(line_of(node.span), f"`linearizable {node.name.name}`, with its `invoke` and `respond`")
-        elif isinstance(node, syntax.Eventually) and node.form == "always reachable":
-            yield Omission(line_of(node.span), f"`always reachable {node.name.name}`, which TLA+ cannot express")
-        elif isinstance(node, syntax.Bound):
-            yield Omission(line_of(node.span), f"`bound {node.name.name}`")
+        if not syntax.described(node).is_exported:
+            kind = syntax.kind_of(node)
+            yield Omission(line_of(node.span), f"`{kind} {node.name.name}`{_OMISSION_REMARKS.get(kind, '')}")
+        if isinstance(node, syntax.Bound):
             for tight in spec.tights:
                 if tight.bound == node.name:
                     yield Omission(line_of(tight.span), f"`tight {node.name.name}`")

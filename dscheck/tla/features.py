@@ -9,6 +9,7 @@ from dscheck.language.certificates import verified_kinds
 from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.settings import Configuration
+from dscheck.property_kinds import Method
 from dscheck.record import record
 
 NOW = meanings.WordMeaning("now")
@@ -74,11 +75,7 @@ class Features:
             for node in spec.assumes
             if settings.assumptions is None or assumption_name(node) in settings.assumptions
         ]
-        self.has_liveness = any(
-            isinstance(node, syntax.Progress)
-            or (isinstance(node, syntax.Eventually) and node.form != "always reachable")
-            for node in self.properties
-        )
+        self.has_liveness = any(syntax.described(node).method is Method.FAIR_CYCLES for node in self.properties)
         self.may_deadlock = settings.deadlock and (spec.final is None or spec.final.condition != syntax.Name("true"))
         self.crashing = [role for role in spec.processes if settings.may_crash(role)]
         self.is_fifo = settings.order == "fifo"

@@ -77,6 +77,8 @@ class Properties:
         for node in context.features.properties:
             name = context.property_names[node.name.name]
             match node:
+                case _ if not syntax.described(node).is_exported:
+                    pass  # It is listed as an omission.
                 case syntax.Invariant():
                     self._define(name, self._predicate(node), context.remarks(node))
                     self._add_invariant(node.name.name, name)
@@ -86,10 +88,10 @@ class Properties:
                     self._add_step(node, name)
                 case syntax.Refines():
                     self._add_refinement(node, name, abstract[node.name.name])
-                case syntax.Eventually(form="always reachable"):
-                    pass  # It is listed as an omission.
                 case syntax.Progress() | syntax.Eventually():
                     self._add_liveness(node, name)
+                case _:
+                    raise AssertionError(f"`{syntax.kind_of(node)}` is exported, but has no translation")
         self._add_constraint()
         self._add_deadlock(catalogue)
         self._add_failures()

@@ -11,6 +11,7 @@ from dscheck.model.lowering.context import FALSE
 from dscheck.model.system import System
 from dscheck.options import CheckOptions
 from dscheck.progress import Observer
+from dscheck.property_kinds import KINDS, Method
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.search.queries import DEADLOCK
 
@@ -49,7 +50,7 @@ def _alternatives(
         wanted: the number of additional violations to find.
         search: explores a system until the same property is violated.
     """
-    if first.kind == "always reachable":  # Banning a rule would cut off the goal from further states.
+    if KINDS[first.kind].method is Method.TRAPS:  # Banning a rule would cut off the goal from further states.
         return [], f"{first.property} is an `always reachable` property, for which only one counterexample is shown"
     distinct = {_rules(first): first}
     ban_sets = list(dict.fromkeys(_without_one_more(system, frozenset(), first)))

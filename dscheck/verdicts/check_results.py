@@ -14,6 +14,7 @@ from dscheck.limits import SearchEnd, end_of
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.options import CheckOptions
+from dscheck.property_kinds import Method
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, Caution, CheckResult, Outcome, PropertyResult, Statistics
 from dscheck.search.exploration import Exploration, Violation
@@ -122,7 +123,7 @@ def _what_never_happens(
     """Return the vacuity warnings, and the closest run to each unreachable goal that the report will print."""
     violated = {result.name for result in judgement.properties if result.outcome is Outcome.VIOLATED}
     is_printed = judgement.met is not True or options.witnesses
-    goals = [prop for prop in system.properties if is_printed and prop.kind == "reachable" and prop.name in violated]
+    goals = [prop for prop in system.properties if is_printed and prop.method is Method.GOAL and prop.name in violated]
 
     @cache
     def near_misses() -> "NearMisses":

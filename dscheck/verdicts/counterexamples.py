@@ -14,6 +14,7 @@ from dscheck.explanations.traps import explain_trap
 from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Monitor, Property, Refinement, System
+from dscheck.property_kinds import KINDS, Method
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.search.exploration import Violation
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
@@ -70,7 +71,7 @@ def _obstacles(system: System, violation: Violation, prop: Property | None, run:
     """Find what keeps a deadlock from its `final` condition, or a trap from its goal."""
     if prop is not None and violation.kind == "deadlock" and prop.text:
         return obstacles_to(system, prop.condition, run)
-    if prop is not None and violation.kind == "always reachable":
+    if prop is not None and KINDS[violation.kind].method is Method.TRAPS:
         return obstacles_to(system, prop.instances[violation.instance].right, run)
     return Obstacles()
 
@@ -117,12 +118,12 @@ def _reasons(
     last = states[-1]
     if isinstance(prop.origin, Refinement):
         return explain_refinement(system, prop.origin, states)
-    match violation.kind:
-        case "always reachable":
+    match KINDS[violation.kind].method:
+        case Method.TRAPS:
             return explain_trap(system, prop, prop.instances[violation.instance], last)
-        case "step":
+        case Method.STEPS:
             return explain_formula(system, prop.declared or prop.condition, last, states[-2])
-        case "bound":
+        case Method.COUNTERS:
             return _bound_reasons(system, prop, run)
         case _ if prop.kind == "assumption":
             return _assumption_reasons(system, prop, last, steps)

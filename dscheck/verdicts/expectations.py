@@ -8,13 +8,12 @@ from dscheck.limits import SearchEnd, memory_limit_text
 from dscheck.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model.system import Assumption
 from dscheck.options import Limits
+from dscheck.property_kinds import KINDS, Claim, Depth
 from dscheck.record import record
 from dscheck.results.verdict import BlockResult, Outcome, PropertyResult
 from dscheck.search.exploration import MAX_CHANNEL_LENGTH, Exploration
-from dscheck.verdicts.pruning import SAFETY_KINDS
 
 DEADLOCK = "deadlock"
-_UNBOUNDED_KINDS = frozenset({"always reachable", "chance", "mean"})  # These depend on runs of every length.
 _PRUNED = (
     "the constraint pruned states, so the properties of the whole state graph are unknown; `only` can exclude them"
 )
@@ -135,7 +134,7 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
         depth = None if name in exploration.unjudged else exploration.depths.get(name)
         if within is not None and depth is not None and depth >= within:
             outcome = Outcome.HOLDS_WITHIN
-        elif exploration.statistics.pruned and kind not in SAFETY_KINDS:
+        elif exploration.statistics.pruned and KINDS[kind].claim is not Claim.SAFETY:
             note = "the constraint pruned states"
         elif exploration.end is SearchEnd.FOUND:
             note = f"the search stopped at {stop_reason}"
@@ -168,11 +167,12 @@ def _judge_holds(
         return Judgement(Outcome.UNKNOWN, None, _PRUNED, properties)
     if exploration.unjudged:
         return Judgement(Outcome.UNKNOWN, None, _unjudged_text(exploration), properties)
-    if names := ", ".join(result.name for result in undecided if result.kind in _UNBOUNDED_KINDS):
+    # A witness may lie beyond the bound, so missing it only produces a remark.
+    undecided = [result for result in undecided if KINDS[result.kind].claim is not Claim.WITNESS]
+    if names := ", ".join(result.name for result in undecided if KINDS[result.kind].depth is Depth.NONE):
         text = f"{names} cannot be decided up to a depth; remove `within`, or select other properties with `only`"
         return Judgement(Outcome.UNKNOWN, None, text, properties)
-    # A witness may lie beyond the bound, so missing it only produces a remark.
-    if any(result.kind not in {"reachable", "tight"} for result in undecided):
+    if undecided:
         return Judgement(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
     return Judgement(Outcome.HOLDS_WITHIN, True, f"no violation within {within} steps, not exhaustive", properties)
 

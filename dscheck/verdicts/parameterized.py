@@ -73,7 +73,7 @@ class _Check:
             checked, constants={name: replace(constant, range=None) for name, constant in checked.constants.items()}
         )
         self._invariants = frozenset(
-            name for name, item in declared.selected_properties.items() if isinstance(item, syntax.Invariant)
+            name for name, item in declared.selected_properties.items() if syntax.described(item).is_proved
         )
         left_out = [name for name in declared.selected_properties if name not in self._invariants]
         left_out += ["deadlock"] * plan.configuration.deadlock

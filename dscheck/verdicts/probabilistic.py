@@ -20,6 +20,7 @@ from dscheck.model.constants import OPERATORS
 from dscheck.model.system import Property, System
 from dscheck.options import Limits, NativeOptions
 from dscheck.progress import Observer, Progress
+from dscheck.property_kinds import Method
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import CheckResult, Outcome, Probability, PropertyResult
 from dscheck.semantics.evaluate import StepFailed
@@ -76,7 +77,7 @@ def with_chances(
         system, result.engine, remaining, lambda _: True, report_progress, NativeOptions(), time.monotonic()
     )
     claim = expectation.chance if isinstance(expectation, syntax.ExpectHolds) else None
-    pending = [prop for prop in system.properties if prop.kind in _QUANTITIES]
+    pending = [prop for prop in system.properties if prop.method is Method.PROBABILITIES]
     try:
         with closing(recorder or ChoiceRecorder()) as recorded, guarded(remaining), gc_paused():
             while pending:

@@ -20,6 +20,7 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import BOOL, implication, negation
 from dscheck.model.system import Property, System, Variable
 from dscheck.options import Limits, RandomRuns
+from dscheck.property_kinds import KINDS, Claim, Method
 from dscheck.results.verdict import Statistics
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.queries import queries_of
@@ -37,7 +38,7 @@ def at_random(system: System, budget: RandomRuns, limits: Limits, stop_at: Calla
         NotConfirmed: the reference engine cannot reproduce a violation that the interpreter found.
     """
     start_time = time.monotonic()
-    answers = PartialResults()
+    results = PartialResults()
     kinds = queries_of(system).kinds
     monitored = _by_invariants(system)
     steps_taken = 0
@@ -50,16 +51,16 @@ def at_random(system: System, budget: RandomRuns, limits: Limits, stop_at: Calla
             shrinker = Shrinker(monitored)
             initial, failures = shrinker.stepper.initial()
             for failed in failures:
-                answers.violated(failed.failure.property, "failure", Schedule(None), failed)
-            while initial and steps_taken < budget.steps and not any(map(stop_at, answers.violations)):
+                results.violated(failed.failure.property, "failure", Schedule(None), failed)
+            while initial and steps_taken < budget.steps and not any(map(stop_at, results.violations)):
                 room = memory_limit(limits.max_memory)
                 for more, states in walks(
-                    monitored, initial, budget.depth, budget.seed + steps_taken, answers.violations, room
+                    monitored, initial, budget.depth, budget.seed + steps_taken, results.violations, room
                 ):
                     steps_taken += more
                     if states:
                         name = _record_finding(
-                            system, answers, states[0], shrinker, shrinker.shortened(states, answers)
+                            system, results, states[0], shrinker, shrinker.shortened(states, results)
                         )
                         monitored = replace(
                             monitored, properties=tuple(prop for prop in monitored.properties if prop.name != name)
@@ -71,12 +72,12 @@ def at_random(system: System, budget: RandomRuns, limits: Limits, stop_at: Calla
         end = end_of(interrupt)
     except Refused as reason:
         notes += (f"no more runs could be taken: {reason}",)
-    end = SearchEnd.FOUND if any(map(stop_at, answers.violations)) else end
+    end = SearchEnd.FOUND if any(map(stop_at, results.violations)) else end
     statistics = Statistics(
         steps_taken, steps_taken, budget.depth, time.monotonic() - start_time, peak_resident_bytes(), complete=False
     )
     coverage = {"fired": (0,) * len(system.rules), "branches": bytes(2 * len(system.branches))}
-    return answers.exploration(kinds, end, statistics, engine="native", notes=notes, **coverage)
+    return results.exploration(kinds, end, statistics, engine="native", notes=notes, **coverage)
 
 
 def without_unjudged_length(
@@ -102,16 +103,16 @@ def _by_invariants(system: System) -> System:
         return None
 
     def restated(prop: Property) -> Iterator[Property]:
-        if prop.kind == "bound" and prop.limit is not None:
+        if prop.method is Method.COUNTERS and prop.claim is Claim.SAFETY and prop.limit is not None:
             total: Expression = _ZERO
             for name, by in prop.counters:
                 factors = Literal(by, Int(by, by)), Read(name, (), _COUNTED)
                 term = Apply("*", factors, arithmetic("*", Int(by, by), _COUNTED))
                 total = Apply("+", (total, term), arithmetic("+", total.domain, term.domain))
             yield Property(prop.name, "invariant", implication(prop.condition, Apply("<=", (total, prop.limit), BOOL)))
-        elif prop.kind == "reachable":
+        elif prop.method is Method.GOAL:
             yield Property(prop.name, "invariant", negation(prop.condition))
-        elif prop.kind in {"invariant", "assumption", "step", "final"}:
+        elif prop.claim is Claim.SAFETY:
             yield Property(prop.name, prop.kind, prop.condition)
 
     return replace(
@@ -124,7 +125,7 @@ def _by_invariants(system: System) -> System:
     )
 
 
-def _record_finding(system: System, answers: PartialResults, start: State, shrinker: Shrinker, finding: Finding) -> str:
+def _record_finding(system: System, results: PartialResults, start: State, shrinker: Shrinker, finding: Finding) -> str:
     """Record a finding as a run of the original `system`, and return the name of the property that it decides."""
     width = len(layout_of(system).slots)
     steps = []
@@ -137,9 +138,9 @@ def _record_finding(system: System, answers: PartialResults, start: State, shrin
     schedule = Schedule(start[:width], tuple(steps))
     kinds = queries_of(system).kinds
     if finding.failed is not None:
-        answers.violated(finding.failed.failure.property, "failure", schedule, finding.failed, finding.name)
-    elif kinds[finding.name] == "reachable":
-        answers.witnesses[finding.name] = schedule
+        results.violated(finding.failed.failure.property, "failure", schedule, finding.failed, finding.name)
+    elif KINDS[kinds[finding.name]].claim is Claim.WITNESS:
+        results.witnesses[finding.name] = schedule
     else:
-        answers.violated(finding.name, kinds[finding.name], schedule)
+        results.violated(finding.name, kinds[finding.name], schedule)
     return finding.name

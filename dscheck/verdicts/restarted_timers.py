@@ -9,6 +9,7 @@ from dataclasses import replace
 from dscheck.limits import SearchEnd
 from dscheck.model.lowering.timers import timeout_obligations, with_starts_discharging
 from dscheck.model.system import System
+from dscheck.property_kinds import Method
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.follow_up_searches import Search
@@ -19,9 +20,9 @@ def with_restart_assumptions(system: System, exploration: Exploration, search: S
 
     They are all listed for a property that is checked only up to a depth, and for `chance` and `mean`.
     """
-    live = [prop for prop in system.properties if prop.instances and prop.kind != "always reachable"]
+    live = [prop for prop in system.properties if prop.instances and prop.method is Method.FAIR_CYCLES]
     properties = tuple(prop for prop in live if exploration.outcomes[prop.name] is Outcome.HOLDS)
-    untested = [prop.name for prop in system.properties if prop.kind in {"chance", "mean"}]
+    untested = [prop.name for prop in system.properties if prop.method is Method.PROBABILITIES]
     if exploration.end is SearchEnd.MAX_DEPTH:
         untested += [prop.name for prop in live if exploration.outcomes[prop.name] is Outcome.UNKNOWN]
     timers = [

@@ -21,6 +21,7 @@ from dscheck.model.plans import Plan
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Property, System
 from dscheck.model.values import show
+from dscheck.property_kinds import Claim, Method
 from dscheck.results.counterexample import Reason, Step
 from dscheck.results.verdict import Caution, CheckResult, Outcome, Statistics
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
@@ -75,18 +76,18 @@ def violated_at_end(system: System, run: Run) -> Iterator[str]:
 def _is_violated(system: System, prop: Property, run: Run) -> bool:
     states = run.states[-2:]
     scope = scope_of(system, states[-1], states[0])
-    match prop.kind:
-        case "invariant" | "assumption":
+    match prop.method, prop.claim:
+        case Method.STATES, Claim.SAFETY:
             return not evaluate(prop.condition, scope)
-        case "step":
+        case Method.STEPS, Claim.SAFETY:
             return bool(run.steps) and not evaluate(prop.condition, scope)
-        case "final":
+        case Method.FINAL_STATES, _:
             is_final = all(system.rules[step.rule].is_fault for step in transitions(system, states[-1]))
             return is_final and not evaluate(prop.condition, scope)
-        case "bound" if prop.limit is not None:
+        case Method.COUNTERS, Claim.SAFETY if prop.limit is not None:
             weight = sum(factor * _total(run, counter) for counter, factor in prop.counters)
             return bool(evaluate(prop.condition, scope) and weight > evaluate(prop.limit, scope))
-        case "reachable":
+        case Method.GOAL, _:
             evaluate(prop.condition, scope)  # It cannot be violated here, but it can fail.
     return False
 

@@ -11,7 +11,8 @@ from dscheck.model.domains import Id
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Expression, Literal
 from dscheck.model.lowering.context import FALSE, TRUE
-from dscheck.model.system import LIVENESS_KINDS, Property, Rule, System
+from dscheck.model.system import Property, Rule, System
+from dscheck.property_kinds import Claim
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.follow_up_searches import MAPPING_CHANGES
@@ -63,7 +64,7 @@ def _switched_off(system: System, item: Property, left: Expression) -> bool:
 
     A liveness property over an empty set still gets a warning, unless some process set is empty.
     """
-    empty = item.kind in LIVENESS_KINDS and not item.instances
+    empty = item.claim is Claim.LIVENESS and not item.instances
     return constant_truth(left) is False and (not empty or 0 in system.processes.values())
 
 
@@ -85,7 +86,7 @@ def _without_instances(system: System) -> Iterator[Caution]:
         has_instances = item.antecedents or any(
             constant_truth(instance.left) is not False for instance in item.instances
         )
-        if item.kind in LIVENESS_KINDS and not has_instances and not _switched_off(system, item, FALSE):
+        if item.claim is Claim.LIVENESS and not has_instances and not _switched_off(system, item, FALSE):
             yield Caution(
                 "vacuity",
                 f"{item.name}: it has no instances, because its set is empty",

@@ -6,8 +6,8 @@ import pytest
 
 from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
-from dscheck.model.system import LIVENESS_KINDS
 from dscheck.options import Limits
+from dscheck.property_kinds import Claim
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.counterexamples import counterexample_of
 from tests.support.agreement import ENGINES, system_of
@@ -33,7 +33,7 @@ def agree(text: str) -> dict[str, Outcome] | None:
         return None
     expected: dict[str, Outcome] = {}
     for item in system.properties:
-        if item.kind in LIVENESS_KINDS:
+        if item.claim is Claim.LIVENESS:
             answers = [is_violated(system, instance, starts, known) for instance in item.instances]
             if None in answers:
                 expected[item.name] = Outcome.UNKNOWN

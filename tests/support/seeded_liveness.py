@@ -12,10 +12,12 @@ import sys
 from random import Random
 
 import dscheck
-from dscheck.model.system import LIVENESS_KINDS
+from dscheck.property_kinds import KINDS as PROPERTY_KINDS
+from dscheck.property_kinds import Claim
 from tests.support.seeded_specs import SPECS
 
 COUNTS = SPECS.parent / "tests" / "specs" / "counts"
+LIVENESS_KINDS = {name for name, kind in PROPERTY_KINDS.items() if kind.claim is Claim.LIVENESS}
 KINDS = {"liveness": LIVENESS_KINDS, "reachability": {"reachable"}}
 MAX_STATES = 20_000
 MAX_ATTEMPTS = 200  # Per bug.

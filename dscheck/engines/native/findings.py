@@ -11,8 +11,9 @@ from dscheck.internal_errors import NotConfirmed
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System
+from dscheck.property_kinds import PropertyKind
 from dscheck.search.exploration import PartialResults
-from dscheck.search.queries import DEADLOCK, BoundQuery, LivenessQuery, PropertyKind, Queries
+from dscheck.search.queries import DEADLOCK, BoundQuery, LivenessQuery, Queries
 from dscheck.search.stepper import Edge
 from dscheck.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
 from dscheck.semantics.replay import Schedule

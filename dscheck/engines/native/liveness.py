@@ -27,6 +27,7 @@ from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import LimitReached, SearchEnd, end_of
+from dscheck.property_kinds import Method
 from dscheck.record import mutable, record
 from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.fair_cycles import with_exit
@@ -76,7 +77,7 @@ class LivenessChecker:
             raise NotConfirmed(
                 f"the native engine finds that {query.property.name} is violated, but has no counterexample"
             )
-        if query.kind == "always reachable":
+        if query.property.method is Method.TRAPS:
             schedule, _ = self.schedules.to(lasso.start)
             results.violated(query.property.name, query.kind, schedule, instance=query.instance)
             return
@@ -161,7 +162,7 @@ class _FairnessData:
         """Return the fairness constraints and the cycle query for the runtime."""
         right, left = (1 << self._formulas.index(number) for number in (query.right, query.left))
         at_goal = [bool(truths & right) for truths in self._truths]
-        if query.kind == "always reachable":  # The omitted steps of a state may lead to the goal.
+        if query.property.method is Method.TRAPS:  # The omitted steps of a state may lead to the goal.
             at_goal = list(map(max, at_goal, self._is_truncated))
         triggers = bytearray(bool(truths & left) for truths in self._truths)
         fairness = self._fairness
@@ -174,7 +175,7 @@ class _FairnessData:
             _pointer(allowed, ctypes.c_uint8),
             _pointer(triggers, ctypes.c_uint8),
             query.initially,
-            query.kind == "always reachable",
+            query.property.method is Method.TRAPS,
         )
         return fairness, queried
 

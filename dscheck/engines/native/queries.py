@@ -6,6 +6,7 @@ from dataclasses import replace
 from dscheck.diagnostics import Refused
 from dscheck.engines.native.ffi import NativeBoundQuery, NativeQueries
 from dscheck.model.expressions import FAILURES
+from dscheck.property_kinds import Claim
 from dscheck.search.queries import DEADLOCK, Queries
 
 _QUIET = 1 << 31  # PENDING_QUIET of search.h
@@ -67,7 +68,7 @@ def native_queries(queries: Queries, stop_at: Callable[[str], bool]) -> NativeQu
     stops += [stop_at(name) for name in queries.steps] + [False] * len(queries.steps)
     stops += [False] * (2 * queried)
     stops += [bool(queries.final) and stop_at(DEADLOCK), False]
-    stops += [run.property.kind == "bound" and stop_at(run.property.name) for run in queries.runs]
+    stops += [run.property.claim is Claim.SAFETY and stop_at(run.property.name) for run in queries.runs]
     return NativeQueries(
         pending=(*dict.fromkeys(queries.reachable.values()), *(_QUIET | number for number in antecedents)),
         final=queries.final,
@@ -75,7 +76,7 @@ def native_queries(queries: Queries, stop_at: Callable[[str], bool]) -> NativeQu
             NativeBoundQuery(
                 condition=run.condition,
                 limit=run.limit,
-                tight=run.property.kind == "tight",
+                tight=run.property.claim is Claim.WITNESS,
                 coefficients=run.coefficients,
             )
             for run in queries.runs

@@ -210,7 +210,8 @@ def _invariants(translator: ExpressionTranslator) -> dict[str, str]:
     env = Environment(lowering.checked.tables, {})
     formulas = {}
     for name, declared in lowering.selected_properties.items():
-        if isinstance(declared, syntax.Invariant):
+        if syntax.described(declared).is_proved:
+            assert isinstance(declared, syntax.Invariant)  # Any other kind needs proof obligations of its own.
             nodes = walk_with_callees(declared.condition, env.tables)
             uses_quiet = any(tables.name.get(id(node)) == WordMeaning("quiet") for node, tables in nodes)
             variants = []

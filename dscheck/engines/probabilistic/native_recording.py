@@ -22,6 +22,7 @@ from dscheck.model.effects import Count
 from dscheck.model.expressions import Literal
 from dscheck.model.layout import State
 from dscheck.model.system import Property, Rule, System
+from dscheck.property_kinds import Method
 from dscheck.search.queries import Queries
 from dscheck.semantics.fairness import KeyedObligation
 
@@ -44,7 +45,7 @@ class ChoiceRecorder:
 
     def compile(self, system: System, queries: Queries, initial: Sequence[State]) -> Compiled:
         """See `GraphRecorder`."""
-        properties = [prop for prop in system.properties if prop.kind in {"chance", "mean"}]
+        properties = [prop for prop in system.properties if prop.method is Method.PROBABILITIES]
         queried = queries.formulas.queried
         self._goal_formulas = {prop.name: number for number, prop in enumerate(properties, len(queried))}
         formulas = replace(queries.formulas, queried=(*queried, *(prop.condition for prop in properties)), fair=True)

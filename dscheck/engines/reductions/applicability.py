@@ -2,19 +2,30 @@
 
 from dscheck.diagnostics import Refused
 from dscheck.model.domains import holds_stamps
-from dscheck.model.system import System
+from dscheck.model.system import Property, System
+from dscheck.property_kinds import KINDS, Claim
 
 
-def require_safety_only(system: System) -> None:
-    """Raise `Refused` if the system has a liveness property, because the reductions do not preserve fair cycles."""
-    for prop in system.properties:
-        if prop.instances:
+def unpreserved_properties(system: System, reduction: str) -> list[Property]:
+    """Return the properties that rule out a reduction. A liveness property without instances is not checked."""
+    checked = (prop for prop in system.properties if prop.instances or prop.claim is not Claim.LIVENESS)
+    return [prop for prop in checked if reduction not in KINDS[prop.kind].preserved_by]
+
+
+def require_preserved(system: System, reduction: str) -> None:
+    """Raise `Refused` unless a reduction preserves all properties. A liveness property is named first."""
+    unpreserved = unpreserved_properties(system, reduction)
+    for prop in unpreserved:
+        if prop.claim is Claim.LIVENESS:
             raise Refused(f"`{prop.name}` is a liveness property")
+    if unpreserved:
+        raise Refused(f"{unpreserved[0].name} is a property of whole executions")
 
 
-def require_local_analysis(system: System) -> None:
-    """Raise `Refused` unless each process can be analysed in isolation, one message at a time."""
-    require_safety_only(system)
+def require_local_analysis(system: System, reduction: str) -> None:
+    """Like `require_preserved`, and each process must be analysable in isolation, one message at a time."""
+    if any(prop.instances for prop in system.properties):  # That reason is given before the others.
+        require_preserved(system, reduction)
     if system.constraint is not None:
         raise Refused("a constraint makes the steps of all processes depend on each other")
     if system.starts_midway:
@@ -26,3 +37,4 @@ def require_local_analysis(system: System) -> None:
             raise Refused(f"{variable.description} depends on the number and order of deliveries")
         if variable.role == "knowledge":
             raise Refused("messages carry happens-before information")
+    require_preserved(system, reduction)

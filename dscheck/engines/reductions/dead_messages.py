@@ -31,6 +31,7 @@ from dscheck.model.effects import Assert, Effects, ForEach, If, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Definition, Property, Rule, System, Variable
+from dscheck.property_kinds import Method
 from dscheck.record import record
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
@@ -117,7 +118,7 @@ def _finds_ineffective_delivery(system: System, steps: int) -> bool:
 def check_applicable(system: System) -> None:
     """Run the cheap static tests, and raise `Refused` if even a delivery without effect could be observed."""
     channels = {variable.name for variable in system.variables if variable.role == "channel"}
-    require_local_analysis(system)
+    require_local_analysis(system, DeadMessageElimination.name)
     if not channels:
         raise Refused("there are no messages")
     for variable in system.variables:
@@ -128,7 +129,7 @@ def check_applicable(system: System) -> None:
             raise Refused(f"{rule.name} depends on the messages in flight")
     for prop in system.properties:
         formulas = (prop.condition, prop.limit)
-        if prop.kind != "final" and channels & read_by(system, formulas):
+        if prop.method is not Method.FINAL_STATES and channels & read_by(system, formulas):
             raise Refused(f"{prop.name} reads the network state")
 
 
@@ -268,7 +269,7 @@ def eliminate(system: System, dead: tuple[DeadMessages, ...]) -> System:
 def stuttering_invariants(system: System) -> Iterator[Property]:
     """Yield, for each step property, the invariant that a stuttering step satisfies it."""
     for prop in system.properties:
-        if prop.kind in {"step", "release"}:
+        if prop.method is Method.STEPS:
             name = f"{STUTTER_PREFIX}{prop.name}"
             yield Property(name, "invariant", without_old(prop.condition))
 

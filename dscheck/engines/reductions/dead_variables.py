@@ -12,7 +12,7 @@ from typing import Self
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.merging import with_notes
-from dscheck.engines.reductions.applicability import require_safety_only
+from dscheck.engines.reductions.applicability import require_preserved
 from dscheck.engines.reductions.interface import Context, Explore, Problem, lift_runs
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import cardinality
@@ -63,7 +63,7 @@ def classify_variables(system: System) -> Iterator[DeadVariable | str]:
     Raises:
         Refused: The system has a liveness property.
     """
-    require_safety_only(system)
+    require_preserved(system, DeadVariableReduction.name)
     readers = _other_readers(system)
     firsts = {
         effect.variable: effect.value for effect in reversed([*effects_in(system.initial)]) if isinstance(effect, Write)

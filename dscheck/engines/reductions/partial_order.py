@@ -27,7 +27,8 @@ from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import Bag, Domain, Message, Value, element_of, holds_ids
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import Rule, System
+from dscheck.model.system import Property, Rule, System
+from dscheck.property_kinds import Claim, Method
 from dscheck.search.components import on_cycles
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
@@ -60,10 +61,7 @@ def coverage_mask(system: System, rules: Sequence[int], branches: bytes) -> int:
 
 def check_applicable(system: System) -> list[Observation]:
     """Return the expressions that prioritised moves must preserve, or raise `Refused` if the reduction cannot apply."""
-    require_local_analysis(system)
-    for prop in system.properties:
-        if prop.kind in {"chance", "mean", "bound", "tight"}:
-            raise Refused(f"{prop.name} is a property of whole executions")
+    require_local_analysis(system, "order")
     for rule in system.rules:
         if rule.is_fault and not _has_budget(system, rule):
             raise Refused(f"{rule.name} may happen any number of times")
@@ -94,10 +92,14 @@ def _seen_by_properties(system: System) -> Iterator[Observation]:
     """
     can_fail = FailureAnalysis(system.definitions).can_fail
     for prop in system.properties:
-        if prop.kind == "invariant" and not needs_silence(system, prop.condition, False):
+        if _is_observed_in_states(prop) and not needs_silence(system, prop.condition, False):
             yield observation_of(system, prop.condition, 1, {}, prop.name)
-        elif prop.kind == "step" or (prop.kind == "release" and can_fail(prop.condition)):
+        elif prop.method is Method.STEPS and (prop.claim is Claim.SAFETY or can_fail(prop.condition)):
             yield observation_of(system, prop.condition, 0, {}, prop.name)
+
+
+def _is_observed_in_states(prop: Property) -> bool:
+    return prop.method is Method.STATES and prop.kind != "assumption"
 
 
 def _can_overtake(system: System, rule: Rule) -> bool:
@@ -110,7 +112,7 @@ def _can_overtake(system: System, rule: Rule) -> bool:
 
 def _silence_matters(system: System) -> bool:
     return any(needs_silence(system, rule.guard, True) for rule in system.rules) or any(
-        needs_silence(system, prop.condition, False) for prop in system.properties if prop.kind == "invariant"
+        needs_silence(system, prop.condition, False) for prop in system.properties if _is_observed_in_states(prop)
     )
 
 

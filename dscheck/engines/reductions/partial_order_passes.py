@@ -20,6 +20,7 @@ from dscheck.limits import SearchEnd, end_of
 from dscheck.model.domains import Bool
 from dscheck.model.expressions import Apply, Expression
 from dscheck.model.system import Property, System
+from dscheck.property_kinds import Claim
 from dscheck.record import record
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
@@ -57,7 +58,7 @@ class PartialOrderReduction:
         strict = with_strict_failures(problem.system, sets)
         order = _order_keeping(strict, 0, context)
         # A prioritised step looks like stuttering to a step property, and stuttering could violate it in a later state.
-        steps = replace(strict, properties=tuple(prop for prop in strict.properties if prop.kind == "step"))
+        steps = replace(strict, properties=tuple(prop for prop in strict.properties if prop.claim is Claim.SAFETY))
         stuttering = [
             replace(prop, name=f"a prioritised step and {prop.name}") for prop in stuttering_invariants(steps)
         ]
@@ -116,7 +117,7 @@ def _order_keeping(system: System, coverage: int, context: Context) -> Order:
 
 
 def _releases(system: System) -> set[str]:
-    return {prop.name for prop in system.properties if prop.kind == "release"}
+    return {prop.name for prop in system.properties if prop.claim is Claim.EXPECTED_VIOLATION}
 
 
 def _with_shortest_counterexamples(unreduced: Problem, result: Exploration, explore: Explore) -> Exploration:
@@ -142,11 +143,11 @@ def _with_witnesses(unreduced: Problem, result: Exploration, explore: Explore) -
     goal is unreachable.
     """
     system = unreduced.system
-    sought_properties = [prop for prop in system.properties if prop.kind in {"reachable", "release"}]
+    sought_properties = [prop for prop in system.properties if prop.claim in {Claim.WITNESS, Claim.EXPECTED_VIOLATION}]
     # The deepest goal comes first, because the others are found on the way.
     sought_properties.sort(key=lambda prop: -len(run.steps) if (run := result.witnesses.get(prop.name)) else 0)
     goals: dict[str | tuple[str, str], Property] = {
-        prop.name: _never(prop.condition) if prop.kind == "reachable" else replace(prop, name=_GOAL, antecedents=())
+        prop.name: _never(prop.condition) if prop.claim is Claim.WITNESS else replace(prop, name=_GOAL, antecedents=())
         for prop in sought_properties
     }
     for prop in system.properties:

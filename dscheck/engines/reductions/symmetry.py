@@ -7,7 +7,7 @@ from typing import Self
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.merging import with_notes
-from dscheck.engines.reductions.applicability import require_safety_only
+from dscheck.engines.reductions.applicability import require_preserved
 from dscheck.engines.reductions.interface import Context, Explore, Problem
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import max_elements
@@ -41,7 +41,7 @@ def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
     for variable in system.variables:
         if holds_stamps(variable.domain):
             raise Refused(f"{variable.description} contains timestamps")
-    require_safety_only(system)
+    require_preserved(system, SymmetryReduction.name)
     return tuple(orders)
 
 

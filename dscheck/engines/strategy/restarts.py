@@ -12,12 +12,14 @@ Steps 1 to 4 depend on counts and never on time, so a check reports the same num
 from dataclasses import replace
 
 from dscheck.engines.merging import FINISHED, merge
+from dscheck.engines.reductions.applicability import unpreserved_properties
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import GraphRecorder, Request
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.strategy.reduced import ReducedSearch, search_with_requested
 from dscheck.limits import SearchEnd, end_of
-from dscheck.options import NativeOptions, reductions_in
+from dscheck.options import REDUCTIONS, NativeOptions, reductions_in
+from dscheck.property_kinds import KINDS, Claim, Method
 from dscheck.search.exploration import Exploration
 
 SMALL = 300_000  # states
@@ -65,15 +67,15 @@ def search_breadth_first(
 def _search_small(request: Request, auto: AutoReductions, recorder: GraphRecorder | None) -> tuple[Exploration, bool]:
     """Run step 1. Return its result, and whether that is final."""
     max_states = request.limits.max_states
-    has_liveness = any(checked.instances for checked in request.system.properties)  # no reduction preserves it
+    is_irreducible = all(unpreserved_properties(request.system, reduction) for reduction in REDUCTIONS)
     is_byzantine = any(variable.role == "honest" for variable in request.system.variables)
-    has_bounds = any(checked.limit is not None for checked in request.system.properties)
+    has_bounds = any(prop.method is Method.COUNTERS for prop in request.system.properties)
     has_default_options = request.engine in {"auto", "native"} and request.options == NativeOptions()
     small = SMALL
     if recorder is not None and has_default_options and not (is_byzantine or has_bounds):
         request = replace(request, options=NativeOptions(workers=1), recorder=recorder)
         small = SMALL_IF_RECORDED if max_states is None else min(SMALL_IF_RECORDED, max_states)
-    is_only_search = has_liveness or (max_states is not None and max_states <= SMALL)
+    is_only_search = is_irreducible or (max_states is not None and max_states <= SMALL)
     if not is_only_search:
         request = replace(request, limits=replace(request.limits, max_states=small))
     if is_byzantine:
@@ -87,4 +89,4 @@ def _search_small(request: Request, auto: AutoReductions, recorder: GraphRecorde
 def _has_counterexample(request: Request, result: Exploration) -> bool:
     if request.guide is not None and request.guide.has_found:
         return True
-    return any(violation.kind != "release" for violation in result.violations.values())
+    return any(KINDS[violation.kind].claim is not Claim.EXPECTED_VIOLATION for violation in result.violations.values())

@@ -37,6 +37,7 @@ from dscheck.language.syntax.expressions import (
 )
 from dscheck.language.syntax.statements import *  # noqa: F403
 from dscheck.language.syntax.statements import Function, Member, Parameter, Variable
+from dscheck.property_kinds import KINDS, Kind, PropertyKind
 
 # Re-export all nodes, so that callers can write `syntax.Name`, `syntax.Send` and `syntax.Check`.
 from dscheck.record import record
@@ -391,3 +392,26 @@ class Spec(Node):
     """A whole file, declarations in order."""
 
     declarations: tuple[Declaration, ...]
+
+
+_PROPERTY_KINDS: dict[type, PropertyKind] = {
+    Invariant: "invariant",
+    StepProperty: "step",
+    Reachable: "reachable",
+    Chance: "chance",
+    Mean: "mean",
+    Bound: "bound",
+    Progress: "progress",
+    Refines: "refines",
+    Linearizable: "linearizable",
+}
+
+
+def kind_of(declaration: Property) -> PropertyKind:
+    """Return the kind of a declared property, which is also its keyword."""
+    return declaration.form if isinstance(declaration, Eventually) else _PROPERTY_KINDS[type(declaration)]
+
+
+def described(declaration: Property) -> Kind:
+    """Return the description of the kind of a declared property."""
+    return KINDS[kind_of(declaration)]

@@ -16,6 +16,7 @@ from dscheck.model.expressions import Apply, Connective, Expression, Failure, Li
 from dscheck.model.lowering.event_tracking import Tracking
 from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
+from dscheck.property_kinds import Method
 from dscheck.record import mutable
 from dscheck.source import Span
 
@@ -275,17 +276,17 @@ class Lowering:
     @cached_property
     def checks_liveness(self) -> bool:
         """Whether a selected property depends on fairness."""
-        return any(
-            isinstance(item, syntax.Progress | syntax.Chance | syntax.Mean)
-            or (isinstance(item, syntax.Eventually) and (item.form != "always reachable" or self.link_format_1))
-            for item in self.selected_properties.values()
-        )
+        has_fairness = not self._methods.isdisjoint({Method.FAIR_CYCLES, Method.PROBABILITIES})
+        return has_fairness or (self.link_format_1 and self.checks_traps)
 
     @cached_property
     def checks_traps(self) -> bool:
         """Whether a selected property is `always reachable`, which depends on where executions branch."""
-        items = self.selected_properties.values()
-        return any(isinstance(item, syntax.Eventually) and item.form == "always reachable" for item in items)
+        return Method.TRAPS in self._methods
+
+    @cached_property
+    def _methods(self) -> set[Method]:
+        return {syntax.described(item).method for item in self.selected_properties.values()}
 
     @cached_property
     def checks_deadlock(self) -> bool:

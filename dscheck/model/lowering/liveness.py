@@ -19,8 +19,9 @@ from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunct
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.persistent_messages import nothing_expired
 from dscheck.model.lowering.scope import LoweringScope
-from dscheck.model.system import Instance, Property, PropertyKind
+from dscheck.model.system import Instance, Property
 from dscheck.model.values import show
+from dscheck.property_kinds import Method
 from dscheck.source import Span
 
 _MAX_VALUES = 1024  # For one parameter.
@@ -31,21 +32,13 @@ def liveness_property(lowering: Lowering, item: syntax.Progress | syntax.Eventua
     instances = tuple(_instances(lowering, item))
     return Property(
         item.name.name,
-        _kind(item),
+        syntax.kind_of(item),
         TRUE,
         antecedents=_antecedents(lowering, item, instances),
         text=_text(lowering, item),
         span=item.span,
         instances=instances,
     )
-
-
-def _kind(item: syntax.Progress | syntax.Eventually) -> PropertyKind:
-    match item:
-        case syntax.Progress():
-            return "progress"
-        case syntax.Eventually(_, _, form):
-            return form
 
 
 def _text(lowering: Lowering, item: syntax.Progress | syntax.Eventually) -> str:
@@ -58,15 +51,15 @@ def _instances(lowering: Lowering, item: syntax.Progress | syntax.Eventually) ->
         left = belongs
         if isinstance(item, syntax.Progress):
             left = conjunction(belongs, lower_expression(lowering, item.left, scope))
-        if _kind(item) == "always reachable":
+        if syntax.described(item).method is Method.TRAPS:
             # Expiry only serves fairness. The states in which nothing has expired have all the paths of the protocol.
             left = conjunction(belongs, nothing_expired(lowering))
         right = lower_expression(lowering, item.condition, scope)
         # The property does not apply to Byzantine processes.
         if any(isinstance(part, Read) for part in parts_of(belongs)):
             right = implication(belongs, right)
-        lasting = _kind(item) == "eventually always"
-        yield Instance(bindings, left, right, lasting or _kind(item) == "eventually", lasting)
+        lasting = syntax.kind_of(item) == "eventually always"
+        yield Instance(bindings, left, right, lasting or syntax.kind_of(item) == "eventually", lasting)
 
 
 def _bindings(

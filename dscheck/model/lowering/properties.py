@@ -21,7 +21,7 @@ from dscheck.model.lowering.persistent_messages import expiry_conditions
 from dscheck.model.lowering.quiescence import default_final
 from dscheck.model.lowering.refinement import refinement_properties
 from dscheck.model.lowering.scope import LoweringScope
-from dscheck.model.system import Property, PropertyKind
+from dscheck.model.system import Property
 from dscheck.record import mutable
 
 ZERO = Literal(0, Int(0, 0))
@@ -85,7 +85,9 @@ def properties_of(lowering: Lowering) -> tuple[Property, ...]:
             case syntax.Invariant() | syntax.StepProperty() | syntax.Reachable() | syntax.Chance():
                 condition = lower_expression(lowering, item.condition, scope)
                 antecedents = antecedents_of(lowering.checked.source, [condition] * isinstance(item, syntax.Invariant))
-                lowered = Property(name, _kind(item), condition, antecedents=antecedents, text=text, span=item.span)
+                lowered = Property(
+                    name, syntax.kind_of(item), condition, antecedents=antecedents, text=text, span=item.span
+                )
                 if lowered.kind == "step" and (internal_steps := list(expiry_conditions(lowering))):
                     lowered = replace(lowered, condition=disjunction(*internal_steps, condition), declared=condition)
                 properties.append(lowered)
@@ -115,18 +117,6 @@ def _final(lowering: Lowering, scope: LoweringScope) -> Property:
     condition = lower_expression(lowering, final.condition, scope)
     text = lowering.checked.source.slice(final.condition.span)
     return Property("deadlock", "final", condition, text=text, span=final.span)
-
-
-def _kind(item: syntax.Invariant | syntax.StepProperty | syntax.Reachable | syntax.Chance) -> PropertyKind:
-    match item:
-        case syntax.Invariant():
-            return "invariant"
-        case syntax.StepProperty():
-            return "step"
-        case syntax.Reachable():
-            return "reachable"
-        case syntax.Chance():
-            return "chance"
 
 
 # Bounds

@@ -3,12 +3,11 @@
 import re
 from collections.abc import Iterable, Mapping
 
+from dscheck.property_kinds import KINDS, Claim
 from dscheck.report.errors import NoSuchResult
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import CheckResult, Report
 from dscheck.traces.verdict import TraceReport
-
-_SAFETY_KINDS = {"invariant", "assumption", "step", "refines", "linearizable", "bound", "deadlock", "failure"}
 
 
 def scenario_text(name: str, settings: Mapping[str, str], lines: Iterable[str], start: str = "") -> str:
@@ -44,10 +43,13 @@ def report_as_scenarios(report: Report | TraceReport) -> str:
 def _run_as_scenario(name: str, check: CheckResult, run: Counterexample) -> str:
     lines = [step.full_label for step in run.steps]
     settings = dict(check.settings)
-    kinds = {prop.name: prop.kind for prop in check.properties}
-    if kinds.get(run.property) in _SAFETY_KINDS:
+    safety_kinds = {
+        name for name, kind in KINDS.items() if kind.claim is Claim.SAFETY
+    }  # A saved report may have others.
+    safety = {prop.name for prop in check.properties if prop.kind in safety_kinds}
+    if run.property in safety:
         lines.append(f"expect violates {run.property}")
-    elif any(kinds.get(other.property) in _SAFETY_KINDS for other in check.counterexamples):
+    elif any(other.property in safety for other in check.counterexamples):
         # The run may pass through those violations.
         settings |= {"only": run.property.removeprefix("tight "), "deadlock": "false"}
     if run.loop_from is not None:

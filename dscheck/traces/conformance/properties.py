@@ -7,6 +7,7 @@ from operator import itemgetter
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
+from dscheck.property_kinds import KINDS, Method
 from dscheck.record import record
 from dscheck.results.counterexample import Reason
 from dscheck.search.stepper import Formulas, StepperFactory
@@ -35,7 +36,7 @@ class Properties:
     def __init__(self, system: System, make: StepperFactory | None = None) -> None:
         """Compile the properties with the engine `make`, or use the reference semantics if it is None."""
         self._system = system
-        self._asked = tuple(declared for declared in system.properties if declared.kind in ("invariant", "step"))
+        self._asked = tuple(declared for declared in system.properties if KINDS[declared.kind].is_monitored)
         conditions = tuple(declared.condition for declared in self._asked)
         self._stepper = None if make is None else make(replace(system, rules=()), Formulas(steps=conditions))
         slots = layout_of(system).slots
@@ -46,7 +47,7 @@ class Properties:
         )
         self.count = len(self._asked)
         # The variables whose changes can affect a verdict. A step property can fail even on a step without changes.
-        has_step_property = any(declared.kind == "step" for declared in self._asked)
+        has_step_property = any(declared.method is Method.STEPS for declared in self._asked)
         self.watched = (
             frozenset(variable.name for variable in system.variables)
             if has_step_property
@@ -60,9 +61,9 @@ class Properties:
             before: the previous state, which satisfies the invariants; None if `after` is an initial state.
         """
         for number, (declared, read) in enumerate(zip(self._asked, self._read, strict=True)):
-            if before is None and declared.kind == "step":
+            if before is None and declared.method is Method.STEPS:
                 continue
-            if before is not None and declared.kind == "invariant" and read(before) == read(after):
+            if before is not None and declared.method is Method.STATES and read(before) == read(after):
                 continue
             if not self._is_true(number, after if before is None else before, after):
                 return PropertyViolation(declared, after if before is None else before, after)
@@ -94,9 +95,9 @@ def describe_violation(matcher: StepMatcher, violation: PropertyViolation, item:
     recorded = (f"{event.place}: " if event.place.line else "") + described(event)
     if hidden:
         lines.append(f"  by a hidden step, {hidden} {recorded}")
-    elif broken.kind == "step":
+    elif broken.method is Method.STEPS:
         lines.append(f"  by {recorded}")
-    if broken.kind == "step":
+    if broken.method is Method.STEPS:
         lines += [f"    {change}" for change in _changes(matcher, violation)]
     try:
         reasons = reason_lines(explain_formula(matcher.system, broken.condition, violation.after, violation.before))

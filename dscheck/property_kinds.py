@@ -1,0 +1,131 @@
+"""The kinds of property, each described once. Code that treats several kinds alike asks `KINDS`.
+
+A new kind needs a row here, its syntax (`language/`, with `syntax.kind_of`), its lowering
+(`model/lowering/properties.py`) and, if it is exported, its translation (`tla/properties.py`). Only a new `Method`
+also changes the engines (`search/`, `engines/native/`) and the explanation of a run (`verdicts/counterexamples.py`).
+"""
+
+from collections.abc import Mapping
+from enum import Enum, auto
+from typing import Literal, NamedTuple
+
+from dscheck.options import REDUCTIONS
+
+PropertyKind = Literal[
+    "invariant",
+    "assumption",
+    "linearizable",
+    "step",
+    "release",
+    "refines",
+    "reachable",
+    "final",
+    "deadlock",
+    "failure",
+    "bound",
+    "tight",
+    "progress",
+    "eventually",
+    "always eventually",
+    "eventually always",
+    "always reachable",
+    "chance",
+    "mean",
+]
+
+
+class Method(Enum):
+    """How a search checks a property."""
+
+    STATES = auto()  # It evaluates a formula in every state,
+    STEPS = auto()  # or on every transition,
+    GOAL = auto()  # or in every state until it is true,
+    FINAL_STATES = auto()  # or in the states that have no step except faults.
+    FAILURES = auto()  # It notices a step or a formula that has no value.
+    COUNTERS = auto()  # It finds the runs with the greatest count in the state graph.
+    FAIR_CYCLES = auto()  # It looks for a fair cycle in the state graph.
+    TRAPS = auto()  # It looks for a state of the graph from which a goal is out of reach.
+    PROBABILITIES = auto()  # It does not: a later pass solves the Markov decision process.
+
+
+class Claim(Enum):
+    """What a property claims, and hence what is evidence for it."""
+
+    # No finite run violates it. Only such a property can hold under a constraint, of the runs that this allows.
+    SAFETY = auto()
+    # Some finite run satisfies it. It is violated only by a complete search, since a witness may lie beyond a limit.
+    WITNESS = auto()
+    # Some finite run violates it. That is no error, and it does not decide the check.
+    EXPECTED_VIOLATION = auto()
+    # Something remains possible or eventually happens, for each instance of the property.
+    LIVENESS = auto()
+    # A number that depends on all runs.
+    QUANTITY = auto()
+
+
+class Depth(Enum):
+    """The length up to which a breadth-first search has checked all runs when a limit stops it."""
+
+    STORED = auto()  # That of the last level whose states are all stored.
+    EXPANDED = auto()  # That of the last level whose states are all expanded.
+    DEPTH_LIMIT = auto()  # The depth limit, and none after another limit, which leaves the graph partial.
+    NONE = auto()  # The property depends on runs of every length.
+
+
+class Kind(NamedTuple):
+    """The description of a kind of property.
+
+    Attributes:
+        preserved_by: The reductions that may be applied to a check with such a property.
+        is_exported: Whether the TLA+ export has it. Otherwise the export lists it as an omission.
+        is_proved: Whether parameterized verification proves it for every size.
+        is_monitored: Whether it is evaluated along a recorded trace and a generated test.
+    """
+
+    method: Method
+    claim: Claim
+    depth: Depth
+    preserved_by: frozenset[str]
+    is_exported: bool = False
+    is_proved: bool = False
+    is_monitored: bool = False
+
+
+_ALL = frozenset(REDUCTIONS)
+# Partial-order reduction keeps only some interleavings, which may differ from the others in count and probability.
+_NOT_ORDER = _ALL - {"order"}
+# No reduction is known to preserve the fairness of a cycle, or the instance of a property that a process belongs to.
+_NONE = frozenset[str]()
+
+_TEMPORAL = Kind(Method.FAIR_CYCLES, Claim.LIVENESS, Depth.DEPTH_LIMIT, _NONE, is_exported=True)
+_DEADLOCK = Kind(Method.FINAL_STATES, Claim.SAFETY, Depth.EXPANDED, _ALL, is_exported=True)
+_QUANTITY = Kind(Method.PROBABILITIES, Claim.QUANTITY, Depth.NONE, _NOT_ORDER)
+
+# The formulas of one method are numbered in the order of these rows, and saved checkpoints depend on those numbers.
+KINDS: Mapping[str, Kind] = {
+    "invariant": Kind(
+        Method.STATES, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True, is_proved=True, is_monitored=True
+    ),
+    "assumption": Kind(Method.STATES, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True),
+    "step": Kind(Method.STEPS, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True, is_monitored=True),
+    # That a timeout which an assumption has delayed is never released.
+    "release": Kind(Method.STEPS, Claim.EXPECTED_VIOLATION, Depth.STORED, _ALL),
+    "reachable": Kind(Method.GOAL, Claim.WITNESS, Depth.NONE, _ALL, is_exported=True),
+    "bound": Kind(Method.COUNTERS, Claim.SAFETY, Depth.DEPTH_LIMIT, _NOT_ORDER),
+    "tight": Kind(Method.COUNTERS, Claim.WITNESS, Depth.NONE, _NOT_ORDER),
+    "progress": _TEMPORAL,
+    "eventually": _TEMPORAL,
+    "always eventually": _TEMPORAL,
+    "eventually always": _TEMPORAL,
+    "always reachable": Kind(Method.TRAPS, Claim.LIVENESS, Depth.NONE, _NONE),
+    "chance": _QUANTITY,
+    "mean": _QUANTITY,
+    # A system has the condition `final`, and a result has the property `deadlock`.
+    "final": _DEADLOCK,
+    "deadlock": _DEADLOCK,
+    # The implicit properties of a result, such as `range`. `final` may fail, which shows when a state is expanded.
+    "failure": Kind(Method.FAILURES, Claim.SAFETY, Depth.EXPANDED, _ALL, is_exported=True),
+    # Only declarations and reports have these. They are lowered to invariants and step properties.
+    "linearizable": Kind(Method.STATES, Claim.SAFETY, Depth.STORED, _ALL),
+    "refines": Kind(Method.STEPS, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True),
+}
