@@ -162,3 +162,25 @@ def test_shipped_specs_agree(spec, reduce, monkeypatch):
         with suppress(Refused):
             partial_order.check_applicable(safety)
             smaller([safety], reduce, 70_000)
+
+
+CRASHING = """
+protocol Crashing
+message Ping
+process Node[3]:
+    var seen: 0..2 = 0
+    var sent: bool = false
+    action go when not sent:
+        sent = true
+        send Ping to others
+    on Ping:
+        seen += 1
+faults:
+    crash up to 1 of Node
+final: true
+"""
+
+
+def test_moves_are_prioritised_after_a_crash_has_spent_the_budget():
+    whole, reduced = compared(systems(CRASHING)[0], "order")
+    assert reduced.statistics.transitions < whole.statistics.transitions
