@@ -19,7 +19,7 @@ _EXIT_CODES = {
     TraceOutcome.REJECTED: EXIT_NOT_MET,
     TraceOutcome.UNKNOWN: EXIT_UNKNOWN,
 }
-_ASSUMED = ("by_timestamps", "by_groups", "by_crashes", "by_tie_breaks")
+_ASSUMED = ("by_timestamps", "by_groups", "by_crashes", "by_last_terms", "by_role_names", "by_tie_breaks")
 _UNCHECKED_COUNTS = ("wildcard reads", "ignored results")
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 

@@ -46,8 +46,10 @@ def outline_of(trace: Trace) -> RunOutline | None:
     events = packed(trace.events)
     codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS)]).tolist()
     subjects: set[_Subject] = {("key", frozen(events.decoded(code))) for code in codes}
-    if (roles := marks_of(events, "role")).any():
-        subjects.update(("term", term) for term in compress(column_of(events, "term"), roles))
+    if (roles := marks_of(events, "role")).any():  # A role without a term belongs to that of an earlier event.
+        subjects.update(
+            ("term", term) for term in compress(column_of(events, "term"), roles | marks_of(events, "term"))
+        )
     holds: dict[tuple[str, str], bool] = {}
     if (uses := marks_of(events, "holds")).any():
         users = zip(column_of(events, "lock"), column_of(events, "node"), strict=True)

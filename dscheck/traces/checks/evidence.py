@@ -11,6 +11,7 @@ from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.record import record
+from dscheck.traces.causality.history_order import OF_LINES, rests_on_timestamps
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import (
     CONFORMANCE,
@@ -25,10 +26,10 @@ from dscheck.traces.checks import (
     single_leader,
 )
 from dscheck.traces.event_descriptions import counted, counted_with, listed
-from dscheck.traces.events.arrays import Marks
+from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
-from dscheck.traces.events.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in
+from dscheck.traces.events.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
@@ -177,11 +178,24 @@ def incomplete_event_notes(trace: Trace) -> tuple[str, ...]:
     )
 
 
+def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
+    """Return a note if only their lines order operations of different nodes, because their dates are too coarse."""
+    resolutions = [base.resolution for base in trace.time_bases.values() if base.scale]
+    if not resolutions or trace.header.order == "total" or OF_LINES in trace.notes or rests_on_timestamps(trace):
+        return ()
+    chosen = _operation_events(trace.events) & marks_of(trace.events, "time")
+    times = times_of(trace.events)[chosen] // max(resolutions)
+    nodes = packed(trace.events).nodes()[1][chosen]
+    if not ((np.diff(times) == 0) & (np.diff(nodes) != 0)).any():
+        return ()
+    return ("Where operations have equal timestamps, their lines are assumed to be in real-time order.",)
+
+
 def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
     if finding.outcome in (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN):
         return finding
     evidence = finding.evidence or Evidence(0)
-    omissions = (*_missing_fields(trace, finding.check), *evidence.omissions)
+    omissions = (*_missing_fields(trace, finding.check), *_unread_times(trace, finding), *evidence.omissions)
     omissions = omissions or tuple(_unexamined(trace, finding, evidence))
     if not omissions:
         return finding
@@ -217,6 +231,17 @@ def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]
     if finding.outcome is TraceOutcome.REJECTED:
         reason += f"\nTaken at face value, they show a violation: {finding.reason}"
     return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+
+
+def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
+    """Report that an acceptance rests on the order of the lines, which times that were not read contradict."""
+    uses_real_time = finding.check in (linearizability.CHECK, isolation.CHECK)
+    if trace.unread_time and uses_real_time and finding.outcome is TraceOutcome.ACCEPTED and OF_LINES in trace.notes:
+        yield Omission(
+            MISSING_FIELD,
+            f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards.",
+            "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order.",
+        )
 
 
 def _missing_fields(trace: Trace, check: str) -> Iterator[Omission]:

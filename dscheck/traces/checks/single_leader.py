@@ -18,6 +18,7 @@ from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, ex
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.service_logs.log_fields import is_role
 
 CHECK = "single-leader"
 TWO_LEADERS = "two leaders of a term"
@@ -63,6 +64,8 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
     assumed = checker.assumed() if result.outcome is TraceOutcome.ACCEPTED else {}
+    if result.outcome is TraceOutcome.ACCEPTED and not all(_is_common(meanings[role]) for role in others):
+        assumed["by_role_names"] = True
     return TraceFinding(
         CHECK,
         result.outcome,
@@ -74,6 +77,11 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **assumed},
         evidence=Evidence(roles.total(), tuple(leads), omissions),
     )
+
+
+def _is_common(role: str) -> bool:
+    """Whether a role is well known. An unknown one, such as `active`, is only assumed not to be a leader's."""
+    return is_role(role) or is_resignation(role)
 
 
 def _role_omissions(leads: Mapping[str, bool | None], elections: Sequence[Election]) -> Iterator[Omission]:
@@ -143,9 +151,19 @@ class _Checker:
         leaders = ({each.node for each in election.leaderships if each.term is None} for election in self._checked)
         return self._crashes and any(len(nodes) > 1 for nodes in leaders)
 
+    @cached_property
+    def _needs_last_terms(self) -> bool:
+        """Whether some leader never records its term together with its role."""
+        leaderships = (each for election in self._checked for each in election.leaderships)
+        return any(each.term is not None and not each.records_term for each in leaderships)
+
     def assumed(self) -> dict[str, bool]:
         """Return a flag for each assumption that an acceptance rests on."""
-        flags = {"by_groups": self._needs_groups, "by_crashes": self._needs_crashes}
+        flags = {
+            "by_groups": self._needs_groups,
+            "by_crashes": self._needs_crashes,
+            "by_last_terms": self._needs_last_terms,
+        }
         return {name: True for name, is_set in flags.items() if is_set}
 
     def result(self) -> Exclusion:
@@ -281,6 +299,8 @@ class _Checker:
             parts.append("the term of a node never decreases")
         if self._needs_groups:
             parts.append(f"it is assumed that each `{self._synonym or 'group'}` has its own election")
+        if self._needs_last_terms:
+            parts.append("a leader without a term is assumed to lead the last term of its node")
         if self._needs_crashes:
             parts.append("a leader that falls silent is assumed to have crashed")
         return "; ".join(parts)

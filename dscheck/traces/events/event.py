@@ -215,6 +215,8 @@ class Trace:
         time_bases: the time base of each node. A node without an entry has `TimeBase()`.
         has_header: a header of the native format declares it to be one execution.
         is_guessed: the fields of a service log were recognized by their names, so the report names the nodes found.
+        unread_time: quotes what looks like a time of an operation, was not read, and contradicts the order of lines.
+        mentioned: the nodes that the lines refer to, if the mapping is that of a known system; otherwise None.
     """
 
     name: str
@@ -231,6 +233,8 @@ class Trace:
     time_bases: Mapping[str, TimeBase] = field(default_factory=dict, compare=False)
     has_header: bool = field(default=False, compare=False)
     is_guessed: bool = field(default=False, compare=False)
+    unread_time: str = field(default="", compare=False)
+    mentioned: frozenset[str] | None = field(default=None, compare=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

@@ -30,6 +30,10 @@ from dscheck.traces.formats.time_bases import in_common_unit, joined_time_bases
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
+_NOT_RECOGNIZED = (
+    "{} was not read with the named mapping of the other files, so its elections may have been skipped. Pass --mapping "
+    "with that name, or check the file separately."
+)
 
 
 @record
@@ -68,7 +72,11 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
         "advice": max((trace.advice for trace in traces), key=rule_length),
         "has_header": all(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
+        "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
     }
+    if mentions := [trace.mentioned for trace in traces if trace.mentioned is not None]:
+        unread["mentioned"] = frozenset().union(*mentions)
+        unread["unparsed"] += tuple(_NOT_RECOGNIZED.format(trace.name) for trace in traces if trace.is_guessed)
     if len(formats) == 1 and all(trace.spans for trace in traces):  # messages connect spans of different files
         spans = [span for trace in traces for span in trace.spans]
         traces.clear()

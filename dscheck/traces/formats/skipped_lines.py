@@ -21,6 +21,11 @@ _EVENT_FIELD = re.compile(
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
+# How journald, rsyslog and logging libraries say that they have discarded lines.
+_LOSS = re.compile(
+    r"[Ss]uppressed \d+ messages from|Missed \d+ messages|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting"
+    r"|(?:[Dd]ropped|[Dd]iscarded) \d+ log (?:line|message|record|entr|event)"
+)
 _STRING = re.compile(r'"(?:[^"\\]++|\\.)*+"?')
 
 
@@ -62,6 +67,7 @@ class SkippedLines:
         self._count = 0
         self._first_line = 0
         self._truncation_note = ""
+        self._exception_note = ""
         self._possible_events = 0
         self.first_problem = ""
         self._partial_match = ""
@@ -77,6 +83,19 @@ class SkippedLines:
             self.add_possible_event(line, f"looks like an event but was not understood: {shortened(text)}")
         else:
             self.add(line)
+
+    def add_stack_trace(self, line: int, text: str) -> None:
+        """Count a line of a stack trace. Its frames quote source code, but its message may quote an event."""
+        self.add(line)
+        if not self._exception_note and not text[:1].isspace() and resembles_event(text):
+            self._exception_note = (
+                f"{Place(self._file, line)} is taken for an exception, not an event: {shortened(text)}."
+            )
+
+    def watch_for_loss(self, line: int, text: str) -> None:
+        """Report a line which says that others were discarded."""
+        if ("messages" in text or " log " in text) and _LOSS.search(text):
+            self.doubt(line, f"says that lines were lost: {shortened(text)}")
 
     def add_truncated(self, line: int, text: str) -> None:
         """Count the incomplete last line that a crash left behind."""
@@ -115,8 +134,7 @@ class SkippedLines:
             notes.append(f"Skipped 1 line that is not an event: {first}.")
         elif self._count:
             notes.append(f"Skipped {self._count:,} lines that are not events; the first is {first}.")
-        if self._truncation_note:
-            notes.append(self._truncation_note)
+        notes += filter(None, (self._truncation_note, self._exception_note))
         if self._partial_match:
             unparsed.append(self._partial_match)
         if self._possible_events:

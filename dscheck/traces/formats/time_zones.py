@@ -1,7 +1,7 @@
 """Time zones as logs and users write them: abbreviations, offsets from UTC, and names of the IANA database."""
 
 import re
-from datetime import timedelta, timezone, tzinfo
+from datetime import datetime, timedelta, timezone, tzinfo
 from functools import lru_cache
 
 _HOURS_EAST = {
@@ -14,12 +14,14 @@ _HOURS_EAST = {
     }.items()
     for name in names.split()
 }  # fmt: skip
-# These name several zones, as CST does in Chicago and Shanghai, or their offset has changed. They count as omitted, but
-# two different ones are not taken for the same zone.
-_AMBIGUOUS = (
-    "CST", "IST", "AST", "GST", "SST", "AMT", "ART", "AZT", "BDT", "BRST", "CLT", "CLST", "COT", "HDT", "IRST", "MMT",
-    "MYT", "NPT", "PET", "PHT", "TRT", "UZT", "VET", "WIT", "WITA",
-)  # fmt: skip
+# These name several zones, as CST does in Chicago and Shanghai, or their offset has changed. The user's zone may select
+# one of their offsets, in hours.
+_AMBIGUOUS = {
+    "CST": (-6, -5, 8), "IST": (1, 2, 5.5), "AST": (-4, 3), "GST": (-2, 4), "SST": (-11, 8), "AMT": (-4, 4),
+    "ART": (-3,), "AZT": (4,), "BDT": (6,), "BRST": (-2,), "CLT": (-4, -3), "CLST": (-3,), "COT": (-5,), "HDT": (-9,),
+    "IRST": (3.5,), "MMT": (6.5,), "MYT": (8,), "NPT": (5.75,), "PET": (-5,), "PHT": (8,), "TRT": (3,), "UZT": (5,),
+    "VET": (-4.5, -4), "WIT": (7, 9), "WITA": (8,),
+}  # fmt: skip
 _NAME = "|".join(sorted([*_HOURS_EAST, *_AMBIGUOUS], key=len, reverse=True))
 _REGION = r"(?:Africa|America|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific|US)/[\w/+-]+"
 _OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?", re.ASCII)
@@ -27,6 +29,13 @@ _OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?", re.ASCII)
 ZONE_PATTERN = rf"(?:UTC|GMT)[+-]\d\d?(?::?\d\d)?|[+-]\d\d(?::?\d\d)?|{_NAME}|\((?:{_NAME})\)|{_REGION}"
 # What may repeat an offset: Go writes `+0200 CEST m=+0.5`, Java `+02:00[Europe/Berlin]`, and JavaScript `(CEST)`.
 ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_REGION}|UTC)\])?(?: m=[+-][\d.]+)?"
+
+
+def may_abbreviate(written: str, name: str, local: datetime) -> bool:
+    """Return whether an ambiguous abbreviation such as `CST` can stand for the zone `name` at a local time."""
+    zone = zone_named(name)
+    offsets = [timedelta(hours=hours) for hours in _AMBIGUOUS.get(written.strip("()"), ())]
+    return zone is not None and zone.utcoffset(local) in offsets
 
 
 @lru_cache(maxsize=256)

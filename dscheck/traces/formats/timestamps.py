@@ -8,14 +8,14 @@ import re
 from contextlib import suppress
 from datetime import MAXYEAR, datetime, timedelta
 from decimal import Decimal, InvalidOperation
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any, Literal, NamedTuple
 
 from dscheck.record import record
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, zone_named
+from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, may_abbreviate, zone_named
 
 TimeUnit = Literal["ns", "us", "ms", "s"]
 TIME_UNITS: tuple[TimeUnit, ...] = ("ns", "us", "ms", "s")
@@ -48,9 +48,11 @@ _DATE_PATTERNS = (
     rf"{_WEEKDAY}{_MONTH} {_DAY},? {_YEAR},? {_TIME}",  # java.util.logging, JavaScript
     rf"{_DAY}\.(?P<month>\d\d?)\.{_YEAR},? {_MINUTES}",  # spreadsheets
     rf"{_YEAR}(?P<month>\d\d)(?P<day>\d\d)T{_TIME.replace('):(', ')(')}",  # ISO 8601 basic format
+    rf"(?P<month>\d\d)-(?P<day>\d\d)\|{_TIME}",  # geth
     _TIME,
+    rf"(?=\d\d?:\d\d[AP]M){_MINUTES}",  # zerolog's console
 )
-_FORMS = tuple(re.compile(form, re.ASCII) for form in (*_DATE_PATTERNS, f"[A-Z]?{_KLOG}"))
+_FORMS = (*_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
 # Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
 DATE_PATTERN = re.sub(
     r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
@@ -117,6 +119,12 @@ def with_plain_spaces(text: str) -> str:
     return text if text.isascii() else text.replace("\u00a0", " ").replace("\u202f", " ")
 
 
+@cache
+def _compiled(form: str) -> re.Pattern[str]:
+    """Compile a form when it is first tried. Each contains all names of zones, which would slow down the start."""
+    return re.compile(form, re.ASCII)
+
+
 def parse_date(text: str, zone: str | None = None, year: int | None = None) -> Timestamp | None:
     """Parse a date, given the zone and year to use if it has none. Return None if the format is unknown.
 
@@ -127,7 +135,7 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     if text.startswith("["):
         text = text[1:].removesuffix("]")
     for form in _FORMS:
-        if found := form.fullmatch(text):
+        if found := _compiled(form).fullmatch(text):
             break
     else:
         return None
@@ -135,9 +143,12 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     hour = int(parts["hour"])
     if half := parts["half"]:
         hour = hour % _NOON + (_NOON if half.upper() == "PM" else 0)
+    if zone is None and form is _FORMS[-1] and parts["zone"] == "Z":
+        # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.
+        parts["zone"] = None
     month = parts.get("month")
     period = 0 if parts.get("year") else YEAR if month else DAY
-    day = (int(parts["year"] or year or _LEAP_YEAR), month, parts["day"]) if month else None
+    day = (int(parts.get("year") or year or _LEAP_YEAR), month, parts["day"]) if month else None
     seconds, scale = _start_of_minute(day, hour * 60 + int(parts["minute"]), parts["zone"], zone)
     if period == DAY or (period and year is None):
         scale += NO_DATE if period == DAY else NO_YEAR
@@ -163,7 +174,9 @@ def _start_of_minute(
         raise ValueError("the year is out of range")
     local += timedelta(minutes=minutes)
     seconds = int((local - _EPOCH).total_seconds())
-    name = written_zone if written_zone and zone_named(written_zone) else default_zone or written_zone
+    name = written_zone or default_zone
+    if written_zone and default_zone and may_abbreviate(written_zone, default_zone, local):
+        name = default_zone
     zone = zone_named(name) if name else None
     # The offset of a region depends on the day, and has two values in the hour in which summer time ends.
     is_dated = day is not None and local.year != _LEAP_YEAR

@@ -19,7 +19,14 @@ from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.possible_runs import outline_of
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, chosen_checks, names_a_spec
-from dscheck.traces.checks.evidence import INPUT, MISSING_FIELD, UNPARSED, incomplete_event_notes, require_evidence
+from dscheck.traces.checks.evidence import (
+    INPUT,
+    MISSING_FIELD,
+    UNPARSED,
+    incomplete_event_notes,
+    require_evidence,
+    tied_operation_notes,
+)
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
@@ -28,7 +35,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.guessed_reading import nodes_note
+from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, trace_files
@@ -250,12 +257,12 @@ class _Verification:
                 trace = with_promoted_variables(trace)
             has_spec = spec is not None or model is not None
             notes = (
+                *node_notes(trace),
                 *unknown_key_notes(trace),
                 *incomplete_event_notes(trace),
+                *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),
             )
-            if trace.is_guessed:
-                notes = (nodes_note(nodes_in(trace.events)), *notes)
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"
             self._errors.append(Unreadable(file, 0, message, "to select trace checks, use --checks"))

@@ -103,6 +103,7 @@ _SETTINGS = {
     "messages": ("in-order",),
     "detect": (),
     "carry": ("node",),
+    "mentions": (),
     "time_zone": (),
     "year": (),
     "time_unit": (),
@@ -187,6 +188,7 @@ class FieldMapping:
     messages: str | None = None
     detect: str | None = None
     carry: str | None = None
+    mentions: tuple[tuple[re.Pattern[str], str], ...] = ()
     file: str = "mapping"
     fields: frozenset[str] = frozenset()
     times: TimeDefaults = NO_DEFAULTS
@@ -228,6 +230,10 @@ class FieldMapping:
         if not self.keeps(of):
             return self._keep_value(of) is False
         return any(rule.name in _ELECTION_FIELDS and rule.value(of, "") is not ABSENT for rule in self.rules)
+
+    def mentioned_in(self, text: str) -> list[str]:
+        """Return the nodes that the `mentions` settings find in a message."""
+        return [match.expand(name) for expression, name in self.mentions for match in expression.finditer(text)]
 
     def record(
         self, of: Mapping[str, Any], place: Place, *, of_texts: bool, defaults: dict[str, Any]
@@ -330,6 +336,11 @@ def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
             settings["times"] = replace(settings.get("times", NO_DEFAULTS), **{_TIME_SETTINGS[name]: setting_value})
             if problem := settings["times"].problem():
                 raise TraceError(place, problem)
+        elif name == "mentions":
+            expression, node, is_regular = _pattern_and_value(value, place)
+            if not is_regular:
+                raise TraceError(place, "`mentions` needs a regular expression", r"write mentions = /peer (\w+)/ -> \1")
+            settings[name] = (*settings.get(name, ()), (expression, node))
         elif name in _SETTINGS:
             if _SETTINGS[name] and value not in _SETTINGS[name]:
                 raise TraceError(place, f"`{name}` is {shortened(value)}, not one of {', '.join(_SETTINGS[name])}")
@@ -465,8 +476,8 @@ def _substituted(found: re.Match[str], written: str) -> Any:
     return constant(text) if number is None else int(number[1], 16)
 
 
-def _translation(text: str, place: Place) -> Callable[[str, Any], Any]:
-    """Parse a line of the form `PATTERN -> VALUE`."""
+def _pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bool]:
+    """Split `PATTERN -> VALUE`, and say whether the pattern is written as a regular expression."""
     pattern, arrow, written = text.rpartition("->")
     pattern = pattern.strip()
     written = written.strip()
@@ -480,6 +491,12 @@ def _translation(text: str, place: Place) -> Callable[[str, Any], Any]:
             re.sub(expression, written, "")  # raises if the replacement refers to a missing group
     except (re.error, RecursionError, OverflowError, IndexError) as error:
         raise TraceError(place, f"the pattern {shortened(pattern)} is invalid: {error}") from None
+    return expression, written, regular
+
+
+def _translation(text: str, place: Place) -> Callable[[str, Any], Any]:
+    """Parse a line of the form `PATTERN -> VALUE`."""
+    expression, written, regular = _pattern_and_value(text, place)
     value = constant(written)
 
     def translated(of: str, original: Any) -> Any:

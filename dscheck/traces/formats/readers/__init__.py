@@ -33,13 +33,16 @@ from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import maps_attributes
 from dscheck.traces.formats.time_bases import with_declared_time_bases
 
+_COMPLETE_EXPORT = "The export is assumed to be complete. A limit or a filter can omit lines without leaving a sign."
+
 
 def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:
     """Return the reader for the export of a log collector, whose messages form a service log or a text log."""
 
     def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         has_pattern = options.pattern or mapping_of(options).pattern
-        return (text_log.read if has_pattern else service_log.read)(source, options, why, name, lines)
+        traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, lines)
+        return tuple(replace(trace, notes=(*trace.notes, _COMPLETE_EXPORT)) for trace in traces)
 
     return Reader(name, about, read, looks_like)
 

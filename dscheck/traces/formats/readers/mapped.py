@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, islice
-from typing import Any, NamedTuple
+from typing import Any
 
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
@@ -19,16 +19,19 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
+from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading
 from dscheck.traces.formats.service_logs.leader_claims import LeaderClaims, leader_claim
-from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, normalized, uninterpreted_text
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT, TextRecord
-from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, IDENTIFYING_KEYS, node_key
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
+from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked
+from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser
@@ -38,39 +41,6 @@ DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
 _NODE_SAMPLE = 1000  # events from which the key of the node is chosen
 _DECISIVE_FIELDS = frozenset({"role", "hold", "kind", "action"})
-
-
-class _Entry(NamedTuple):
-    """A record as it was logged, and its native fields."""
-
-    place: Place
-    logged: Mapping[str, Any]
-    native: dict[str, Any]
-
-
-def _with_carried_nodes(entries: list[_Entry]) -> Iterator[_Entry]:
-    """Give an entry without a node the one that its container or file named last, or else names first.
-
-    A container or file that never names a node is one itself. If it alternates between nodes, nothing is carried.
-    """
-    named: dict[str, list[Any]] = {}
-    for entry in entries:
-        nodes = named.setdefault(_writer(entry), [])
-        if "node" in entry.native and nodes[-1:] != [entry.native["node"]]:
-            nodes.append(entry.native["node"])
-    current = {
-        writer: nodes[0] if nodes else writer
-        for writer, nodes in named.items()
-        if len(set(map(str, nodes))) == len(nodes)
-    }
-    for entry in entries:
-        if (writer := _writer(entry)) in current:
-            current[writer] = entry.native.setdefault("node", current[writer])
-        yield entry
-
-
-def _writer(entry: _Entry) -> str:
-    return str(entry.logged.get(CONTAINER) or entry.logged[FILE])
 
 
 class MappedReader:
@@ -114,8 +84,10 @@ class MappedReader:
         self._is_sorted = False
         self._node_key = "node"
         self._claims = LeaderClaims()
-        self._pending_claims: list[tuple[_Entry, str]] = []  # These wait until the key of the node is known.
+        self._pending_claims: list[tuple[Entry, str]] = []  # These wait until the key of the node is known.
         self._writers = NodeWriters()
+        self._unread_times = UnreadTimes()
+        self._mentioned: set[str] = set()
         self._message_counts: Counter[tuple[str, str]] = Counter()
 
     def trace(self, records: Records, format_name: str, why: str) -> Trace:
@@ -149,7 +121,7 @@ class MappedReader:
             *builder.pairing.notes(),
             *timing.notes,
             *self._notes,
-            *self._writers.notes,
+            *self._writers.notes(),
             *order_notes,
             *clock_notes,
             *self._builder.unread(),
@@ -157,7 +129,12 @@ class MappedReader:
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
-        trace = replace(trace, is_guessed=self._has_chatter and self.mapping.is_partial)
+        trace = replace(
+            trace,
+            is_guessed=self._has_chatter and self.mapping.is_partial,
+            unread_time=self._unread_times.first_fall(),
+            mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
+        )
         return self.skipped.attach_to(trace)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
@@ -190,7 +167,7 @@ class MappedReader:
         else:
             raise no_event(self._file, self.skipped.first_problem or "no record was found")
 
-    def _translated(self, records: Records) -> Iterator[_Entry]:
+    def _translated(self, records: Records) -> Iterator[Entry]:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
@@ -201,13 +178,15 @@ class MappedReader:
             self._sample.add(logged)
             if mapping.detect is not None and is_overlooked(mapping, text := str(logged.get(LINE, ""))):
                 self.skipped.doubt(line, f"looks like an event that {mapping.file} does not know: {shortened(text)}")
+            if mapping.mentions:
+                self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
             if not mapping.keeps(logged):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
                 continue
             place = Place(self._file, line)
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
-            entry = _Entry(place, logged, native)
+            entry = Entry(place, logged, native)
             if not self._has_chatter:
                 yield entry
             elif self._screen(entry):
@@ -217,7 +196,7 @@ class MappedReader:
                     self._reading.add(logged, native)
                 yield entry
 
-    def _screen(self, entry: _Entry) -> bool:
+    def _screen(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event, and account for what it says only in prose."""
         if words := leader_claim(entry.logged, entry.native):
             self._pending_claims.append((entry, words))
@@ -236,17 +215,18 @@ class MappedReader:
         self.skipped.add(entry.place.line)
         return False
 
-    def _with_nodes(self, entries: Iterator[_Entry]) -> Iterator[_Entry]:
+    def _with_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         """Give every entry a node, and skip those for which there is none."""
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
         elif self.mapping.carry:
-            entries = _with_carried_nodes(list(entries))
+            entries = with_carried_nodes(list(entries), self.skipped, self._notes)
         for entry in entries:
             self._assign_claims()
             if entry.native.get("node") is not None:
                 self._claims.add_event(entry.native)
-                if self._has_chatter and ("role" in entry.native or "hold" in entry.native):
+                is_log = self._has_chatter or self.mapping.detect is not None
+                if is_log and ("role" in entry.native or "hold" in entry.native):
                     self._check_writer(entry)
                 yield entry
                 continue
@@ -256,17 +236,19 @@ class MappedReader:
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
 
-    def _check_writer(self, entry: _Entry) -> None:
-        is_named = normalized(self._node_key) in IDENTIFYING_KEYS
-        if problem := self._writers.problem(entry.logged, entry.native, is_named=is_named):
+    def _check_writer(self, entry: Entry) -> None:
+        key = self._node_key
+        if "node" in self.mapping.fields:
+            key = next((key for key in SHARED_KEYS if entry.logged.get(key) == entry.native["node"]), key)
+        if problem := self._writers.problem(entry.logged, entry.native, key):
             self.skipped.doubt(entry.place.line, problem)
 
     def _assign_claims(self) -> None:
         for (place, logged, native), words in self._pending_claims:
-            self._claims.add_claim(place.line, words, native.get("node", logged.get(self._node_key)), native)
+            self._claims.add_claim(place.line, words, native.get("node", logged.get(self._node_key)), logged, native)
         self._pending_claims.clear()
 
-    def _with_detected_nodes(self, entries: Iterator[_Entry]) -> Iterator[_Entry]:
+    def _with_detected_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         first = list(islice(entries, _NODE_SAMPLE))
         if all(isinstance(entry.native.get("node"), str | int) for entry in first):
             yield from chain(first, entries)
@@ -289,7 +271,7 @@ class MappedReader:
                 entry.native["node"] = entry.logged.get(key)
             yield entry
 
-    def _events(self, entries: Iterable[_Entry]) -> Sequence[Event]:
+    def _events(self, entries: Iterable[Entry]) -> Sequence[Event]:
         """Convert entries to events.
 
         Entries are sorted by time, if at all, before they are numbered and before operations are paired. Entries that
@@ -299,8 +281,10 @@ class MappedReader:
         events = EventList(unread)
         to_sort: list[tuple[dict[str, Any], Place]] = []
         operations: list[tuple[Endpoint, Endpoint]] = []
-        for place, _, native in entries:
+        for place, logged, native in entries:
             self._parse_times(native, place)
+            if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
+                self._unread_times.add(logged, str(native["node"]), place)
             if is_operation(native):
                 operations.append(split_operation(native, place))
             elif not self.mapping.sort:

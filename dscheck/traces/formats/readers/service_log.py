@@ -74,8 +74,9 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         if damaged is not None:
             skipped.add_damaged(*damaged)
             damaged = None
+        skipped.watch_for_loss(number, text)
         if stack_traces.includes(text, prefix.get(CONTAINER)):
-            skipped.add(number)
+            skipped.add_stack_trace(number, text)
             continue
         try:
             record = parse_line(text)

@@ -61,8 +61,9 @@ def _records(
     for number, prefix, line in lines(source, skipped):
         if not line or line.isspace():
             continue
-        if stack_traces.includes(split_prefix(line)[1], prefix.get(CONTAINER)):
-            skipped.add(number)
+        skipped.watch_for_loss(number, line)
+        if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
+            skipped.add_stack_trace(number, text)
         elif match := expression.search(line) if searches else _full_match(expression, line):
             yield number, TextRecord({**match.groupdict(), **prefix})
         elif is_specific and expression.search(line[:_SEARCH_LENGTH]):

@@ -11,7 +11,9 @@ from dscheck.traces.formats.service_logs.log_lines import LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 
 _TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
-_TERM_IN_TEXT = re.compile(r"""(?:term|epoch|ballot|(?<![a-z])view)["']?[ :=#(]{0,3}["']?\d+""", re.IGNORECASE)
+_TERM_IN_TEXT = re.compile(
+    r"""(?:term|epoch|ballot|generation|(?<![a-z])view)["']?[ :=#(]{0,3}["']?\d+""", re.IGNORECASE
+)
 _TERM_WON = re.compile(r"\b(?:elected|election|leader) (?:for|in|at|of) term (\d{1,18})\b", re.IGNORECASE)
 _LEADER = re.compile("lead|master|primary", re.IGNORECASE)
 _NUMBER = re.compile(r"#?\d+(?!\S)")

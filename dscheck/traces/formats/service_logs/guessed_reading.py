@@ -1,9 +1,11 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import compress
 from typing import Any
 
-from dscheck.traces.events.event import GROUP_SYNONYMS
+from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
+from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, TEXT_KEYS, aliases_in
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TIME
@@ -53,9 +55,19 @@ class GuessedReading:
         return tuple(notes)
 
 
-def nodes_note(nodes: Sequence[str]) -> str:
-    """Return the note that names the nodes of a trace whose reading was guessed."""
-    return f"Nodes found: {_listed(nodes)}."
+def node_notes(trace: Trace) -> Iterator[str]:
+    """Yield notes on the nodes of a guessed reading or a known system, and on those that may lead unseen."""
+    if trace.mentioned is None:
+        if trace.is_guessed:
+            yield f"Nodes found: {_listed(nodes_in(trace.events))}."
+        return
+    nodes = nodes_in(trace.events)
+    yield f"Read the logs of {_listed(nodes)}. Any other node is checked only as far as these report it as a leader."
+    if missing := trace.mentioned.difference(nodes):
+        yield f"Mentioned, but no log of that name was found: {_listed(sorted(missing))}."
+    with_role = set(compress(column_of(trace.events, "node"), marks_of(trace.events, "role")))
+    if without := [node for node in nodes if node not in with_role]:
+        yield f"No role is logged by {_listed(without)}. It is assumed that none leads since before its log begins."
 
 
 def _describe_sources(sources: Mapping[str, Mapping[str, None]]) -> str:

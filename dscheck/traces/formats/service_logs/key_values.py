@@ -75,6 +75,10 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
                 following = text[end : brackets.end_of_words(pair.start()) if pair else None].strip()
             elif is_after_space and pair is not None and pair.start() == end + 1:
                 following = text[end : end + _MAX_BRACKETED].split(maxsplit=1)[0]  # value=cn=a,ou=b
+            elif brackets.is_unmatched(end):
+                following = text[end]
+        if word.endswith(":") or (pair is None and word.endswith((",", ";"))):
+            following = f"{word[-1]} {following}".strip()
         word = word.rstrip(",;:")
         if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
             word = word[:-1]  # the end of a sentence
@@ -115,6 +119,10 @@ class _Brackets:
             assert word is not None  # the pattern also matches the empty string
             end = word.end()
         return end
+
+    def is_unmatched(self, position: int) -> bool:
+        """Return whether the text has a closing bracket at a position, without an opening one."""
+        return self._text[position : position + 1] in (")", "]", "}") and position not in self._closing
 
     def end_of_words(self, next_key: int) -> int:
         """Return where the words before a key end. They include a bracket that it begins: `value=Order (id=7)`."""

@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS
+from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text
 
 _LEADER = r"(?:leader|leading|master|primary)"
 _MENTIONS_LEADER = re.compile(_LEADER, re.IGNORECASE)
@@ -24,6 +24,7 @@ _CLAIM = re.compile(
     )""",
     re.VERBOSE,
 )
+_TERM_IN_PROSE = re.compile(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
 
 _Leadership = tuple[str | None, str | None]  # a node and a term; None matches any
 
@@ -59,8 +60,10 @@ class LeaderClaims:
         self._confirmed: set[_Leadership] = set()
         self._records_elections = False
 
-    def add_claim(self, line: int, words: str, node: Any, native: Mapping[str, Any]) -> None:
+    def add_claim(self, line: int, words: str, node: Any, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Remember the first claim for each node and term."""
+        if "term" not in native and (term := _TERM_IN_PROSE.search(message_text(logged))):
+            native = {"term": int(term[1])}
         self._claims.setdefault(_leadership(node, native), (line, words))
 
     def add_event(self, native: Mapping[str, Any]) -> None:

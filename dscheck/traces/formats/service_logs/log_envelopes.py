@@ -2,14 +2,16 @@
 
 import re
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, split_prefix
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
+from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
@@ -18,13 +20,15 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
 _SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
 _NO_MESSAGE = "(no message)"  # readers skip blank lines, but the envelope alone may be an event
+_ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
+_MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
 
 
 def plain_lines(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
     for number, line in source.lines(errors="backslashreplace"):
         prefix, text = split_prefix(line)
-        yield number, prefix, text
+        yield number, _without_delay(prefix, text), text
 
 
 def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -40,7 +44,31 @@ def message_lines(number: int, envelope: dict[str, Any], message: str) -> Iterat
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
     for line in (plain_text(message).rstrip() or _NO_MESSAGE).split("\n"):
         prefix, text = split_prefix(line)
-        yield number, envelope | prefix, text
+        yield number, _without_delay(envelope | prefix, text), text
+
+
+def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:
+    """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
+
+    The envelope still supplies the date and the zone, which the text may omit, and the digits that it lacks.
+    """
+    if not isinstance(envelope.get(TIME), str) or (written := leading_time(text)) is None:
+        return envelope
+    with suppress(ValueError, OverflowError):  # an invalid date
+        if (collected := parse_date(envelope[TIME])) and (own := parse_date(written)) and not collected.period:
+            delay = collected.time - own.time
+            if own.scale != collected.scale:
+                delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
+            if delay >= own.resolution:
+                return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
+    return envelope
+
+
+def _date(timestamp: Timestamp) -> str:
+    """Write a timestamp in UTC, with the digits of its resolution."""
+    seconds, nanoseconds = divmod(timestamp.time, SECOND)
+    fraction = f".{nanoseconds:09}"[: len(str(SECOND // timestamp.resolution))].rstrip(".")
+    return f"{_EPOCH + timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}{fraction}Z"
 
 
 def date_of_unix_time(value: Any, unit: Literal["milliseconds", "microseconds"], place: Place) -> str:

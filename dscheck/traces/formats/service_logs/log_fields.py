@@ -34,7 +34,7 @@ _TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
 _ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
     "term": ("term", "newterm", "currentterm", "raftterm", "leaderepoch", *_TERM_ONLY_WITH_ROLE),
-    "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", TIME),
+    "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", TIME),
     "msg": ("msgid", "messageid"),
     "value": ("result",),
 }
@@ -44,7 +44,7 @@ _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
-_INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time"})
+_INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
 _DATE_OR_UNIX_TIME = re.compile(r"\d:\d\d|\d{10}|\de\+?\d")
 
 
@@ -94,6 +94,11 @@ def lift_nested_fields(record: LogRecord) -> bool:
         if isinstance(nested := record.get(key), dict):
             for name, value in nested.items():
                 record.add_default(name, value)
+    match record.get("instant"), record.get("t"):
+        case {"epochSecond": int(second), "nanoOfSecond": int(nanosecond)}, _:  # log4j2, whose clock may be coarser
+            record.setdefault(TIME, f"{second}.{f'{nanosecond:09}'.removesuffix('000').removesuffix('000')}")
+        case _, {"$date": str(date)}:  # MongoDB
+            record.setdefault(TIME, date)
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -125,7 +130,7 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
         return EVENT_FIELDS.isdisjoint(record)
     if not aliases_in(record).keys().isdisjoint(("role", "term")):
         return True
-    if _has_level(record):
+    if _has_level(record) or "@t" in record:
         return True
     text = message_text(record)
     if not text or record.get("kind") in ("send", "recv"):
@@ -152,7 +157,9 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
             has_role = "role" in record or "role" in aliases
             return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
         case "timestamp":  # next to the timestamp of the line, `time=12` is a duration
-            return key == TIME or TIME not in record or _DATE_OR_UNIX_TIME.search(str(record[key])) is not None
+            if key == TIME or (TIME not in record and key.lower() != "t"):
+                return True
+            return not isinstance(record[key], dict) and _DATE_OR_UNIX_TIME.search(str(record[key])) is not None
         case "msg":
             return record.get("kind") in ("send", "recv")
         case "value":

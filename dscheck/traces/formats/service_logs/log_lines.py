@@ -9,6 +9,7 @@ import ast
 import re
 import warnings
 from collections.abc import Mapping
+from functools import cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
@@ -25,13 +26,13 @@ TIME = "@time"
 LOGGER = "@logger"
 TEXT = "@text"
 
+SYSLOG_TAG = re.compile(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\]:| (\d++) \S++ [-\[])")  # host app[12]:, or host app 12 - -
 _COMPOSE_PREFIX = re.compile(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
 _KUBECTL_PREFIX = re.compile(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
 # Written by `--timestamps`, and with the stream by CRI runtimes.
 _RUNTIME_TIME = re.compile(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7,9}(?:Z|[+-]\d\d:\d\d)) (?:std(?:out|err) [FP] )?")
-_TIMESTAMP = re.compile(rf"\[?({DATE_PATTERN}|\d{{10}}(?:\d{{3}}){{0,3}}(?:\.\d+)?)(?:\][,:]?\s*|[,:]?\s+)", re.ASCII)
-_TIME_KEYS = ("ts", "time", "timestamp", "datetime", "asctime")
-_LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|panic"
+_TIME_KEYS = ("ts", "time", "timestamp", "datetime", "asctime", "t")
+_LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 _LEVEL = re.compile(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = re.compile(r"[-|>:]++\s+")
 _NAME = re.compile(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
@@ -106,6 +107,19 @@ class StackTraces:
         return _STACK_LINE.match(line) is not None
 
 
+@cache
+def _timestamp() -> re.Pattern[str]:
+    """Return the expression for a timestamp and its punctuation. It is large, so it is compiled on first use."""
+    before = r"<\d{1,3}>(?:1 )?|[DIWEFA], |(?:TRAC|DEBU|INFO|WARN|ERRO|FATA|PANI)(?=\[)"  # syslog, Ruby, logrus
+    unix_time = r"\d{10}(?:\d{3}){0,3}(?:\.\d+)?"
+    return re.compile(rf"(?:{before})?\[?({DATE_PATTERN}|{unix_time})(?:(?: ?#\d+)?\][,:]?\s*|[,:]?\s+)", re.ASCII)
+
+
+def leading_time(line: str) -> str | None:
+    """Return the timestamp among the first words of a line without its container prefix, if there is one."""
+    return _split_preamble(line.strip())[0].get(TIME)
+
+
 def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     """Split a line into the fields that a container runtime added and the text that the service wrote."""
     fields: dict[str, Any] = {}
@@ -143,6 +157,8 @@ def parse_line(line: str) -> LogRecord:
         if _OBJECT_START.match(line):
             raise DamagedLine
     preamble, text = _split_preamble(line)
+    if "]: " in text and (tag := SYSLOG_TAG.match(text)) and (own := leading_time(text[tag.end() :])):
+        preamble[TIME] = own  # syslog gives the time at which it received the line
     start = _OBJECT_START.search(text) if "{" in text else None
     if start and (record := _object(text[start.start() :])) is not None:
         before = _text_record(preamble, text[: start.start()].rstrip())
@@ -171,7 +187,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         else:
             record[key] = value
             following[key] = words
-            if words and key.lower() in _TIME_KEYS and (date := _TIMESTAMP.match(f"{value} {words} ")):
+            if words and key.lower() in _TIME_KEYS and (date := _timestamp().match(f"{value} {words} ")):
                 record[key] = date[1]  # an unquoted date has spaces before its time or its zone
     for key, value in reversed(spans):
         record.add_context(key, value)
@@ -186,7 +202,7 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
     has_level = False
     spaced = with_plain_spaces(line)
     while True:
-        if TIME not in fields and (match := _TIMESTAMP.match(spaced, position)):
+        if TIME not in fields and (match := _timestamp().match(spaced, position)):
             fields[TIME] = match[1]
         elif not has_level and (match := _LEVEL.match(line, position)):
             has_level = True

@@ -18,6 +18,7 @@ _CLIENT_KEYS = ("client", "clientid", "process")
 HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", "host")
 IDENTIFYING_KEYS = frozenset({*_NODE_KEYS, *_CLIENT_KEYS})
 LOGGER_KEYS = ("logger", "name", LOGGER)
+SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
 _NEVER_THE_NODE = re.compile(
     r"peer|leader|vote|remote|target|\A(?:to|from|key|value|lock|msg|op|ts|caller|@text|@file)\Z|term|time|epoch"
     r"|(?i:thread|request|req_?id|trace|span|duration|latency|took|elapsed|\Apid\Z|message|event)"

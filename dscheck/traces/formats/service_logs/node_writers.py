@@ -4,17 +4,17 @@ Another process is assumed to be a restart, and a note says so. Where the node i
 logger or file, signs that the processes run together prevent acceptance.
 """
 
-import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from dscheck.traces.events.event import GROUP_SYNONYMS
+from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TEXT
-from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS
+from dscheck.traces.formats.service_logs.log_fields import normalized
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, SYSLOG_TAG, TEXT
+from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, IDENTIFYING_KEYS
 
 _WRITER_KEYS = (CONTAINER, *HOST_KEYS, PID, "pid", "process_id", "process")
-_SYSLOG_TAG = re.compile(r"(?:\S++ )?[\w./-]++\[(\d++)\]:")  # after the time: host app[12]:
 
 
 class NodeWriters:
@@ -24,23 +24,36 @@ class NodeWriters:
         self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
         self._leaders: dict[tuple[str, ...], Any] = {}
         self._first_values: dict[tuple[str, str], Any] = {}
-        self.notes: tuple[str, ...] = ()
+        self._restart = ""
+        self._shared_key = ""
 
-    def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], *, is_named: bool) -> str:
+    def notes(self) -> Iterator[str]:
+        """Yield what was assumed to be one node."""
+        if key := self._shared_key:
+            yield (
+                f"Lines that agree in {PARTS_OF_LINE.get(key, f'`{key}`')} are assumed to come from one node, so a "
+                "conflict among its threads or processes is not seen."
+            )
+        if self._restart:
+            yield f"{self._restart} They are assumed to come from one node, as after a restart."
+
+    def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> str:
         """Describe why the node of an event may be several, as the predicate of a sentence; empty if it is not.
 
         Args:
-            is_named: the log or the mapping names the node, so it may well consist of several processes.
+            node_key: the source of the node. One that the log names may well consist of several processes.
         """
+        is_named = normalized(node_key) in IDENTIFYING_KEYS
+        if not is_named:
+            self._shared_key = node_key
         node = str(native["node"])
         writer = {key: str(logged[key]) for key in _WRITER_KEYS if logged.get(key) is not None}
-        if tag := _SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
-            writer.setdefault("pid", tag[1])
+        if tag := SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
+            writer.setdefault("pid", tag[1] or tag[2])
         for key, value in writer.items():
             first = self._first_values.setdefault((node, key), value)
-            if first != value and not self.notes:
-                difference = f"The events of {node} differ in `{key.lstrip('@')}` ({first}, {value})."
-                self.notes = (f"{difference} They are assumed to come from one node, as after a restart.",)
+            if first != value and not self._restart:
+                self._restart = f"The events of {node} differ in `{key.lstrip('@')}` ({first}, {value})."
         pid = writer.get(PID) or (None if is_named else writer.get("pid"))
         other = None if pid is None else self._concurrent_process(node, pid, logged.get(INVOCATION))
         if other is None and pid is not None and not is_named and not logged.get(INVOCATION):

@@ -246,3 +246,68 @@ def test_a_patroni_leader_whose_log_is_missing_is_unknown(tmp_path):
     report = verify(as_files(logs), tmp_path)
     assert report.outcome == "unknown"
     assert "Include the log of n3" in " ".join(str(report).split())
+
+
+@pytest.mark.parametrize(
+    ("name", "omitted", "node"),
+    [("etcd", "n2", "57f9cda1e40a747e"), ("zookeeper", "n2", "server.2"), ("redis-sentinel", "n2", "67a57088dd31")],
+)
+def test_an_acceptance_names_the_node_whose_log_is_missing(name, omitted, node, tmp_path):
+    logs = logs_in(FAILOVERS / name)
+    assert "Mentioned" not in str(verify(as_files(logs), tmp_path))
+    del logs[omitted]
+    (result,) = verify(as_files(logs), tmp_path).traces
+    assert result.outcome == "accepted"
+    assert result.assumptions.count(f"Mentioned, but no log of that name was found: {node}.") == 1
+    assert any(note.startswith("Read the logs of") and node not in note for note in result.assumptions)
+
+
+@pytest.mark.parametrize(
+    ("name", "line", "node"),
+    [
+        ("hashicorp-raft", "raft: entering follower state: leader-address=10.0.0.9:8300 leader-id=x", "10.0.0.9:8300"),
+        (
+            "kubernetes",
+            "I0314 10:00:03.000000 1 leaderelection.go:3] lock is held by n9_ab and has not yet expired",
+            "n9",
+        ),
+    ],
+)
+def test_an_acceptance_names_a_reported_leader_whose_log_is_missing(name, line, node, tmp_path):
+    logs = logs_in(FAILOVERS / name)
+    logs["n3"].append(line)
+    (result,) = verify(as_files(logs), tmp_path).traces
+    assert (result.outcome, f"was found: {node}." in " ".join(result.assumptions)) == ("accepted", True)
+
+
+def test_interleaved_sentinels_without_a_prefix_do_not_hide_a_second_leader(tmp_path):
+    def merged(logs):
+        lines = sorted((line for lines in logs.values() for line in lines), key=lambda line: line.partition(" ")[2])
+        return {"all.log": "".join(f"{line}\n" for line in lines)}
+
+    logs = logs_in(FAILOVERS / "redis-sentinel")
+    assert verify(merged(with_second_leader("redis-sentinel", logs)), tmp_path).outcome == "unknown"
+
+
+def test_two_kubernetes_processes_of_one_host_are_not_silently_one_node(tmp_path):
+    logs = logs_in(FAILOVERS / "kubernetes")
+    text = as_syslog(logs)["syslog"] + f"Mar 14 10:00:00 n2 server[8]: {logs['n2'][1].replace('10:05', '10:08')}\n"
+    assert "differ in `pid` (7, 8)" in " ".join(verify({"syslog": text}, tmp_path).traces[0].assumptions)
+
+
+def test_a_given_zone_does_not_move_the_utc_dates_of_kubernetes(tmp_path):
+    acquired, stopped = "successfully acquired lease ns/x", "Stopping and waiting for caches"
+    logs = {
+        "a": [f"2025-03-14T10:00:00Z INFO {acquired}", f"2025-03-14T10:05:00Z INFO {stopped}"],
+        "b": [f"I0314 11:02:00.000000 1 a.go:1] {acquired}", f"I0314 11:06:00.000000 1 a.go:1] {stopped}"],
+    }
+    logs["a"][1:1] = ["2025-03-14T10:04:00Z INFO Reconciling"]
+    assert verify(as_files(logs), tmp_path, time_zone="Asia/Tokyo", year=2025).outcome == "accepted"
+    assert verify(as_files(logs), tmp_path, time_zone="Europe/Berlin", year=2025).outcome == "rejected"
+
+
+def test_a_file_that_is_not_recognized_like_the_others_prevents_acceptance(tmp_path):
+    logs = with_second_leader("kubernetes", logs_in(FAILOVERS / "kubernetes"))
+    logs["n3"][:1] = ['I0314 10:00:01.000000 1 main.go:1] "Reconciling" action="create"'] * 1100
+    report = verify(as_files(logs), tmp_path)
+    assert (report.outcome, "was not read with the named mapping" in " ".join(str(report).split())) == ("unknown", True)

@@ -1,5 +1,7 @@
 """A guess about a service log either prevents acceptance or appears among the assumptions, which `-q` prints."""
 
+import json
+
 import pytest
 
 import dscheck
@@ -13,10 +15,10 @@ LAYOUTS = {
 
 @pytest.fixture
 def verified(tmp_path):
-    def verify(lines):
+    def verify(lines, **options):
         path = tmp_path / "service.log"
         path.write_text("\n".join(lines) + "\n")
-        return dscheck.verify(str(path)).traces[0]
+        return dscheck.verify(str(path), **options).traces[0]
 
     return verify
 
@@ -95,3 +97,146 @@ def test_values_that_differ_after_a_comma_or_an_unescaped_quote_are_not_equal(ve
         return verified("INFO node={} kind={} f={} value={} key=x".format(*event) for event in events).outcome
 
     assert (outcome(1), outcome(2)) == ("accepted", "unknown")
+
+
+# The log of the writer, followed by that of a reader, who saw the value before it was written.
+CONCATENATED = [
+    (3, "a", "invoke", "write", 1),
+    (4, "a", "ok", "write", 1),
+    (1, "b", "invoke", "read", "null"),
+    (2, "b", "ok", "read", 1),
+]
+READ_TIMES = {
+    "rfc5424": "<134>1 2025-03-14T10:00:0{0}.003Z host app 12 - - {1}",
+    "rfc3164": "<134>Mar 14 10:00:0{0} host app[12]: {1}",
+    "logrus": "INFO[2025-03-14T10:00:0{0}+01:00] done   {1}",
+    "zerolog": "10:0{0}AM INF done {1}",
+    "ruby": "I, [2025-03-14T10:00:0{0}.123456 #1234]  INFO -- app: {1}",
+    "geth": "INFO [03-14|10:00:0{0}.123] Done   {1}",
+    "log15": "t=2025-03-14T10:00:0{0}+0000 lvl=info {1}",
+    "serilog": '{{"@t":"2025-03-14T10:00:0{0}.1234567Z",{2}',
+    "log4j2": '{{"instant":{{"epochSecond":174194640{0},"nanoOfSecond":5000000}},"level":"INFO",{2}',
+    "log4j2 millis": '{{"timeMillis":174194640{0}005,"level":"INFO",{2}',
+    "mongodb": '{{"t":{{"$date":"2025-03-14T10:00:0{0}.005+00:00"}},"msg":"an operation",{2}',
+}
+UNREAD_TIMES = [
+    "INFO[000{0}] done {1}",
+    "[   1{0}.000123] {1}",
+    "app worker 14 mars 2025 10:00:0{0} {1}",
+    "INFO {1} logged=10:00:0{0}",
+    "INFO t={0} {1}",
+    "INFO w=174194640{0}000 {1}",
+    '{{"level":"info","meta":{{"at":"2025-03-14T10:00:0{0}Z"}},{2}',
+]
+
+
+def history(layout, events):
+    for second, *values in events:
+        fields = dict(zip(("node", "kind", "f", "value"), values, strict=True))
+        pairs = " ".join(f"{key}={value}" for key, value in fields.items())
+        yield layout.format(second, pairs, json.dumps(fields)[1:].replace('"null"', "null"))
+
+
+def in_time(events):
+    return [(second, *event[1:]) for second, event in enumerate(events, 1)]
+
+
+@pytest.mark.parametrize("layout", READ_TIMES.values(), ids=READ_TIMES)
+def test_timestamps_of_common_layouts_order_a_concatenated_history(verified, layout):
+    assert verified(history(layout, CONCATENATED)).outcome == "rejected"
+    assert verified(history(layout, reversed(in_time(CONCATENATED)))).outcome == "accepted"
+
+
+@pytest.mark.parametrize("layout", UNREAD_TIMES)
+def test_unread_time_that_contradicts_the_lines_prevents_acceptance(verified, layout):
+    result = verified(history(layout, CONCATENATED))
+    assert (result.outcome, "looks like a time" in result.answered[0].reason) == ("unknown", True)
+    assert verified(history(layout, CONCATENATED), order="total").outcome == "accepted"
+    assert_assumes(verified(history(layout, in_time(CONCATENATED))), "lines are assumed to be in real-time order")
+
+
+def test_duration_is_not_taken_for_a_time(verified):
+    events = [(5 - second, *rest) for second, *rest in in_time(CONCATENATED)]
+    assert verified(history("INFO {1} elapsed={0}ms", events)).outcome == "accepted"
+
+
+def test_line_order_of_equal_timestamps_is_a_stated_assumption(verified):
+    assert_assumes(verified(history("10:00AM INF {1}", CONCATENATED)), "equal timestamps")
+
+
+def test_ambiguous_zone_is_not_replaced_by_one_that_it_cannot_name(verified):
+    lines = sections("2025-03-14 10:00:0{} CST")
+    assert verified(lines, time_zone="+08:00").outcome == "accepted"
+    lines[2:] = [line.replace("CST", "IST") for line in lines[2:]]
+    assert verified(lines, time_zone="+08:00").outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    "envelope",
+    [
+        "{node}  | 2025-03-14T10:00:{flushed}.000000001Z {text}",
+        "Mar 14 10:00:{flushed} {node} app[1]: {text}",
+        '{{"__REALTIME_TIMESTAMP":"17419464{flushed}000000","_HOSTNAME":"{node}","MESSAGE":"{text}"}}',
+    ],
+)
+@pytest.mark.parametrize(("release", "outcome"), [(2, "accepted"), (5, "rejected")])
+def test_buffered_lines_keep_their_own_timestamps(verified, envelope, release, outcome):
+    events = [(1, "a", True, 10), (release, "a", False, 11), (3, "b", True, 20), (4, "b", False, 21)]
+    lines = [
+        envelope.format(node=node, flushed=flushed, text=f"2025-03-14 11:00:0{second},500 INFO lock=j hold={hold}")
+        for second, node, hold, flushed in events
+    ]
+    assert verified(lines).outcome == outcome
+
+
+ELECTION = ["INFO node=b role=leader term=1", "INFO node=b role=follower term=2", "INFO node=a role=leader term=2"]
+
+
+@pytest.mark.parametrize(
+    ("line", "outcome"),
+    [
+        ("INFO node=b role=candidate->leader term=2", "rejected"),
+        ("INFO node=b role=leader->follower term=2", "accepted"),
+        ("INFO node=b role=CandidateToLeader term=2", "unknown"),
+        ('INFO node=b msg="won election for term 2"', "unknown"),
+        ('INFO node=a msg="won election for term 2"', "accepted"),
+        ("INFO node=b role=follower term=3\nINFO node=b role=leader generation=2", "unknown"),
+        ("Mar 14 10:00:00 b systemd-journald[1]: Suppressed 812 messages from app.service", "unknown"),
+        ("Mar 14 10:00:00 b rsyslogd: imjournal: 812 messages lost due to rate-limiting", "unknown"),
+    ],
+)
+def test_line_that_may_hide_a_second_leader_prevents_acceptance(verified, line, outcome):
+    assert verified([*ELECTION, line]).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        ("INFO node=b role=active term=2", "other roles: active"),
+        ("com.acme.RaftError: node=b role=leader term=2", "taken for an exception"),
+        ("INFO node=b role=follower term=3\nINFO node=b role=leader gen=2", "the last term of its node"),
+    ],
+)
+def test_interpretation_of_an_unusual_line_is_a_stated_assumption(verified, line, words):
+    assert_assumes(verified([*ELECTION, line]), words)
+
+
+def test_host_as_a_node_and_a_complete_export_are_stated_assumptions(verified):
+    entries = [
+        {"__CURSOR": "s", "_HOSTNAME": role, "MESSAGE": f"role={role} term=1"} for role in ("leader", "follower")
+    ]
+    result = verified(map(json.dumps, entries))
+    assert_assumes(result, "threads or processes")
+    assert_assumes(result, "assumed to be complete")
+
+
+@pytest.mark.parametrize(("written", "read"), [("a:", "a"), ("a)", "a]"), ("a;", "a")])
+def test_values_that_differ_in_final_punctuation_are_not_equal(verified, written, read):
+    events = [(*event[:4], {1: written, 2: written, 3: "null", 4: read}[event[0]]) for event in in_time(CONCATENATED)]
+    assert verified(history("INFO {1}", events)).outcome == "unknown"
+
+
+def test_files_that_share_a_term_recorded_apart_from_the_role_may_be_one_run(tmp_path):
+    (tmp_path / "one.log").write_text("INFO node=a role=leader term=2\nINFO node=b role=follower term=2\n")
+    (tmp_path / "two.log").write_text("INFO node=c term=2\nINFO node=c role=leader\nINFO node=d role=follower\n")
+    assert dscheck.verify(str(tmp_path)).outcome == "unknown"

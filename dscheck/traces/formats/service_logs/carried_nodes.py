@@ -1,0 +1,60 @@
+"""Implements `carry = node` of mapping files, for systems that name the node in only some of their lines."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE
+from dscheck.traces.formats.skipped_lines import SkippedLines
+
+_DIGITS = re.compile(r"\d+")
+
+
+class Entry(NamedTuple):
+    """A record as it was logged, and its native fields."""
+
+    place: Place
+    logged: Mapping[str, Any]
+    native: dict[str, Any]
+
+
+def with_carried_nodes(entries: Sequence[Entry], skipped: SkippedLines, notes: list[str]) -> Iterator[Entry]:
+    """Give an entry without a node the one that its container or file named last, or else names first.
+
+    A container or file that never names a node is one itself. If it alternates between nodes, nothing is carried. Nodes
+    that name themselves only once do not alternate when their lines are interleaved. Two leaders of a term then look
+    like one that announces itself twice, which is reported to `skipped`.
+    """
+    named: dict[str, list[Any]] = {}
+    for entry in entries:
+        nodes = named.setdefault(_writer(entry), [])
+        if "node" in entry.native and nodes[-1:] != [entry.native["node"]]:
+            nodes.append(entry.native["node"])
+    current = {
+        writer: nodes[0] if nodes else writer
+        for writer, nodes in named.items()
+        if len(set(map(str, nodes))) == len(nodes)
+    }
+    if shared := next((writer for writer in current if len(named[writer]) > 1), None):
+        notes.append(f"{shared} names several nodes. A line without one is assumed to come from the one named last.")
+    terms: dict[str, Any] = {}
+    announcements: dict[tuple[str, ...], Place] = {}
+    for entry in entries:
+        place, logged, native = entry
+        writer = _writer(entry)
+        term = terms[writer] = native.get("term", terms.get(writer))
+        if writer in current:
+            if "node" not in native and term is not None and mentions_leader(str(native.get("role", ""))):
+                wording = _DIGITS.sub("", str(list(logged.values())))
+                election = (str(current[writer]), str(native.get("group")), str(term), wording)
+                if (first := announcements.setdefault(election, place)) is not place:
+                    problem = f"announces a leader of term {term} like {first}, and may come from another node"
+                    skipped.doubt(place.line, problem)
+            current[writer] = native.setdefault("node", current[writer])
+        yield entry
+
+
+def _writer(entry: Entry) -> str:
+    return str(entry.logged.get(CONTAINER) or entry.logged[FILE])

@@ -1,0 +1,66 @@
+"""Finds what looks like a time in the operations of a log whose timestamps were not read.
+
+Such a history is checked in the order of its lines. The logs of clients are often concatenated, which only their times
+reveal, and no list of date formats is complete. So any clock counts here, whatever its layout and key.
+"""
+
+import re
+from collections.abc import Iterator, Mapping
+from decimal import Decimal
+from typing import Any
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT
+
+_DATA_KEYS = frozenset({"key", "value", "result", "node", FILE, CONTAINER})
+_TIME_OF_DAY = re.compile(r"(?<![\d.])(\d\d?)[:.h](\d\d)[:.m](\d\d(?:[.,]\d{1,9})?)(?![\d.]*\.\d)")
+_UNIX_TIME = re.compile(r"(?<![\w.])([12]\d{9,18}(?:\.\d{1,9})?)(?![\w.-])")
+_NUMBER = re.compile(r"(\d{1,30}(?:\.\d{1,30})?)")
+_FIRST_WORD_NUMBER = re.compile(rf"\A(?:[A-Za-z]*+ ?[\[(] *+)?\+?{_NUMBER.pattern}")  # [  12.345], INFO[0003]
+_TIME_KEY = re.compile(
+    r"time|clock|stamp|date|tick|elapsed|mono|nano|micro|milli|instant|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
+    re.IGNORECASE,
+)
+
+
+class UnreadTimes:
+    """Examines the operation events of one log that have no timestamp, in order."""
+
+    def __init__(self) -> None:
+        self._last: dict[tuple[str, str | None], Decimal] = {}  # by key and node; None for any node
+        self._falls: dict[str, str] = {}
+        self._no_clocks: set[str] = set()
+
+    def add(self, logged: Mapping[str, Any], node: str, place: Place) -> None:
+        """Compare the times in a record with those of earlier ones."""
+        for key, match in _times_in(logged):
+            time = Decimal(0)
+            for digits in match.groups():
+                time = 60 * time + Decimal(digits.replace(",", "."))
+            if time < self._last.get((key, node), time) and match.re is not _TIME_OF_DAY:
+                self._no_clocks.add(key)  # a duration or an id
+            if time < self._last.get((key, None), time) and key not in self._falls:
+                source = "" if key in (LOGGER, TEXT) else f" in `{key}`"
+                self._falls[key] = f"{shortened(match[0])}{source} ({place})"
+            self._last[key, node] = self._last[key, None] = time
+
+    def first_fall(self) -> str:
+        """Describe the first time that is earlier than the one before it; return an empty string if there is none."""
+        return next((fall for key, fall in self._falls.items() if key not in self._no_clocks), "")
+
+
+def _times_in(logged: Mapping[str, Any]) -> Iterator[tuple[str, re.Match[str]]]:
+    for key, value in logged.items():
+        if key in _DATA_KEYS or value is None:
+            continue
+        text = str(value)
+        if key in (LOGGER, TEXT):
+            text = text.partition("=")[0]  # the pairs have keys of their own
+        match = _TIME_OF_DAY.search(text) or _UNIX_TIME.search(text)
+        if match is None and key in (LOGGER, TEXT):
+            match = _FIRST_WORD_NUMBER.match(text)
+        elif match is None and _TIME_KEY.search(key):
+            match = _NUMBER.search(text)
+        if match is not None:
+            yield key, match
