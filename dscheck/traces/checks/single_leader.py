@@ -357,7 +357,8 @@ class _Checker:
 
     def _unclear_term(self, election: Election) -> Omission | None:
         """Find a leader that enters the term of another leader, and does not say that it has stepped down."""
-        leader_of = {leadership.term: leadership.node for leadership in election.leaderships}
+        leader_of = {term: node for node, term in election.reports}
+        leader_of |= {leadership.term: leadership.node for leadership in election.leaderships}
         entered_by: dict[int | None, str] = {}
         for leadership in election.leaderships:
             for status in leadership.later_terms:

@@ -85,12 +85,10 @@ class SkippedLines:
             self.add(line)
 
     def add_stack_trace(self, line: int, text: str) -> None:
-        """Count a line of a stack trace. Its frames quote source code, but its message may quote an event."""
+        """Count a line of a stack trace. One that looks like an event is quoted in a note."""
         self.add(line)
-        if not self._exception_note and not text[:1].isspace() and resembles_event(text):
-            self._exception_note = (
-                f"{Place(self._file, line)} is taken for an exception, not an event: {shortened(text)}."
-            )
+        if not self._exception_note and resembles_event(text):
+            self._exception_note = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
 
     def watch_for_loss(self, line: int, text: str) -> None:
         """Report a line which says that others were discarded."""

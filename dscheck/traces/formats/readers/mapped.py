@@ -122,6 +122,8 @@ class MappedReader:
             *timing.notes,
             *self._notes,
             *self._writers.notes(),
+            *self._claims.notes(),
+            *self._ambiguities.notes,
             *order_notes,
             *clock_notes,
             *self._builder.unread(),
@@ -200,6 +202,8 @@ class MappedReader:
         """Return whether a record of a service log is an event, and account for what it says only in prose."""
         if words := leader_claim(entry.logged, entry.native):
             self._pending_claims.append((entry, words))
+        elif "role" not in entry.native:
+            self._claims.add_text(entry.place, message_text(entry.logged))
         if "role" in entry.native or "hold" in entry.native or "kind" in entry.native:
             return True
         text = message_text(entry.logged)

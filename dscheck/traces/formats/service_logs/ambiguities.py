@@ -21,7 +21,11 @@ _NAMES = ("node", "client", "key", "lock")
 
 
 class Ambiguities:
-    """Examines the events of one log, in order."""
+    """Examines the events of one log, in order.
+
+    Attributes:
+        notes: a note on the first name that may continue after a space.
+    """
 
     def __init__(self, mapping: FieldMapping) -> None:
         self._is_partial = mapping.is_partial
@@ -30,6 +34,8 @@ class Ambiguities:
             rule.lines[0].path for rule in mapping.rules if rule.name in ("value", "result")
         }
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
+        self.notes: tuple[str, ...] = ()
+        self._word_after_name: dict[tuple[str, str], str] = {}
         self._words_after: dict[tuple[str, str], str] = {}
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
@@ -60,6 +66,8 @@ class Ambiguities:
             elif following and key in _NAMES and (number := _NUMBER.match(following)):
                 words = number[0]
             else:
+                if following and key in _NAMES and " " not in following and not self.notes:
+                    self._compare_word(key, str(logged[key]), following)
                 continue
             value = str(logged[key])
             earlier = self._words_after.setdefault((key if key in _NAMES else "value", value), words)
@@ -67,6 +75,12 @@ class Ambiguities:
                 readings = (shortened(f"{value} {rest}".strip()) for rest in (words, earlier))
                 return "has an unquoted `{}` that may be {}, and differ from the earlier {}".format(key, *readings)
         return ""
+
+    def _compare_word(self, key: str, name: str, word: str) -> None:
+        earlier = self._word_after_name.setdefault((key, name), word)
+        if earlier != word and self._is_read(key):
+            one, other = (shortened(f"{name} {rest}") for rest in (earlier, word))
+            self.notes = (f"An unquoted `{key}` is assumed to end at a space, so {one} and {other} are the same.",)
 
 
 def _other_term(logged: Mapping[str, Any], term: Any) -> str:

@@ -8,7 +8,7 @@ from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, TEXT_KEYS, aliases_in
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TIME
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, NESTED_TIME, TIME
 
 _SHOWN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
 PARTS_OF_LINE = {
@@ -16,6 +16,7 @@ PARTS_OF_LINE = {
     CONTAINER: "the container prefix",
     LOGGER: "the logger name",
     TIME: "the start of the line",
+    NESTED_TIME: "`instant` or `t.$date`",
 }
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10

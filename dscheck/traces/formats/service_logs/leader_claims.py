@@ -8,6 +8,8 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import Place
 from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text
 
 _LEADER = r"(?:leader|leading|master|primary)"
@@ -16,14 +18,16 @@ _KEYWORD = re.compile(f"{_LEADER}|won")  # a cheap filter for the expression bel
 _ASSIGNED = r"""["']?\s?[=:]\s?["']?"""
 _CLAIM = re.compile(
     rf"""(?<![\w.-])(?<!not[ ])(?:
-        (?:(?:new|next|to|raft|current)[_.]?)?(?:role|state|status|mode){_ASSIGNED}(?:some\()?{ROLE_PREFIX}{_LEADER}\b
-        | (?:is_?)?{_LEADER}{_ASSIGNED}true\b
+        (?:(?:new|next|to|raft|current|node|my|self)[_.]?)?(?:role|state|status|mode){_ASSIGNED}(?:some\()?{ROLE_PREFIX}{_LEADER}\b
+        | (?:is_?)?{_LEADER}{_ASSIGNED}true\b | is_?{_LEADER}{_ASSIGNED}(?:1|yes)\b
         | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){_LEADER}\b
         | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{_LEADER}\b(?![ ]\w*\d|:)
+        | (?:transition(?:ed|ing)[ ]to[ ]|become_){_LEADER}\b
         | won[ ](?:the[ ])?election | election[ ]won
     )""",
     re.VERBOSE,
 )
+_ABOUT_LEADERS = re.compile(rf"{_LEADER}|(?<![a-z])(?:elect|promot)", re.IGNORECASE)
 _TERM_IN_PROSE = re.compile(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
 
 _Leadership = tuple[str | None, str | None]  # a node and a term; None matches any
@@ -59,12 +63,22 @@ class LeaderClaims:
         self._claims: dict[_Leadership, tuple[int, str]] = {}
         self._confirmed: set[_Leadership] = set()
         self._records_elections = False
+        self._remark = ""
 
     def add_claim(self, line: int, words: str, node: Any, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Remember the first claim for each node and term."""
         if "term" not in native and (term := _TERM_IN_PROSE.search(message_text(logged))):
             native = {"term": int(term[1])}
         self._claims.setdefault(_leadership(node, native), (line, words))
+
+    def add_text(self, place: Place, text: str) -> None:
+        """Take note of the message of a record without a role or a claim. No list of phrases has every claim."""
+        if not self._remark and _ABOUT_LEADERS.search(text):
+            self._remark = f"Text without a role is assumed not to announce a leader, as at {place}: {shortened(text)}."
+
+    def notes(self) -> tuple[str, ...]:
+        """Return a note on the first text that may be a claim in other words."""
+        return (self._remark,) if self._remark and self._records_elections else ()
 
     def add_event(self, native: Mapping[str, Any]) -> None:
         """Take note of an event that has a node."""

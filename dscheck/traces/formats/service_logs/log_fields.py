@@ -14,7 +14,7 @@ from dscheck.spelling import closest
 from dscheck.traces.formats.fields import FIELDS, KINDS, is_valid, typed
 from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
-from dscheck.traces.formats.service_logs.log_lines import TEXT, TIME, LogRecord, TextRecord
+from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.timestamps import parse_date
 
 # A record with one of these fields gives some check something to examine.
@@ -34,7 +34,7 @@ _TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
 _ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
     "term": ("term", "newterm", "currentterm", "raftterm", "leaderepoch", *_TERM_ONLY_WITH_ROLE),
-    "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", TIME),
+    "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", NESTED_TIME, TIME),
     "msg": ("msgid", "messageid"),
     "value": ("result",),
 }
@@ -94,11 +94,6 @@ def lift_nested_fields(record: LogRecord) -> bool:
         if isinstance(nested := record.get(key), dict):
             for name, value in nested.items():
                 record.add_default(name, value)
-    match record.get("instant"), record.get("t"):
-        case {"epochSecond": int(second), "nanoOfSecond": int(nanosecond)}, _:  # log4j2, whose clock may be coarser
-            record.setdefault(TIME, f"{second}.{f'{nanosecond:09}'.removesuffix('000').removesuffix('000')}")
-        case _, {"$date": str(date)}:  # MongoDB
-            record.setdefault(TIME, date)
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -130,8 +125,11 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
         return EVENT_FIELDS.isdisjoint(record)
     if not aliases_in(record).keys().isdisjoint(("role", "term")):
         return True
-    if _has_level(record) or "@t" in record:
+    if _has_level(record):
         return True
+    key = aliases_in(record).get("timestamp") if record.get("kind") == "invoke" else None
+    if key and _DATE_OR_UNIX_TIME.search(str(record[key])):
+        return True  # The native format would ignore this time, and trust the order of the lines.
     text = message_text(record)
     if not text or record.get("kind") in ("send", "recv"):
         return False

@@ -23,6 +23,7 @@ CONTAINER = "@container"
 PID = "@pid"
 INVOCATION = "@invocation"  # identifies one run of a systemd unit, from its start to its stop
 TIME = "@time"
+NESTED_TIME = "@instant"  # a time that a JSON record writes as an object
 LOGGER = "@logger"
 TEXT = "@text"
 
@@ -224,6 +225,12 @@ def _object(text: str) -> LogRecord | None:
             return None
         record = LogRecord(members)
         record.conflicts = repeated_keys(text, members)
+        match members:
+            case {"instant": {"epochSecond": int(second), "nanoOfSecond": int(nanosecond)}}:  # log4j2
+                fraction = f"{nanosecond:09}".removesuffix("000").removesuffix("000")  # its clock may be coarser
+                record[NESTED_TIME] = f"{second}.{fraction}"
+            case {"t": {"$date": str(date)}}:  # MongoDB
+                record[NESTED_TIME] = date
         return record
     try:
         with warnings.catch_warnings(action="ignore"):

@@ -30,10 +30,7 @@ class NodeWriters:
     def notes(self) -> Iterator[str]:
         """Yield what was assumed to be one node."""
         if key := self._shared_key:
-            yield (
-                f"Lines that agree in {PARTS_OF_LINE.get(key, f'`{key}`')} are assumed to come from one node, so a "
-                "conflict among its threads or processes is not seen."
-            )
+            yield f"Threads or processes that share {PARTS_OF_LINE.get(key, f'`{key}`')} are assumed to be one node."
         if self._restart:
             yield f"{self._restart} They are assumed to come from one node, as after a restart."
 

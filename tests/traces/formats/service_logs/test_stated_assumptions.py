@@ -114,8 +114,10 @@ READ_TIMES = {
     "ruby": "I, [2025-03-14T10:00:0{0}.123456 #1234]  INFO -- app: {1}",
     "geth": "INFO [03-14|10:00:0{0}.123] Done   {1}",
     "log15": "t=2025-03-14T10:00:0{0}+0000 lvl=info {1}",
+    "bare json": '{{"timestamp":"2025-03-14T10:00:0{0}Z",{2}',
     "serilog": '{{"@t":"2025-03-14T10:00:0{0}.1234567Z",{2}',
     "log4j2": '{{"instant":{{"epochSecond":174194640{0},"nanoOfSecond":5000000}},"level":"INFO",{2}',
+    "collected": '2025-03-14T10:01:00.000000001Z {{"instant":{{"epochSecond":174194640{0},"nanoOfSecond":0}},{2}',
     "log4j2 millis": '{{"timeMillis":174194640{0}005,"level":"INFO",{2}',
     "mongodb": '{{"t":{{"$date":"2025-03-14T10:00:0{0}.005+00:00"}},"msg":"an operation",{2}',
 }
@@ -199,6 +201,9 @@ ELECTION = ["INFO node=b role=leader term=1", "INFO node=b role=follower term=2"
         ("INFO node=b role=leader->follower term=2", "accepted"),
         ("INFO node=b role=CandidateToLeader term=2", "unknown"),
         ('INFO node=b msg="won election for term 2"', "unknown"),
+        ("INFO node=b term=2 transitioning to leader", "unknown"),
+        ("INFO node=b term=2 is_leader=1", "unknown"),
+        ("INFO node=a term=3\nINFO node=c role=follower term=3 reported_leader=b", "unknown"),
         ('INFO node=a msg="won election for term 2"', "accepted"),
         ("INFO node=b role=follower term=3\nINFO node=b role=leader generation=2", "unknown"),
         ("Mar 14 10:00:00 b systemd-journald[1]: Suppressed 812 messages from app.service", "unknown"),
@@ -213,7 +218,9 @@ def test_line_that_may_hide_a_second_leader_prevents_acceptance(verified, line, 
     ("line", "words"),
     [
         ("INFO node=b role=active term=2", "other roles: active"),
-        ("com.acme.RaftError: node=b role=leader term=2", "taken for an exception"),
+        ("com.acme.RaftError: node=b role=leader term=2", "part of a stack trace"),
+        ('INFO node=b term=2 msg="took over the leadership"', "assumed not to announce a leader"),
+        ("INFO role=leader term=3 node=db east\nINFO role=leader term=3 node=db west", "assumed to end at a space"),
         ("INFO node=b role=follower term=3\nINFO node=b role=leader gen=2", "the last term of its node"),
     ],
 )
@@ -226,7 +233,7 @@ def test_host_as_a_node_and_a_complete_export_are_stated_assumptions(verified):
         {"__CURSOR": "s", "_HOSTNAME": role, "MESSAGE": f"role={role} term=1"} for role in ("leader", "follower")
     ]
     result = verified(map(json.dumps, entries))
-    assert_assumes(result, "threads or processes")
+    assert_assumes(result, "Threads or processes")
     assert_assumes(result, "assumed to be complete")
 
 
