@@ -86,6 +86,8 @@ class MappedReader:
         self._claims = LeaderClaims()
         self._pending_claims: list[tuple[Entry, str]] = []  # These wait until the key of the node is known.
         self._writers = NodeWriters()
+        node_sources = {rule.lines[0].path for rule in self.mapping.rules if rule.name == "node"}
+        self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
         self._unread_times = UnreadTimes()
         self._mentioned: set[str] = set()
         self._message_counts: Counter[tuple[str, str]] = Counter()
@@ -241,9 +243,7 @@ class MappedReader:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
 
     def _check_writer(self, entry: Entry) -> None:
-        key = self._node_key
-        if "node" in self.mapping.fields:
-            key = next((key for key in SHARED_KEYS if entry.logged.get(key) == entry.native["node"]), key)
+        key = next((key for key in self._shared_keys if entry.logged.get(key) == entry.native["node"]), self._node_key)
         if problem := self._writers.problem(entry.logged, entry.native, key):
             self.skipped.doubt(entry.place.line, problem)
 

@@ -39,6 +39,8 @@ def with_carried_nodes(entries: Sequence[Entry], skipped: SkippedLines, notes: l
     }
     if shared := next((writer for writer in current if len(named[writer]) > 1), None):
         notes.append(f"{shared} names several nodes. A line without one is assumed to come from the one named last.")
+    if nameless := next((writer for writer in current if not named[writer]), None):
+        notes.append(f"{nameless} names no node, so all its lines are assumed to come from one.")
     terms: dict[str, Any] = {}
     announcements: dict[tuple[str, ...], Place] = {}
     for entry in entries:
