@@ -38,7 +38,7 @@ from dscheck.results.graph import GraphTooLarge, StateGraph
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.source import SourceFile
-from dscheck.verdicts.block_results import answer_blocks, chosen_blocks, constants_of, proofs_of
+from dscheck.verdicts.block_results import chosen_blocks, constants_of, evaluate_blocks, proofs_of
 from dscheck.verdicts.check_results import (
     refuted_result,
     replay_command,
@@ -51,8 +51,8 @@ from dscheck.verdicts.expectations import (
     awaited,
     depth_bound,
     end_text,
+    evaluate_expectation,
     expected_steps,
-    judge,
     without_longer_runs,
     without_releases,
 )
@@ -249,7 +249,7 @@ def _check_file(
         return FileResult(source.path, "", source, diagnostics=(wrong,), interrupted=end is SearchEnd.INTERRUPTED)
     # Blocks come first, because a timer assumption depends on the block that proves it.
     selected = chosen_blocks(checked, options, with_proofs=bool(chosen))
-    blocks = tuple(answer_blocks(checked, selected, constants, options, observer, stopped=stopped))
+    blocks = tuple(evaluate_blocks(checked, selected, constants, options, observer, stopped=stopped))
     stopped = stopped or any(block.interrupted for block in blocks)
     blocks_by_name = {block.name: block for block in blocks}
     results = tuple(
@@ -510,7 +510,7 @@ def _compare_with_expectation(check: _RunningCheck, searched: System, exploratio
     exploration = with_notes(exploration, *map(system.asymmetry_note, system.asymmetric))
     exploration = without_releases(after_pruning(system, exploration), system.assumed)
     exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
-    judgement = judge(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
+    judgement = evaluate_expectation(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
     alternatives: Sequence[Violation] = ()
     if options.counterexamples > 1:
         from dscheck.verdicts.alternative_counterexamples import find_alternatives

@@ -45,7 +45,7 @@ def chosen_blocks(checked: CheckedSpec, options: CheckOptions, *, with_proofs: b
     return tuple(block for name, block in checked.blocks.items() if not options.checks or name in selected)
 
 
-def answer_blocks(
+def evaluate_blocks(
     checked: CheckedSpec,
     blocks: Sequence[Block],
     constants: Mapping[str, int],

@@ -85,7 +85,7 @@ def awaited(expectation: syntax.Expectation, assumed: Iterable[Assumption] = ())
     return (lambda name: name not in releases) if expected is None else (lambda name: name == expected)
 
 
-def judge(
+def evaluate_expectation(
     expectation: syntax.Expectation,
     exploration: Exploration,
     limits: Limits,
@@ -121,8 +121,8 @@ def _of_search(expectation: syntax.Expectation, exploration: Exploration, limits
     stop_reason = "the first violation" if expected is None else "the expected violation"
     properties = tuple(_property(name, exploration, stop_reason, within) for name in exploration.outcomes)
     if expected is None:
-        return _judge_holds(exploration, limits, properties, within)
-    return _judge_violated(expectation, expected, exploration, limits, properties)
+        return _evaluate_holds(exploration, limits, properties, within)
+    return _evaluate_violated(expectation, expected, exploration, limits, properties)
 
 
 def _property(name: str, exploration: Exploration, stop_reason: str, within: int | None) -> PropertyResult:
@@ -148,7 +148,7 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
     return PropertyResult(name, kind, outcome, note, depth=depth)
 
 
-def _judge_holds(
+def _evaluate_holds(
     exploration: Exploration, limits: Limits, properties: tuple[PropertyResult, ...], within: int | None
 ) -> Judgement:
     violated = [result for result in properties if result.outcome is Outcome.VIOLATED]
@@ -177,7 +177,7 @@ def _judge_holds(
     return Judgement(Outcome.HOLDS_WITHIN, True, f"no violation within {within} steps, not exhaustive", properties)
 
 
-def _judge_violated(
+def _evaluate_violated(
     expectation: syntax.Expectation,
     expected: str,
     exploration: Exploration,

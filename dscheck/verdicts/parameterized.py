@@ -31,7 +31,7 @@ from dscheck.progress import Observer
 from dscheck.results.verdict import CheckResult, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.check_results import result_of, skipped_result
-from dscheck.verdicts.expectations import awaited, expected_property, judge
+from dscheck.verdicts.expectations import awaited, evaluate_expectation, expected_property
 
 LONGEST = 120.0  # CPU seconds to look for a proof where no limit is given
 _SHARE = 0.75  # The proof search's share of a user's time limit; the rest is for refutation in larger instances.
@@ -148,7 +148,7 @@ class _Check:
             exploration.statistics, seconds=time.monotonic() - self._start_time, complete=proof is not None
         )
         exploration = replace(exploration, outcomes=outcomes, statistics=statistics, end=SearchEnd.EXHAUSTED, notes=())
-        judgement = judge(self._plan.expectation, exploration, self._options.limits, (), {})
+        judgement = evaluate_expectation(self._plan.expectation, exploration, self._options.limits, (), {})
         result = result_of(self._checked, self._plan, system, self._options, exploration, judgement)
         instance = ", ".join(f"{name} = {system.settings[name]}" for name in self._least)
         if exploration.violations:

@@ -12,7 +12,7 @@ from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Wri
 from dscheck.model.expressions import Apply, Expression, Literal
 from dscheck.model.lowering.context import FALSE, TRUE
 from dscheck.model.system import Property, Rule, System
-from dscheck.property_kinds import Claim
+from dscheck.property_kinds import KINDS, Claim
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.follow_up_searches import MAPPING_CHANGES
@@ -96,7 +96,7 @@ def _without_instances(system: System) -> Iterator[Caution]:
 
 def _not_reached(exploration: Exploration) -> list[Caution]:
     names = [name for name, outcome in exploration.outcomes.items() if outcome is Outcome.UNKNOWN]
-    reachable = [name for name in names if exploration.kinds[name] in {"reachable", "tight"}]
+    reachable = [name for name in names if KINDS[exploration.kinds[name]].claim is Claim.WITNESS]
     return [Caution("remark", f"{name} was not reached in the part explored") for name in reachable]
 
 

@@ -68,7 +68,7 @@ def test_a_deep_bug_is_found_shortened_and_marked(search, name, length):
     assert f"the counterexample to {name} may not be the shortest; none has fewer than {bound} steps" in result.notes
 
 
-def test_breadth_first_search_misses_it():
+def test_breadth_first_search_misses_a_deep_bug():
     assert run("expect violates low", search="bfs", max_states=50_000).met is None
 
 

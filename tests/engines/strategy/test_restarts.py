@@ -24,7 +24,7 @@ def eager(monkeypatch):
     monkeypatch.setattr(pacing, "TRANSITIONS_PER_TRY", 1)
 
 
-def test_a_small_check_is_one_unreduced():
+def test_a_small_check_is_one_unreduced_search():
     result = explore_system(RING, explain=True)
     same(result, explore_system(RING, reduce="none"))
     assert result.notes == ()
