@@ -4,15 +4,18 @@ It compares all pairs of events to find their order, and enumerates every interl
 Each message of a run is a separate object, which a send event names and a delivery with that id must consume. Events
 are compared with steps field by field, as JSON values. Nodes, actions and messages must have the names of the spec.
 
-Quorum handlers, multicast ids and `step_of` are not supported.
+A quorum needs an unordered network, honest senders and a process that receives nothing else. `step_of` is not
+supported.
 """
 
-from itertools import pairwise, permutations, product
+from dataclasses import replace
+from itertools import combinations, pairwise, product
 from typing import Any, NamedTuple
 
 from dscheck.model.domains import List
 from dscheck.model.layout import layout_of
 from dscheck.model.values import as_json
+from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import initial_states, transitions
 
 UNSEEN = {"loss", "duplicate", "discard"}
@@ -41,7 +44,7 @@ class Run(NamedTuple):
     """The end of a run that matches the steps in `done`.
 
     `ids` has pairs of an origin and the id that a send event gave it. `unmatched` has pairs of a node and a message of
-    its last step that no event has recorded.
+    its last step that no event has recorded. `delivered` has the ends and content of each recorded delivery.
     """
 
     done: frozenset
@@ -49,6 +52,7 @@ class Run(NamedTuple):
     flight: tuple[Message, ...]
     ids: frozenset = frozenset()
     unmatched: frozenset = frozenset()
+    delivered: frozenset = frozenset()
 
 
 def is_behaviour(trace, system, hidden=(), keeps=lambda before, after: True, *, skew=None):
@@ -58,7 +62,7 @@ def is_behaviour(trace, system, hidden=(), keeps=lambda before, after: True, *, 
         keeps: whether a run may take a step from the one state to the other, or begin in it.
         skew: the error of each clock; None to ignore the timestamps.
     """
-    return _Oracle(trace, system, hidden, keeps, skew).search()
+    return _Oracle(trace, replace(system, rules=(*system.rules, *system.receipts)), hidden, keeps, skew).search()
 
 
 def _predecessors(trace, skew):
@@ -96,6 +100,7 @@ class _Oracle:
         self.needs = {first: before[first] & self.steps.keys() for first in self.steps}
         sends = {event.msg: event for event in events if event.kind == "send" and event.msg is not None}
         deliveries = [event for event in events if event.kind == "recv"]
+        self.receivers = {event.node for event in deliveries}
         self.sent_ids = set(sends)
         self.delivered_ids = {event.msg for event in deliveries} & self.sent_ids
         self.received = {
@@ -128,7 +133,7 @@ class _Oracle:
 
     def successors(self, run):
         if run.state not in self.transitions:
-            steps = transitions(self.system, run.state)
+            steps = [one for step in transitions(self.system, run.state) for one in _with_last_vote(step)]
             self.transitions[run.state] = [s for s in steps if s.successor and self.keeps(run.state, s.successor)]
         for step in self.transitions[run.state]:
             if self.system.rules[step.rule].name in self.hidden:
@@ -153,10 +158,26 @@ class _Oracle:
             rule = self.system.rules[step.rule]
             if is_lone and rule.kind == "arrival" and rule.about in self.received:
                 continue  # Its delivery would be recorded.
+            if rule in self.system.receipts and first.kind != "recv":
+                continue
+            if rule.kind == "discard" and first.kind == "recv" and first.action is None:
+                continue
             if self.describes(events, run.state, step):
                 for after, taken in self.after(run, step, number):
-                    if first.kind != "recv" or self.may_deliver(run, first.msg, taken):
-                        yield from self.recording(self.naming(after, first, taken), first.node, sends)
+                    if first.kind == "recv" and not self.may_deliver(run, first.msg, taken):
+                        continue
+                    delivered = run.delivered | ({taken[:3]} if first.kind == "recv" else set())
+                    if self.has_quorum(run.state, step, delivered):
+                        named = self.naming(after, first, taken)._replace(delivered=delivered)
+                        yield from self.recording(named, first.node, sends)
+
+    def has_quorum(self, state, step, delivered):
+        rule = self.system.rules[step.rule]
+        if rule.kind != "quorum" or rule.name in self.hidden or self.node_of(step) not in self.receivers:
+            return True
+        votes = {self.message_of(note)[:3] for note in step.notes if note.note.kind == "heard"}
+        needed = len(votes) if rule.threshold is None else evaluate(rule.threshold, scope_of(self.system, state))
+        return len(votes & delivered) >= needed
 
     def describes(self, events, before, step):
         """Return whether the events have the node, action and values of a step, apart from those of its sends."""
@@ -196,16 +217,20 @@ class _Oracle:
 
     def recording(self, run, node, events):
         """Yield the run after send events, for each assignment of them to unmatched messages of their node."""
-        for chosen in permutations([sent for owner, sent in run.unmatched if owner == node], len(events)):
-            pairs = list(zip(events, chosen, strict=True))
-            if all(_records(event, sent) for event, sent in pairs):
-                ids = [(sent.origin, event.msg) for event, sent in pairs if event.msg is not None]
-                after = run._replace(
-                    ids=run.ids | set(ids), unmatched=run.unmatched - {(node, sent) for sent in chosen}
+        if not events:
+            yield from [run] if not self.is_fifo or self.is_in_order(run, node) else ()
+            return
+        event, *rest = events
+        matching = [sent for owner, sent in run.unmatched if owner == node and _records(event, sent)]
+        for size in range(1, len(matching) + 1 if event.peer is None and event.msg is not None else 2):
+            for chosen in combinations(matching, size):
+                is_multicast = (
+                    len({sent.receiver for sent in chosen}) == size and len({sent[2:4] for sent in chosen}) == 1
                 )
-                is_renamed = any((origin, None) in run.ids for origin, _ in ids)
-                if not is_renamed and (not self.is_fifo or self.is_in_order(after, node)):
-                    yield after
+                ids = {(sent.origin, event.msg) for sent in chosen if event.msg is not None}
+                if is_multicast and not any((origin, None) in run.ids for origin, _ in ids):
+                    unmatched = run.unmatched - {(node, sent) for sent in chosen}
+                    yield from self.recording(run._replace(ids=run.ids | ids, unmatched=unmatched), node, rest)
 
     def is_in_order(self, run, node):
         """Return whether a node's messages whose ids get delivered are queued in the order of their send events."""
@@ -242,14 +267,12 @@ class _Oracle:
                 if note.note.kind == "sent":
                     origins = frozenset(() if number is None else [(number, at)])
                     self.add(flight, self.message_of(note)._replace(origins=origins))
-            yield (
-                Run(run.done, step.successor, self.surviving(flight, step.successor), run.ids, frozenset(unmatched)),
-                taken,
-            )
+            left = self.surviving(flight, step.successor)
+            yield run._replace(state=step.successor, flight=left, unmatched=frozenset(unmatched)), taken
 
     def taking(self, flight, step):
         rule = self.system.rules[step.rule]
-        note = next((note for note in step.notes if note.note.kind not in ("sent", "dropped")), None)
+        note = next((note for note in step.notes if note.note.kind not in ("sent", "dropped", "heard")), None)
         if note is None or rule.fault_variant == "lie":
             yield list(flight), note and self.message_of(note)
             return
@@ -324,6 +347,14 @@ class _Oracle:
                 names = [f"{owner}.{short}", *([short] if owner == node else [])]
             values |= {name: self.json(state[slot], variable.domain) for name in names if name in recorded}
         return _within(recorded, values)
+
+
+def _with_last_vote(step):
+    """Yield a transition, and for a quorum the variants in which it also delivers one of its votes."""
+    yield step
+    for vote in step.notes:
+        if vote.note.kind == "heard":
+            yield replace(step, notes=(replace(vote, note=replace(vote.note, kind="received")), *step.notes))
 
 
 def _content(message, domain):

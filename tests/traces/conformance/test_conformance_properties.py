@@ -62,6 +62,37 @@ final: true
 
 check all: expect holds
 """
+# The chair receives only votes, so that any of its deliveries shows that the trace records them.
+BALLOT = """
+protocol Ballot
+
+message Call(round: 1..2)
+message Vote(round: 1..2) kept
+
+process Caller:
+    var round: 0..2 = 0
+
+    action call when round < 2:
+        round += 1
+        send Call(round) to Voter
+
+process Voter[2]:
+    var last: 0..2 = 0
+
+    on Call(round):
+        last = round
+        send Vote(round) to Chair
+
+process Chair:
+    var won: 0..2 = 0
+
+    on 2 Vote(round) when won != round:
+        won = round
+
+final: true
+
+check all: expect holds
+"""
 STREAMS = {
     "fifo": ("", "order fifo"),
     "unordered": ("", "order unordered"),
@@ -78,7 +109,7 @@ SHIPPED = [
     "centralized_lock:",
     "lost_update:",
 ]
-SMALL = [*STREAMS, "free", *SHIPPED]
+SMALL = [*STREAMS, "free", "ballot", *SHIPPED]
 BEYOND_THE_ORACLE = ["paxos:two", "happens_before:", "ewd998:three"]
 
 
@@ -88,7 +119,8 @@ def steps_of(name):
         kept, network = STREAMS[name]
         (system,) = systems_of(STREAM.replace("KEPT", kept).replace("NETWORK", network))
     else:
-        system = systems_of(FREE)[0] if name == "free" else system_of(*name.split(":"))
+        own = {"free": FREE, "ballot": BALLOT}
+        system = systems_of(own[name])[0] if name in own else system_of(*name.split(":"))
     return Steps(system, GeneratedStepper)
 
 
@@ -180,6 +212,31 @@ def with_swap(trace, random):
     return with_events(trace, events)
 
 
+def with_multicasts(trace):
+    """Record the equal messages of a step by one send without a peer."""
+    first, ids, events = {}, {}, []
+    for event in trace.events:
+        if event.kind == "send":
+            key = (event.other["step"], event.other["message"], str(event.arguments))
+            ids[event.msg] = first.setdefault(key, event.msg)
+        if event.kind != "send" or ids[event.msg] == event.msg:
+            peer = None if event.kind == "send" else event.peer
+            events.append(replace(event, msg=ids.get(event.msg), peer=peer, vector=None))
+    return with_events(trace, events)
+
+
+def with_misplaced_vote(trace, random):
+    """Perhaps drop a delivery of the chair, or move it to an earlier place among the lines."""
+    events = [replace(event, vector=None, time=None) for event in trace.events]
+    votes = [at for at, event in enumerate(events) if (event.node, event.kind) == ("Chair", "recv")]
+    if votes and random.random() < 0.8:
+        vote = events.pop(at := random.choice(votes))
+        starts = [start for start in range(at) if events[start].kind != "send"]
+        if random.random() < 0.7:
+            events.insert(random.choice(starts), vote)
+    return with_events(trace, [replace(event, seq=at + 1) for at, event in enumerate(events)])
+
+
 def verdict(trace, name, **options):
     steps = steps_of(name)
     return conforms(trace, steps.system, steps=steps, **options)
@@ -206,6 +263,19 @@ def test_verdict_with_planted_swap_agrees_with_oracle(name, seeds):
         invariants = random.random() < 0.7
         found = verdict(trace, name, hidden=hidden, invariants=invariants)
         assert found.outcome is expected_outcome(trace, name, hidden, invariants=invariants), (seed, found.reason)
+
+
+@pytest.mark.parametrize("seeds", seed_blocks(30, 300))
+def test_verdict_on_quorums_and_multicasts_agrees_with_oracle(seeds):
+    outcomes = set()
+    for seed in seeds:
+        random = Random(seed)
+        trace = with_misplaced_vote(with_multicasts(simulated("ballot", 8, seed)), random)
+        trace = with_swap(trace, random) if random.random() < 0.3 else trace
+        trace = with_less(trace, random, ids=random.choice([1, 0.5, 0]))
+        outcomes.add(outcome := verdict(trace, "ballot").outcome)
+        assert outcome is expected_outcome(trace, "ballot", (), invariants=True), seed
+    assert outcomes == {ACCEPTED, REJECTED}
 
 
 @pytest.mark.parametrize("seeds", seed_blocks(4, 50))
