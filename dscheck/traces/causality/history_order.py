@@ -10,11 +10,11 @@ from dataclasses import replace
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
-from dscheck.traces.causality.time_intervals import FOREVER
+from dscheck.traces.causality.time_intervals import FOREVER, recorded_intervals
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, times_of
-from dscheck.traces.formats.header_fields import header_value, header_with_field
+from dscheck.traces.formats.header_fields import header_value, header_with_field, is_from_recorder
 from dscheck.traces.options import VerifyOptions
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
@@ -38,7 +38,8 @@ def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
         header = replace(header, order="per-node")
     if options.sends_only:
         header = header_with_field(header, "sends_only", value=True)
-    trace = replace(trace, header=header, notes=(*trace.notes, *_backwards(trace)))
+    trace = replace(trace, header=header)
+    trace = replace(trace, notes=(*trace.notes, *_backwards(trace), *_against_total_order(trace)))
     if header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
         return trace
     trace = _sorted_by_time(trace)
@@ -59,6 +60,21 @@ def _backwards(trace: Trace) -> tuple[str, ...]:
     before, event = (trace.events[at] for at in fall)
     detail = f"{event.time} ({event.place}) comes after {before.time} ({before.place}), by the order of its events."
     return (f"The times of {event.node} run backwards: {detail}",)
+
+
+def _against_total_order(trace: Trace) -> tuple[str, ...]:
+    """Return a note if timestamps contradict a declared total order, which the checks use in their place."""
+    timed = marks_of(trace.events, "time")
+    timestamps = times_of(trace.events)[timed]
+    if trace.header.order != "total" or (timestamps[:-1] <= timestamps[1:]).all():
+        return ()
+    columns = columns_of(trace)
+    times = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
+    is_early = times.latest[columns.row] < np.maximum.accumulate(times.earliest[columns.row])
+    if not is_early.any():
+        return ()
+    place = trace.events[int(is_early.argmax())].place
+    return (f"The lines are taken to be in real-time order, although the timestamp at {place} contradicts that.",)
 
 
 def _first_fall(trace: Trace, chosen: Marks) -> tuple[int, int] | None:
@@ -161,7 +177,8 @@ def in_program_order(trace: Trace) -> Trace:
 
 def _rests_on_lines(trace: Trace) -> bool:
     """Whether only the order of the lines relates the operations of different processes."""
-    if trace.files or trace.header.order != "per-node" or _is_timed(trace):
+    is_recorded = trace.format == "recorded" or is_from_recorder(trace.header)  # as the events happen
+    if trace.files or (is_recorded and trace.header.order == "causal") or _is_timed(trace):
         return False
     return len({row.node for row in packed(trace.events).rows() if row.kind == "invoke"}) > 1
 

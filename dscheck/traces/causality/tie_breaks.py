@@ -10,10 +10,11 @@ from dataclasses import replace
 
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.history_order import rests_on_timestamps
+from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import TimeBase, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, times_of
+from dscheck.traces.events.packed_events import kinds_of, packed, times_of
 
 
 def strictest_orders(trace: Trace) -> Iterator[Trace]:
@@ -21,15 +22,13 @@ def strictest_orders(trace: Trace) -> Iterator[Trace]:
 
     Integers in a unit below seconds are exact. With a declared clock error, close operations count as concurrent.
     """
-    has_errors = trace.header.skew is not None or marks_of(trace.events, "time_error").any()
+    is_operation = kinds_of(trace.events, OPERATION_KINDS)
+    has_errors = has_declared_error(trace)[is_operation].all()
     is_coarse = trace.header.unit == "s" or set(trace.time_bases.values()) - {TimeBase()}
     if has_errors or not is_coarse or not rests_on_timestamps(trace):
         return
     columns = columns_of(trace)
-    is_operation = kinds_of(trace.events, OPERATION_KINDS)
     rows = np.flatnonzero(is_operation[columns.index])
-    if not len(rows):
-        return
     index, node = columns.index[rows], columns.node[rows]
     resolutions = np.array([trace.time_bases.get(name, TimeBase()).resolution for name in columns.nodes])
     invokes = kinds_of(trace.events, ("invoke",))[index]

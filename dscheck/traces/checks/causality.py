@@ -8,6 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 from typing import Any
 
 from dscheck.limits import LimitReached
@@ -43,6 +44,7 @@ _DOUBTS = (UNRECORDED, _CLOCKS)  # the kinds of fault that make the result unkno
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", "version", "dot", "context", "siblings")
+_payload = attrgetter("key", "version", "dot", "context", "siblings")
 _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
 
@@ -145,7 +147,6 @@ def _clock_fault(
     data: dict[str, Any],
 ) -> Fault | None:
     """Return the first invalid clock of any kind, and add what was verified to the counts and the summary."""
-    edges = matching.edges()
     vectors = int(marks_of(trace.events, "vector").sum())
     if vectors:
         counts["vector clocks"] = vectors
@@ -174,7 +175,7 @@ def _clock_fault(
     for name, verbs, right, (fault, count) in (
         ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
         ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
-        ("versions", ("dominates", "dominate"), "everything that was read", _versions(trace, columns, edges)),
+        ("versions", ("dominates", "dominate"), "everything that was read", _versions(trace, columns, matching)),
     ):
         if count:
             counts[name] = count
@@ -184,9 +185,17 @@ def _clock_fault(
     return None
 
 
-def _versions(trace: Trace, columns: Columns, edges: SendOf) -> tuple[Fault | None, int]:
+def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault | None, int]:
     if not any(marks_of(trace.events, name).any() for name in ("version", "dot", "context", "siblings")):
         return None, 0
+    # If several nodes send an id with the same versions, it does not matter whose message arrived.
+    forwarded = {
+        got: sends[0]
+        for got, sends in matching.candidates.items()
+        if matching.ambiguous[got] is None
+        and all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:])
+    }
+    edges = matching.edges().followed_by(SendOf.of(forwarded))
     certain = certain_order(trace)
     fault, count = version_fault(columns, edges, _before(trace, certain), gaps=trace.header.gaps)
     assumed = known_order(trace)

@@ -286,6 +286,25 @@ VERDICTS = {
         "unknown",
     ),
     "stale read in the same second": ("linearizability", SECONDS, TIED_READ, {}, "unknown"),
+    "stale read beside a timestamp with an error": (
+        "linearizability",
+        SECONDS,
+        [*TIED_READ, event("c", 9, ts_err=0)],
+        {},
+        "unknown",
+    ),
+    "write forgets a version that two nodes sent": (
+        "causality",
+        {},
+        [
+            event("a", vv={"a": 1}),
+            *(send(node, "m", vv={"a": 1}) for node in "ac"),
+            receive("b", "m"),
+            event("b", vv={"b": 1}),
+        ],
+        {},
+        "rejected",
+    ),
     "stale read beside another event": ("linearizability", {}, TIED_BY_DATE, {}, "unknown"),
     "version is read before its write is invoked": (
         "causality",
@@ -326,3 +345,17 @@ def test_rule_applies_to_each_event_with_the_data(verify, check, header, events,
 def test_invalid_vector_clock_counts_the_deliveries_with_a_known_send(verify):
     finding = verify("causality", {}, [send("a", "m", vc={"a": 1}), receive("b", "m", vc={"a": 1, "b": 3})])
     assert (finding.outcome, finding.counts["receipts with known sending"]) == ("rejected", 1)
+
+
+CONCATENATED = [*timed_operation("b", "read", None, 50, 60), *timed_operation("a", "write", 1, 1, 5)]
+UNTIMED = [*operation("b", "read", None), *operation("a", "write", 1)]
+
+
+@pytest.mark.parametrize(
+    ("header", "events", "skew", "is_noted"),
+    [(TOTAL, CONCATENATED, None, True), (TOTAL, CONCATENATED, 30, False), ({"order": "causal"}, UNTIMED, None, True)],
+)
+def test_acceptance_by_the_order_of_the_lines_is_noted(header, events, skew, is_noted):
+    (result,) = dscheck.verify([{"format": "dscheck-trace/1", **header}, *events], skew=skew).traces
+    assert result.outcome == "accepted"
+    assert any("in real-time order" in note for note in result.assumptions) == is_noted
