@@ -78,7 +78,7 @@ def test_every_module_has_a_docstring() -> None:
     assert not [str(path) for path, tree in trees.items() if tree.body and not ast.get_docstring(tree)]
 
 
-def test_no_module_has_a_name_that_says_nothing() -> None:
+def test_no_module_has_a_generic_name() -> None:
     assert not [path for path in MODULES if path.stem in FORBIDDEN_NAMES]
 
 
@@ -124,7 +124,7 @@ def test_a_value_with_named_fields_is_a_record() -> None:
     assert not dataclasses
 
 
-def test_nothing_is_left_for_later() -> None:
+def test_source_has_no_todo_markers() -> None:
     marks = ("TO" + "DO", "FIX" + "ME", "XX" + "X", "Not" + "ImplementedError")
     files = [*EVERY_PYTHON_FILE, *PACKAGE.rglob("*.lark"), *PACKAGE.rglob("*.md"), *(ROOT / "specs").glob("*.dsc")]
     assert not [str(path) for path in files if any(mark in path.read_text("utf-8") for mark in marks)]

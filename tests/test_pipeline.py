@@ -7,7 +7,7 @@ import dscheck
 LOCAL = "protocol P\nconst N = 2 in 1..3\nprocess A[N]:\n    var x: 0..1 = 0\n    action go:\n        x += 1\n"
 
 
-def test_an_override_that_reaches_no_check_is_told() -> None:
+def test_unused_override_is_reported() -> None:
     report = dscheck.check_text(f"{LOCAL}check a: N = 2 expect violates range\n", constants={"N": 3})
     messages = [each.message for each in report.files[0].diagnostics]
     assert "--set N has no effect: every check sets `N` itself" in messages
@@ -15,7 +15,7 @@ def test_an_override_that_reaches_no_check_is_told() -> None:
 
 
 @pytest.mark.parametrize("value", [9, "abc"])
-def test_an_override_is_judged_although_it_reaches_no_check(value: int | str) -> None:
+def test_unused_override_is_still_validated(value: int | str) -> None:
     report = dscheck.check_text(f"{LOCAL}check a: N = 2 expect violates range\n", constants={"N": value})
     assert report.exit_code() == 2
 

@@ -77,7 +77,7 @@ Pair = record(
         lambda kinds: kinds["Positive"](),
     ],
 )
-def test_it_reads_like_the_dataclass(made: Callable[[dict[str, Any]], Any]) -> None:
+def test_repr_matches_the_dataclass(made: Callable[[dict[str, Any]], Any]) -> None:
     ours, standard = made(RECORDS), made(STANDARD)
     assert repr(ours) == repr(standard)
     assert pformat(ours, width=5) == pformat(standard, width=5)
@@ -93,7 +93,7 @@ def test_it_reads_like_the_dataclass(made: Callable[[dict[str, Any]], Any]) -> N
 
 
 @pytest.mark.parametrize("kinds", [RECORDS, STANDARD], ids=["record", "dataclass"])
-def test_equality_asks_the_compared_fields_and_the_class(kinds: dict[str, Any]) -> None:
+def test_equality_uses_compared_fields_and_class(kinds: dict[str, Any]) -> None:
     point = kinds["Point"]
     assert point(1, 2, "here") == point(1, 2, "there")
     assert len({point(1, 2, "here"), point(1, 2, "there"), point(1, 3)}) == 2
@@ -113,7 +113,7 @@ def test_wrong_arguments_are_refused(kinds: dict[str, Any], arguments: tuple[obj
 
 
 @pytest.mark.parametrize("kinds", [RECORDS, STANDARD], ids=["record", "dataclass"])
-def test_nothing_can_be_changed(kinds: dict[str, Any]) -> None:
+def test_record_is_immutable(kinds: dict[str, Any]) -> None:
     point = kinds["Point"](1)
     with pytest.raises(FrozenInstanceError, match="cannot assign to field 'x'"):
         point.x = 2
@@ -129,7 +129,7 @@ def test_each_object_has_its_own_default() -> None:
     assert second.seen == {}
 
 
-def test_match_and_copies() -> None:
+def test_record_supports_match_copy_and_pickle() -> None:
     pair = Pair(1, [2])
     match pair:
         case Pair(left, right):
@@ -142,14 +142,14 @@ def test_match_and_copies() -> None:
 
 
 @pytest.mark.parametrize("kinds", [RECORDS, STANDARD], ids=["record", "dataclass"])
-def test_a_value_can_be_refused(kinds: dict[str, Any]) -> None:
+def test_post_init_can_reject_a_value(kinds: dict[str, Any]) -> None:
     with pytest.raises(ValueError, match="-1 is not positive"):
         kinds["Positive"](-1)
     with pytest.raises(ValueError, match="0 is not positive"):
         replace(kinds["Positive"](), number=0)
 
 
-def test_what_is_found_once_is_kept() -> None:
+def test_cached_property_is_computed_once() -> None:
     class Circle:
         radius: int
 
@@ -163,7 +163,7 @@ def test_what_is_found_once_is_kept() -> None:
         circle.radius = 3
 
 
-def test_a_mutable_one_can_be_changed_and_has_no_hash() -> None:
+def test_mutable_record_is_assignable_and_unhashable() -> None:
     made = mutable(type("Notes", (), dict(vars(Point))))
     notes, other = made(1), made(2)
     assert notes != other
@@ -177,7 +177,7 @@ def test_a_mutable_one_can_be_changed_and_has_no_hash() -> None:
         notes.z = 1
 
 
-def test_a_record_may_stand_on_another() -> None:
+def test_record_inherits_fields() -> None:
     below = record(type("Below", (), {"__annotations__": {"left": int}, "left": 1}))
     above = record(type("Above", (below,), {"__annotations__": {"right": int}, "right": 2}))
     assert [each.name for each in fields(above(right=3))] == ["left", "right"]

@@ -21,7 +21,7 @@ def asked(monkeypatch, samples):
     return calls
 
 
-def test_prints_as_the_command_line_does(asked, golden):
+def test_printed_report_matches_the_command_line(asked, golden):
     report = dscheck.check("specs/mutex.dsc")
     golden("broken.txt", f"{report}\n")
     assert not report.ok
@@ -52,7 +52,7 @@ def test_options(function, asked):
     )
 
 
-def test_a_store(asked):
+def test_store_option_requires_the_native_engine(asked):
     dscheck.check("x", engine="native", store="tree")
     assert asked[0][1].native == NativeOptions(store="tree")
     with pytest.raises(ValueError, match="not of `reference`"):
@@ -88,14 +88,14 @@ def test_no_public_name_is_also_that_of_a_module():
         assert not (Path(dscheck.__file__).parent / name).exists()
 
 
-def test_a_counterexample_has_a_dependency_graph(samples):
+def test_counterexample_exports_a_dependency_graph(samples):
     (run,) = samples["broken"].checks[0].counterexamples
     graph = dscheck.dependency_graph(dscheck.diagram_of(run))
     assert graph.number_of_nodes() == run.length
     assert graph.edges[0, 2] == {"kind": "message", "message": "Acquire"}
 
 
-def test_a_block_by_its_name():
+def test_block_is_selected_by_name():
     spec = "protocol P\nschedule one:\n    A: a\n    expect a -> a\nschedule two:\n    A: a\n    expect not (a -> a)\n"
     report = dscheck.check_text(spec)
     assert [(block.name, block.met) for block in report.blocks] == [("one", False), ("two", True)]

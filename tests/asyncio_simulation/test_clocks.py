@@ -157,7 +157,7 @@ def test_hosts_share_an_origin_if_the_clock_is_read_outside_a_node(reader):
     assert "one origin for all hosts" in str(assert_explored(scenario, samples=4))
 
 
-def test_a_timer_never_fires_before_its_time():
+def test_timer_never_fires_early():
     async def wait(seconds):
         loop = asyncio.get_running_loop()
         start = loop.time()

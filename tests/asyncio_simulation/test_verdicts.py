@@ -202,7 +202,7 @@ async def send_to_closed_port(node):
         (follow, {"crash": 1}, ValueError, "restart=True"),
     ],
 )
-def test_what_is_not_a_pass(main, options, error, phrase):
+def test_failures_and_undecided_runs_do_not_pass(main, options, error, phrase):
     with pytest.raises(error, match=phrase):
         explore_node(main, **options)
 

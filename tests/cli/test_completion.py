@@ -58,7 +58,7 @@ def test_commands_and_options(folder):
     assert "--max-states" in offered(folder, "dscheck check --max")
 
 
-def test_names_of_checks_are_those_of_the_specs_on_the_line(folder):
+def test_check_names_are_completed_from_the_given_specs(folder):
     assert offered(folder, "dscheck check two.dsc --check f") == ["first", "first_again"]
     assert offered(folder, "dscheck check two.dsc --check ") == ["first", "first_again", "sweep", "sheet"]
     assert offered(folder, "dscheck check . --check fi") == ["first", "first_again"]
@@ -81,7 +81,7 @@ def test_formats_engines_codes_and_files(folder):
 
 
 @pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
-def test_the_script_is_one_that_its_shell_can_read(shell, dscheck, tmp_path):
+def test_completion_script_is_valid_in_its_shell(shell, dscheck, tmp_path):
     code, script, _ = dscheck("completion", shell)
     assert code == 0
     assert "_DSCHECK_COMPLETE" in script
@@ -112,7 +112,7 @@ def test_bash_completes(folder):
     assert done.stdout.split() == ["first", "first_again"], done.stderr
 
 
-def test_completing_a_command_imports_none(folder):
+def test_command_completion_imports_no_command_module(folder):
     program = (
         "import sys\nfrom dscheck.cli.commands import run\n"
         "try:\n    run([])\nexcept SystemExit:\n    pass\n"

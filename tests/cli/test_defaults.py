@@ -17,7 +17,7 @@ from dscheck.cli.commands import run
         ("timeout = ", [], 2, "line 2"),
     ],
 )
-def test_a_project_has_defaults(lock_spec, table, words, code, message, monkeypatch, capsys):
+def test_pyproject_defaults_apply(lock_spec, table, words, code, message, monkeypatch, capsys):
     Path("pyproject.toml").write_text(f"[tool.dscheck]\n{table}\n")
     monkeypatch.chdir(lock_spec.parent)
     assert run(["check", lock_spec.name, *words]) == code

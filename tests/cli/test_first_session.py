@@ -40,7 +40,7 @@ def test_the_bug_is_shown(spec, dscheck):
     assert out.endswith("1 check: 1 not met\n")
 
 
-def test_the_fix_turns_it_green_even_under_strict(fixed, dscheck):
+def test_fixed_spec_passes_under_strict(fixed, dscheck):
     code, out, err = dscheck("check", "specs/mutex.dsc", "--strict")
     assert (code, err) == (0, "")
     assert "warning" not in out
@@ -48,11 +48,11 @@ def test_the_fix_turns_it_green_even_under_strict(fixed, dscheck):
     assert dscheck("check", "specs/mutex.dsc", "--strict", "--set", "N=3")[0] == 0
 
 
-def test_the_spec_is_laid_out_as_agreed(spec, dscheck):
+def test_example_spec_is_formatted(spec, dscheck):
     assert dscheck("format", "--check", "specs/mutex.dsc") == (0, "", "")
 
 
-def test_the_same_output_each_time(spec, dscheck):
+def test_output_is_deterministic(spec, dscheck):
     texts = {"\n".join(line for line in dscheck("check", ".")[1].splitlines() if " s, " not in line) for _ in range(3)}
     assert len(texts) == 1
 
@@ -104,7 +104,7 @@ def test_show(option, spec, dscheck):
     assert "mode" in out
 
 
-def test_from_python(spec):
+def test_same_check_runs_from_python(spec):
     report = package.check(spec)
     assert not report.ok
     assert str(report).endswith("1 check: 1 not met")

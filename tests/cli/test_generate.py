@@ -17,7 +17,7 @@ def written(capsys, *arguments):
     return capsys.readouterr().out
 
 
-def test_the_file_is_python_with_the_runs(capsys):
+def test_generated_file_is_python_and_contains_the_runs(capsys):
     text = written(capsys, LOCK, "--check", "two")
     found: dict = {"__file__": "/tmp/test_lock.py"}
     exec(compile(text, "test_lock.py", "exec"), found)

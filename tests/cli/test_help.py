@@ -30,7 +30,7 @@ SETUP = {
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_options_have_a_sentence_and_list_their_values(name):
+def test_options_have_help_text_and_list_their_values(name):
     command = COMMANDS[name]
     for option in command.params:
         if isinstance(option, click.Option) and not option.hidden:

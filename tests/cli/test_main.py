@@ -13,7 +13,7 @@ from dscheck.cli.commands import dscheck as group
 HEAVY = {"rich", "lark", "networkx", "z3", "numpy", "hypothesis", "pytest", "json", "asyncio"}
 
 
-def test_alone_it_fits_on_a_screen_and_names_every_command(dscheck):
+def test_top_level_help_is_short_and_lists_every_command(dscheck):
     code, out, _ = dscheck()
     assert code == 0
     assert len(out.splitlines()) <= 22  # Leaves room for two prompts on a 24-line terminal.
@@ -46,13 +46,13 @@ def test_version(dscheck):
 
 
 @pytest.mark.parametrize(("wrong", "right"), [("chek", "check"), ("fromat", "format"), ("explian", "explain")])
-def test_a_misspelt_command(wrong, right, dscheck):
+def test_misspelled_command_gets_a_suggestion(wrong, right, dscheck):
     code, out, err = dscheck(wrong)
     assert (code, out) == (2, "")
     assert f"did you mean `{right}`?" in err
 
 
-def test_no_such_command_at_all(dscheck):
+def test_unknown_command_is_an_error(dscheck):
     code, _, err = dscheck("xyzzy")
     assert code == 2
     assert all(name in err for name in COMMANDS)
@@ -72,7 +72,7 @@ def test_each_command_is_listed_in_help(dscheck):
     assert all(f"  {name} " in out for name in COMMANDS)
 
 
-def test_each_command_is_where_the_list_says():
+def test_command_table_names_importable_modules():
     for name, (where, _) in COMMANDS.items():
         module, _, attribute = where.partition(":")
         assert isinstance(getattr(importlib.import_module(module), attribute), click.Command)

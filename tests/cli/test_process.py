@@ -75,7 +75,7 @@ def test_ascii_terminals_lose_only_symbols(monkeypatch):
     assert b"\\u7968" in out
 
 
-def test_ascii_terminals_see_the_picture_of_a_schedule(monkeypatch):
+def test_ascii_terminal_shows_the_schedule_diagram(monkeypatch):
     monkeypatch.setenv("PYTHONIOENCODING", "ascii")
     process = start("return SAMPLES['blocks']", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     out, err = process.communicate(timeout=600)
@@ -103,7 +103,7 @@ while True:
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_an_interrupt_prints_what_is_known(number):
+def test_interrupt_prints_partial_results(number):
     process = start(WAITS, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     assert process.stderr.readline() == b"searching\n"
     process.send_signal(number)
@@ -152,7 +152,7 @@ def at_a_terminal(body):
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="pseudo-terminals")
-def test_the_live_line_goes_away():
+def test_live_progress_line_is_erased():
     out, seen, code = at_a_terminal(SEARCHES)
     assert code == 0
     assert b"5,000 states" in seen

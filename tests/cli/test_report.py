@@ -39,7 +39,7 @@ def test_a_saved_report_renders_like_the_original(form, saved, capsys):
         assert at_once == from_saved
 
 
-def test_a_format_of_one_run_says_what_it_leaves_out(saved, capsys):
+def test_single_run_format_reports_omitted_runs(saved, capsys):
     assert run(["report", str(saved), "--format", "mermaid"]) == 0
     told = capsys.readouterr()
     assert "for 1 other run, use" in told.err
@@ -72,7 +72,7 @@ def test_missing_items_are_rejected(arguments, wanted, saved, capsys):
 
 
 @pytest.mark.parametrize(("text", "wanted"), [("nonsense", "invalid JSON"), ("{}", "not a dscheck report")])
-def test_no_answer(text, wanted, tmp_path, capsys):
+def test_invalid_report_file_is_rejected(text, wanted, tmp_path, capsys):
     file = tmp_path / "x.json"
     file.write_text(text, encoding="utf-8")
     assert run(["report", str(file)]) == 2
@@ -88,7 +88,7 @@ def test_a_passing_check_has_no_diagram_and_no_error(capsys):
     assert "nothing to draw" in told.err
 
 
-def test_too_large_a_graph(capsys):
+def test_oversized_graph_is_refused(capsys):
     assert run(["check", SPEC, "--check", "three", "--format", "dot"]) == 2
     assert "three has more than 1,000 states" in capsys.readouterr().err
 

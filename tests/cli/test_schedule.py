@@ -41,7 +41,7 @@ def spec(tmp_path, monkeypatch):
     return write
 
 
-def test_each_is_drawn(spec, dscheck):
+def test_every_schedule_is_drawn(spec, dscheck):
     code, out, err = dscheck("schedule", spec(SHEET + TIMING))
     assert (code, err) == (0, "")
     assert "L(c) = 3" in out
@@ -51,14 +51,14 @@ def test_each_is_drawn(spec, dscheck):
     assert out.endswith("\n2 schedules and 1 timing block: 3 met\n")
 
 
-def test_one_by_its_name(spec, dscheck):
+def test_block_is_selected_by_name(spec, dscheck):
     code, out, _ = dscheck("schedule", spec(SHEET), "--check", "other")
     assert code == 0
     assert out.endswith("\n1 schedule: 1 met\n")
     assert "sheet" not in out
 
 
-def test_check_answers_and_draws_when_one_is_named(spec, dscheck):
+def test_check_draws_a_schedule_if_selected_or_verbose(spec, dscheck):
     file = spec(SHEET)
     assert "●" not in dscheck("check", file)[1]
     assert "● c" in dscheck("check", file, "-v")[1]
@@ -66,14 +66,14 @@ def test_check_answers_and_draws_when_one_is_named(spec, dscheck):
     assert dscheck("check", file, "-q")[1] == "2 schedules: 2 met\n"
 
 
-def test_a_constant_from_outside(spec, dscheck):
+def test_constant_can_be_overridden(spec, dscheck):
     code, out, _ = dscheck("schedule", spec("protocol P\n" + TIMING), "--set", "N=3")
     assert code == 1
     assert "least = 3" in out
     assert "next      dscheck schedule p.dsc --check lease --set N=3" in out
 
 
-def test_json_has_the_blocks_alone(spec, dscheck, tmp_path):
+def test_json_contains_only_blocks(spec, dscheck, tmp_path):
     code, out, _ = dscheck("schedule", spec(SHEET + CHECKED.partition("\n")[2]), "--format", "json")
     (file,) = json.loads(out)["files"]
     assert (code, file["checks"], [block["name"] for block in file["blocks"]]) == (0, [], ["sheet", "other"])
@@ -88,7 +88,7 @@ def test_a_file_without_blocks_gets_a_suggestion(spec, dscheck):
     assert "schedule sheet:" in err
 
 
-def test_the_advice_can_be_taken(spec, dscheck):
+def test_suggested_schedule_is_valid(spec, dscheck):
     """The example in the error message is a valid schedule."""
     err = dscheck("schedule", spec(CHECKED))[2]
     lines = [line.strip() for line in err.splitlines()[2:]]
@@ -115,13 +115,13 @@ def test_invalid_arguments_are_rejected(arguments, said, spec, dscheck):
     assert said in err
 
 
-def test_no_file_at_all(dscheck):
+def test_missing_file_is_an_error(dscheck):
     code, _, err = dscheck("schedule")
     assert code == 2
     assert "no spec was given" in err
 
 
-def test_a_file_with_an_error_reports_that(spec, dscheck):
+def test_spec_error_is_reported(spec, dscheck):
     code, out, _ = dscheck("schedule", spec("protocol P\nschedule sheet:\n    A: a sends\n"))
     assert code == 2
     assert "1 file could not be checked" in out

@@ -59,7 +59,7 @@ def test_accepted(trace, dscheck):
     assert out.endswith("\n1 trace: 1 accepted\n")
 
 
-def test_rejected_with_place(trace, dscheck):
+def test_rejection_has_a_source_location(trace, dscheck):
     code, out, _ = dscheck("verify", trace(WRONG_CLOCKS))
     assert code == 1
     assert "REJECTED  causality" in out
@@ -111,7 +111,7 @@ def test_the_initial_value_and_the_model(trace, dscheck):
     assert dscheck("verify", name, "--checks", "linearizability", "--model", "queue")[0] == 3
 
 
-def test_who_releases_a_lock_matters_only_to_one_with_an_owner(trace, dscheck):
+def test_releasing_node_matters_only_for_an_owned_lock(trace, dscheck):
     events = [
         {"node": node, "kind": kind, "f": f}
         for node, f in (("p", "acquire"), ("q", "release"))
@@ -156,7 +156,7 @@ def test_clock_assumptions(trace, dscheck):
     assert dscheck("verify", name, "--drift-ppm", "10", "--lease", "101")[0] == 0
 
 
-def test_a_spec(trace, dscheck):
+def test_trace_is_checked_against_a_spec(trace, dscheck):
     name = trace(turns(2))
     Path("door.dsc").write_text(SPEC, "utf-8")
     code, out, _ = dscheck("verify", name, "--spec", "door.dsc")
@@ -212,7 +212,7 @@ def test_an_unusable_spec_is_an_error_wherever_it_is_named(text, arguments, said
         assert dscheck("verify", by_header, "--checks", "causality")[0] == 0
 
 
-def test_a_check_of_no_spec(trace, dscheck):
+def test_check_option_without_a_spec_is_an_error(trace, dscheck):
     code, out, _ = dscheck("verify", trace(CLOCKS), "--check", "causality")
     assert code == 2
     assert "neither --spec nor the trace header names a spec\n   = help: to select trace checks, use --checks" in out
@@ -296,7 +296,7 @@ def test_an_internal_error_keeps_the_other_results(where, trace, dscheck, monkey
     assert "internal error in dscheck, not in your trace: ZeroDivisionError" in data["errors"][0]["message"]
 
 
-def test_to_a_file(trace, dscheck):
+def test_report_is_written_to_a_file(trace, dscheck):
     code, out, err = dscheck("verify", trace(CLOCKS), "-o", "answer.json", "--format", "json")
     assert (code, out) == (0, "")
     assert err == "1 trace: 1 accepted; written to answer.json\n"

@@ -47,7 +47,7 @@ def test_merge_is_the_least_upper_bound(a, b, c):
 
 
 @given(counts)
-def test_zeros_do_not_show(count):
+def test_zero_entries_are_ignored(count):
     whole = {process: count.get(process, 0) for process in PROCESSES}
     assert Counters(count) == Counters(whole)
     assert hash(Counters(count)) == hash(Counters(whole))
@@ -150,7 +150,7 @@ def test_matrix_clocks_characterise_happens_before(run):
             assert (a in past[b]) == (clocks[a].compare(clocks[b]) is Order.BEFORE)
 
 
-def test_a_matrix_of_rows():
+def test_matrix_clock_exposes_its_rows():
     clock = MatrixClock.of("q", {"p": {"p": 2}, "q": {"p": 2, "q": 1}})
     assert clock == MatrixClock("q").receive(MatrixClock("p").tick().tick())
     assert clock.row("q") == VectorClock.of({"p": 2, "q": 1})
@@ -260,7 +260,7 @@ def test_clocks_are_values(clock):
 
 
 @pytest.mark.parametrize("start", [LamportClock(2), HybridClock(2, 1), NaiveHybridClock(2)])
-def test_one_number_is_never_concurrent(start):
+def test_scalar_clocks_are_totally_ordered(start):
     later = start.receive(start, 2) if not isinstance(start, LamportClock) else start.receive(start)
     assert [start.compare(later), later.compare(start), start.compare(start)] == [
         Order.BEFORE,
@@ -270,6 +270,6 @@ def test_one_number_is_never_concurrent(start):
 
 
 @pytest.mark.parametrize("clock", [VectorClock.of({"p": 1, "q": 0}), VersionVector.of({"p": 1, "q": 0})])
-def test_a_vector_contains_the_names_with_a_count(clock):
+def test_vector_contains_only_nonzero_entries(clock):
     assert list(islice(clock, 3)) == ["p"]
     assert ("p" in clock, "q" in clock) == (True, False)

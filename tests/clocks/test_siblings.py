@@ -26,7 +26,7 @@ def test_siblings_and_winners_of_version_vectors():
     assert maximal({v, w, v.merge(w)}) == {v.merge(w)}
 
 
-def test_meeting_day():
+def test_version_vector_dominates_the_versions_that_it_includes():
     """Thursday (Alice:1, Ben:1, Cathy:1, Dave:2) includes Tuesday (Alice:1, Ben:1, Dave:1); Cathy was told late."""
     tuesday = VersionVector.of({"Alice": 1, "Ben": 1, "Dave": 1})
     thursday = VersionVector.of({"Alice": 1, "Ben": 1, "Cathy": 1, "Dave": 2})
@@ -161,7 +161,7 @@ def test_plain_vectors_are_exact_where_clients_count_their_own_writes(execution)
 
 
 @given(executions)
-def test_a_store_with_one_vector_keeps_all_that_is_current(execution):
+def test_single_vector_store_keeps_all_current_versions(execution):
     """Too many siblings, but no update is lost."""
     stores, contexts = dict.fromkeys(SERVERS, LumpedSiblings()), dict.fromkeys(CLIENTS, NOTHING)
     exact, dotted_contexts = dict.fromkeys(SERVERS, Siblings()), dict.fromkeys(CLIENTS, NOTHING)

@@ -17,14 +17,14 @@ SECONDS = re.compile(r"\d+\.\d+ s\b")
 
 
 @pytest.mark.parametrize("spec", [text for _, text in blocks("dsc")], ids=[name for name, _ in blocks("dsc")])
-def test_specs_on_the_pages_keep_their_promises(spec: str) -> None:
+def test_documented_specs_meet_their_expectations(spec: str) -> None:
     report = dscheck.check_text(spec)
     assert report.checks or report.blocks, str(report)
     assert report.ok, str(report)
 
 
 @pytest.mark.parametrize("text", [text for _, text in blocks("console")], ids=[name for name, _ in blocks("console")])
-def test_transcripts_on_the_pages_are_true(text: str) -> None:
+def test_documented_transcripts_match_the_output(text: str) -> None:
     command, _, expected = text.partition("\n")
     words = command.removeprefix("$ dscheck ").split()
     run = subprocess.run(
@@ -35,7 +35,7 @@ def test_transcripts_on_the_pages_are_true(text: str) -> None:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_links_between_files_lead_somewhere(page: Path) -> None:
+def test_relative_links_resolve(page: Path) -> None:
     targets = re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", page.read_text("utf-8"))
     assert not [target for target in targets if not list(page.parent.glob(target))]
 

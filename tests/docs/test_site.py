@@ -73,13 +73,13 @@ def test_the_site_documents_every_command_and_code(site):
 
 
 @pytest.mark.slow
-def test_the_site_colours_specs_and_has_its_pictures(site):
+def test_site_highlights_specs_and_includes_diagrams(site):
     assert 'class="highlight-dsc' in (site / "language.html").read_text("utf-8")
     assert re.search(r'class="kd">protocol', (site / "language.html").read_text("utf-8"))
     assert (site / "_images" / "two_inside.svg").exists()
 
 
-def test_every_kind_of_block_is_taken_by_some_test():
+def test_every_code_block_language_is_tested():
     found = {
         (kind, page.name)
         for page in PAGES
@@ -100,7 +100,7 @@ def commands():
 
 
 @pytest.mark.parametrize("words", list(commands()))
-def test_commands_on_the_pages_have_options_that_exist(words):
+def test_documented_commands_use_existing_options(words):
     assert command_line([*words, "--help"]) == 0
 
 
@@ -121,11 +121,11 @@ def test_python_on_the_pages_runs(text):
 
 
 @pytest.mark.parametrize("text", [text for _, text in blocks("json")], ids=[name for name, _ in blocks("json")])
-def test_json_on_the_pages_can_be_read(text):
+def test_documented_json_is_valid(text):
     assert all(isinstance(json.loads(line), dict) for line in text.splitlines())
 
 
-def test_yaml_on_the_pages_names_what_there_is():
+def test_documented_yaml_refers_to_existing_names():
     yaml = pytest.importorskip("yaml", reason="dscheck[docs] brings what reads YAML")
     action, hooks = (yaml.safe_load(text) for _, text in blocks("yaml"))
     inputs = yaml.safe_load((ROOT / "action.yml").read_text("utf-8"))["inputs"]
@@ -135,14 +135,14 @@ def test_yaml_on_the_pages_names_what_there_is():
     assert {hook["id"] for hook in hooks["repos"][0]["hooks"]} == known
 
 
-def test_the_first_commands_are_those_that_the_tutorial_walks_through():
+def test_first_commands_match_the_tutorial():
     walked = re.findall(r"^\$ (.*)$", (DOCS / "tutorial.md").read_text("utf-8"), re.MULTILINE)
     for page in (DOCS / "index.md",):
         (block,) = re.findall(r"^```sh\npip install \.\n(.*?)^```$", page.read_text("utf-8"), re.DOTALL | re.MULTILINE)
         assert block.splitlines() == walked[:2]
 
 
-def test_the_pictures_are_those_of_the_runs():
+def test_diagrams_match_their_runs():
     run = subprocess.run(
         [sys.executable, DOCS / "make_pictures.py", "--check"], capture_output=True, text=True, check=False
     )

@@ -50,7 +50,7 @@ def compared(text):
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
-def test_a_page_can_be_walked_through(page, tmp_path):
+def test_tutorial_page_runs_with_the_documented_output(page, tmp_path):
     steps = list(STEP.finditer(page.read_text("utf-8")))
     assert steps
     for step in steps:

@@ -52,7 +52,7 @@ def test_large_systems_stay_compilable(size: int) -> None:
     assert len(stepper.edges(stepper.initial()[0][0])) == size
 
 
-def test_engines_are_known_by_name() -> None:
+def test_engines_are_looked_up_by_name() -> None:
     assert engine_named("auto") is ENGINES[0]
     assert [engine_named(entry.name) for entry in ENGINES] == list(ENGINES)
     with pytest.raises(UnknownEngine, match="reference, native, definition"):

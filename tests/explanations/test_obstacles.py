@@ -130,7 +130,7 @@ def text_of(case):
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_the_report_points_at_the_bug(case):
+def test_explanation_locates_the_bug(case):
     report = str(dscheck.check_text(text_of(case)))
     assert re.search(".*".join(CASES[case][3:]), report, re.DOTALL), report
 

@@ -55,7 +55,7 @@ def typed(spec, monkeypatch, capsys):
         ("1; save a.svg; save a.svg", 2, "a.svg cannot be written"),
     ],
 )
-def test_a_session_in_the_terminal(typed, lines, code, told):
+def test_terminal_session(typed, lines, code, told):
     ended, text = typed(lines)
     assert told in text
     assert ended == code
@@ -77,7 +77,7 @@ def test_a_run_opens_elsewhere_unless_the_spec_has_changed(typed, spec):
     assert "another version of the spec" in typed("", "--run", text)[1]
 
 
-def test_what_is_saved_is_a_trace_of_the_spec_and_a_test_of_an_adapter(typed):
+def test_saved_run_is_a_valid_trace_and_adapter_test(typed):
     class Adapter:
         def __init__(self):
             self.asked = []
@@ -121,7 +121,7 @@ def test_a_view_has_its_status_under_both_keys(lock_spec):
         ("/TOKEN/server.py", "127.0.0.1", 404),
     ],
 )
-def test_only_its_own_page_is_answered(server, path, host, status):
+def test_server_rejects_foreign_requests(server, path, host, status):
     assert server.server_address[0] == "127.0.0.1"
     connection = HTTPConnection(*server.server_address)
     connection.request("GET", path.replace("TOKEN", server.token), headers={"Host": host})
@@ -129,7 +129,7 @@ def test_only_its_own_page_is_answered(server, path, host, status):
         assert response.status == status
 
 
-def test_a_search_that_is_cut_is_unknown(server):
+def test_truncated_search_is_unknown(server):
     assert server.execute({"run": "set=N=4&set=network.duplicate=3", "nearest": "false"})["error"].startswith("unknown")
 
 

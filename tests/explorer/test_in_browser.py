@@ -12,7 +12,7 @@ def settled_text(tab, selector="#status"):
     return tab.inner_text(selector)
 
 
-def test_with_the_keyboard_alone(tab, server):
+def test_explorer_is_usable_by_keyboard(tab, server):
     tab.goto(server.url)
     assert settled_text(tab, ".where") == "start"
     for key in ("Escape", "Tab", "Tab", "Enter", "1", "ArrowLeft", "ArrowLeft", "ArrowRight"):

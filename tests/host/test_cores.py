@@ -32,5 +32,5 @@ def test_quotas(files: dict[str, str], cores: list[int], tmp_path: Path) -> None
     assert cgroup_cores(tmp_path / "membership", tmp_path) == cores
 
 
-def test_there_is_at_least_one() -> None:
+def test_core_count_is_at_least_one() -> None:
     assert usable_cores() >= 1

@@ -57,14 +57,14 @@ def hook(name, folder, *files):
     )  # fmt: skip
 
 
-def test_the_hook_that_checks(folder):
+def test_check_hook_runs(folder):
     assert hook("dscheck-check", folder, "good.dsc").returncode == 0
     wrong = hook("dscheck-check", folder, "good.dsc", "bad spec.dsc")
     assert wrong.returncode == 1
     assert "never" in wrong.stdout
 
 
-def test_the_hook_that_formats(folder):
+def test_format_hook_runs(folder):
     (folder / "good.dsc").write_text(
         GOOD.replace("    var", "  var").replace("    action", "  action").replace(" = true", "=true")
     )
@@ -72,7 +72,7 @@ def test_the_hook_that_formats(folder):
     assert (folder / "good.dsc").read_text() == GOOD
 
 
-def test_every_hook_takes_specs_and_needs_what_exists():
+def test_hooks_match_spec_files_and_name_existing_commands():
     assert set(HOOKS) == {"dscheck-check", "dscheck-format"}
     for each in HOOKS.values():
         assert each["language"] == "python"

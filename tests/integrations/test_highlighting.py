@@ -28,7 +28,7 @@ def kinds(text: str) -> dict[str, object]:
     return {value: kind for kind, value in lex(text, SpecLexer())}
 
 
-def test_the_table_has_every_word_of_the_grammar_and_no_other():
+def test_keyword_table_matches_the_grammar():
     by_place = {word for words in CONTEXTUAL_KEYWORDS.values() for word in words}
     assert WORDS | by_place >= WORDS_OF_GRAMMAR
     options_only = {"up", "to", "of"}
@@ -43,7 +43,7 @@ def test_every_reserved_word_has_one_colour():
 
 
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
-def test_a_spec_is_coloured_whole(path):
+def test_lexer_highlights_a_whole_spec(path):
     text = path.read_text("utf-8")
     found = list(lex(text, SpecLexer(stripnl=False, ensurenl=False)))
     assert "".join(value for _, value in found) == text
@@ -78,7 +78,7 @@ def test_events_of_a_schedule_may_be_called_like_statements():
     assert found["A"] is token.Name.Class
 
 
-def test_words_that_are_names_are_coloured_as_names():
+def test_keywords_used_as_names_are_highlighted_as_names():
     text = (
         "message M(to: A, set: set[A])\nprocess A:\n    on M(to, next) from stop:\n        count = next(stop) + count\n"
     )
@@ -99,7 +99,7 @@ def test_options_and_comments():
     assert found["# loss"] is token.Comment.Single
 
 
-def test_pygments_finds_it_where_dscheck_is_installed():
+def test_pygments_discovers_the_lexer():
     if not [each for each in entry_points(group="pygments.lexers") if each.value.startswith("dscheck.")]:
         pytest.skip("dscheck is not installed, only imported")
     assert isinstance(get_lexer_by_name("dscheck"), SpecLexer)
@@ -118,7 +118,7 @@ def test_the_textmate_grammar_is_current():
     )
 
 
-def test_the_textmate_grammar_has_patterns_that_can_be_read_and_names_that_exist():
+def test_textmate_patterns_compile_and_references_resolve():
     made = grammar()
     assert json.loads(grammar_text()) == made
 
@@ -137,7 +137,7 @@ def test_the_textmate_grammar_has_patterns_that_can_be_read_and_names_that_exist
 
 
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
-def test_both_colour_the_same_words_in_expressions(path):
+def test_pygments_and_textmate_highlight_the_same_keywords(path):
     """Outside contextual constructs, TextMate and Pygments classify every word alike."""
     scopes = {each.scope: each.token for each in TOKEN_CLASSES}
     expression = grammar()["repository"]["expression"]["patterns"]

@@ -56,7 +56,7 @@ def used_by_three(adapter):
     return adapter.log
 
 
-def test_the_service_does_what_its_spec_says(adapter, tmp_path):
+def test_service_conforms_to_its_spec(adapter, tmp_path):
     run_state_machine_as_test(machine(adapter, tmp_path / "x.jsonl"), settings=DRIVEN)
     assert not (tmp_path / "x.jsonl").exists()
 
@@ -74,7 +74,7 @@ def test_a_bug_is_found_by_driving(adapter, tmp_path, bug):
     assert [each.check for each in report.traces[0].findings if each.outcome == "rejected"] == ["conformance"]
 
 
-def test_its_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
+def test_service_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
     log = used_by_three(adapter(3))
     dscheck.assert_causal(log)
     dscheck.assert_conforms(log, SPEC, N=3, ENTRIES=2)
@@ -99,7 +99,7 @@ def test_a_bug_is_found_in_the_log(adapter, tmp_path, bug):
 
 
 @pytest.mark.slow
-def test_generated_cases_drive_it(adapter, pytester, monkeypatch):
+def test_generated_cases_pass_against_the_service(adapter, pytester, monkeypatch):
     monkeypatch.chdir(pytester.path)
     command = ["generate", str(SPEC), "--settled", "--left-out", "tell", "--set", "N=3", "--cover", "transitions"]
     assert command_line([*command, "-o", "test_lock.py"]) == 0

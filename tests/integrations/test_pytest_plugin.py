@@ -59,7 +59,7 @@ def test_one_item_per_check(specs, run):
 
 
 @pytest.mark.slow
-def test_every_check_of_the_specs_is_one(run, pytester):
+def test_every_shipped_check_is_collected(run, pytester):
     folder = Path(__file__).resolve().parents[2] / "specs"
     (pytester.path / "specs").symlink_to(folder)
     wanted = [(path.name, name) for path in folder.glob("*.dsc") for name, _ in pipeline.check_names(path)]
@@ -104,7 +104,7 @@ def test_stop_at_the_first_failure(specs, run):
     run("-x").assert_outcomes(failed=1)
 
 
-def test_the_last_failed(specs, pytester):
+def test_last_failed_reruns_only_failures(specs, pytester):
     pytester.runpytest_inprocess("-p", PLUGIN).assert_outcomes(passed=1, failed=2)
     pytester.runpytest_inprocess("-p", PLUGIN, "--lf").assert_outcomes(failed=2)
 
@@ -130,7 +130,7 @@ def test_settings_of_the_native_engine(specs, run, pytester, monkeypatch):
     run("-k", "sweep", "--dscheck-engine", "reference").stdout.fnmatch_lines(["*not of `reference`*"])
 
 
-def test_processes_that_run_at_the_same_time_share_the_machine(specs, run, monkeypatch):
+def test_concurrent_workers_share_machine_resources(specs, run, monkeypatch):
     monkeypatch.setattr(plugin_options, "usable_cores", lambda: 8)
     monkeypatch.setattr(plugin_options, "default_memory_limit", lambda: 4000)
     monkeypatch.setenv("PYTEST_XDIST_WORKER_COUNT", "4")
@@ -188,7 +188,7 @@ def test_an_interrupted_check_stops_the_run(specs, run, monkeypatch, samples):
         run()
 
 
-def test_place_and_numbers(specs, pytester):
+def test_item_has_its_location_and_statistics(specs, pytester):
     items, _ = pytester.inline_genitems("-p", PLUGIN, "specs")
     assert items[0].reportinfo()[1:] == (39, "mutex.dsc: two")
     items[1].runtest()

@@ -53,7 +53,7 @@ def test_items_are_marked(spec, run, pytester):
     run("--markers").stdout.fnmatch_lines(["*pytest.mark.dscheck:*", "*pytest.mark.slow: given by*"])
 
 
-def test_only_some_paths(spec, run, pytester):
+def test_paths_setting_restricts_collection(spec, run, pytester):
     (pytester.path / "models").mkdir()
     (pytester.path / "models" / "other.dsc").write_text(spec.read_text())
     run().assert_outcomes(passed=4)
@@ -96,7 +96,7 @@ def test_a_path_that_pytest_does_not_search_is_an_error(pytester, run, folder, s
 
 
 @pytest.mark.parametrize("arguments", [(), (".",)])
-def test_files_of_a_path_that_pytest_passes_over_are_named(pytester, run, arguments):
+def test_uncollected_files_of_a_path_are_named(pytester, run, arguments):
     (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
     (pytester.mkdir("models/build") / "steps.dsc").write_text(VACUOUS)
     pytester.makeini("[pytest]\ndscheck_paths = models")
@@ -143,7 +143,7 @@ def test_numeric_settings_in_the_native_toml_table(spec, run, pytester, setting,
 # --- Result cache ---
 
 
-def test_a_passing_result_is_checked_once_and_shown_as_known(spec, run):
+def test_passing_result_is_cached_and_marked(spec, run):
     run("-v").stdout.no_fnmatch_line("*read from the cache*")
     again = run("-v")
     again.assert_outcomes(passed=2)
@@ -165,7 +165,7 @@ def test_a_cached_result_keeps_its_numbers(spec, pytester):
     assert "dscheck_known_since" in dict(items[0].user_properties)
 
 
-def test_a_failure_is_not_kept(spec, run):
+def test_failure_is_not_cached(spec, run):
     spec.write_text(SPEC.format(bound=3))
     for _ in range(2):
         result = run()
@@ -189,7 +189,7 @@ def test_a_change_invalidates_the_cached_verdict(spec, run, monkeypatch, change)
     run("-k", "all", *options.get(change, [])).stdout.fnmatch_lines(["*read from the cache*"])
 
 
-def test_no_cache_no_verdict(spec, run, pytester):
+def test_cache_can_be_disabled(spec, run, pytester):
     for _ in range(2):
         run("-p", "no:cacheprovider").stdout.no_fnmatch_line("*read from the cache*")
     pytester.makeini("[pytest]\ndscheck_cache = false")
@@ -275,7 +275,7 @@ def test_a_test_that_skips_a_run_which_the_spec_does_not_have_fails(spec, run, p
 
 
 @pytest.mark.parametrize("arguments", [(), ("models",)])
-def test_the_summary_counts_specs_that_pytest_passes_over(run, pytester, arguments):
+def test_summary_counts_uncollected_specs(run, pytester, arguments):
     for folder in ("models", "models/build", "models/.old", "models/environment"):
         (pytester.mkdir(folder) / "steps.dsc").write_text(SPEC.format(bound=4))
     (pytester.path / "models/environment/pyvenv.cfg").touch()

@@ -41,7 +41,7 @@ def test_traces_are_accepted(trace):
 
 @settings(max_examples=60, deadline=None)
 @given(schedules())
-def test_vector_clocks_of_a_schedule_are_its_order(diagram):
+def test_vector_clocks_match_the_order_of_a_schedule(diagram):
     """The oracle is a path in the graph of the diagram."""
     import networkx
 

@@ -130,7 +130,7 @@ def test_a_cycle_of_causes_is_reported_event_by_event() -> None:
     ]
 
 
-def test_the_name_that_was_meant_is_offered() -> None:
+def test_misspelled_name_gets_a_suggestion() -> None:
     _, (error,) = diagnostics("P1: asked\nP2: answered\nexpect asked || answerd")
     assert (error.label, error.fix and error.fix.replacement) == ("did you mean `answered`?", "answered")
 
@@ -153,7 +153,7 @@ def test_the_name_that_was_meant_is_offered() -> None:
         ("processes 2..9, events <= 9", "processes"),
     ],
 )
-def test_an_extent_that_is_invalid(extents: str, mark: str) -> None:
+def test_invalid_extent_is_rejected(extents: str, mark: str) -> None:
     after = f"\nschedules small: {extents}\n    forall x, y: x -> y implies not y -> x\n"
     assert found(PLAIN, after) == [("DS0714", mark)]
 
@@ -167,7 +167,7 @@ def test_an_extent_that_is_invalid(extents: str, mark: str) -> None:
         "processes 2..9, events <= 8",
     ],
 )
-def test_an_extent_that_is_valid(extents: str) -> None:
+def test_valid_extent_is_accepted(extents: str) -> None:
     assert found(PLAIN, f"\nschedules small: {extents}\n    forall x, y: x -> y implies not y -> x\n") == []
 
 

@@ -73,7 +73,7 @@ SOUND_LINES = [
 
 
 @pytest.mark.parametrize("line", SOUND_LINES)
-def test_valid_lines_give_nothing(line: str) -> None:
+def test_valid_lines_give_no_diagnostics(line: str) -> None:
     assert codes(line) == []
 
 
@@ -81,7 +81,7 @@ SOUND_CLOCKS = ["offset inf", "offset [0, inf]", "offset [-inf, 3]", "offset -(-
 
 
 @pytest.mark.parametrize("bounds", SOUND_CLOCKS)
-def test_valid_clocks_give_nothing(bounds: str) -> None:
+def test_valid_clocks_give_no_diagnostics(bounds: str) -> None:
     assert codes(f"clock D {bounds}\n    given D(got) > 0") == []
 
 
@@ -96,7 +96,7 @@ SOUND_EXPECTATIONS = [
 
 
 @pytest.mark.parametrize("expect", SOUND_EXPECTATIONS)
-def test_valid_expectations_give_nothing(expect: str) -> None:
+def test_valid_expectations_give_no_diagnostics(expect: str) -> None:
     assert codes(expect=expect) == []
 
 

@@ -40,7 +40,7 @@ NODE = types.Id("Node")
         ("flag = self in {}", "self", NODE),
     ],
 )
-def test_literals_take_the_type_of_their_place(statement: str, part: str, expected: types.Type) -> None:
+def test_literal_types_are_inferred_from_context(statement: str, part: str, expected: types.Type) -> None:
     spec = analyse_with(node=statement)
     action = spec.processes["Node"].actions["node_step"]
     assert typed(spec.tables, action, part, spec.source) == [expected]
@@ -121,7 +121,7 @@ def test_constants_come_in_the_order_of_their_use() -> None:
     assert all(order.index(later) > order.index(earlier) for later, earlier in ["AB", "AC", "AD", "BC"])
 
 
-def test_a_word_may_be_a_literal_of_two_enumerations() -> None:
+def test_enum_value_may_belong_to_two_enumerations() -> None:
     spec = analyse_with(node="mode = idle\ncalm = idle")
     action = spec.processes["Node"].actions["node_step"]
     literals = [node for node in walk(action) if isinstance(node, syntax.Name) and node.name == "idle"]
@@ -137,7 +137,7 @@ def test_independent_errors_come_in_source_order_and_at_most_twenty() -> None:
     assert names == [f"unknown_{letter}" for letter in "abcdefghijklmnopqrst"]
 
 
-def test_a_name_that_nothing_declares_is_one_error() -> None:
+def test_undeclared_name_is_reported_once() -> None:
     with pytest.raises(SpecError) as caught:
         analyse_with(node="number = missing\nnumber = missing + 1", prop="missing == 1")
     (found,) = caught.value.diagnostics

@@ -20,13 +20,13 @@ reachable same: first == second and turn == first
 """
 
 
-def test_every_choice_is_explored_and_symmetry_leaves_those_that_differ():
+def test_every_choice_is_explored_up_to_symmetry():
     whole, less = compared(systems(NAMED)[0], "symmetry")
     assert (whole.statistics.states, less.statistics.states) == (3 + 6 * 2, 1 + 2)
     assert (less.violations, list(less.witnesses)) == ({}, ["same"])
 
 
-def test_it_may_be_byzantine():
+def test_distinguished_process_may_be_byzantine():
     (system,) = systems("""protocol General
 one general in Node
 message Order kept

@@ -38,7 +38,7 @@ def test_wrong_examples_give_exactly_their_code(page: Path) -> None:
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
-def test_right_examples_give_nothing(page: Path) -> None:
+def test_correct_examples_give_no_diagnostics(page: Path) -> None:
     right = examples(page, "right")
     assert right
     # Syntax examples are fragments, so their warnings are ignored.

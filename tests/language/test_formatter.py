@@ -18,7 +18,7 @@ from tests.support.parsing import parse_text
 
 @settings(max_examples=40, deadline=None)
 @given(specs)
-def test_a_formatted_spec_parses_to_the_same(spec: syntax.Spec) -> None:
+def test_formatting_preserves_the_spec_tree(spec: syntax.Spec) -> None:
     text = format_syntax(spec)
     assert parse_text(text) == spec
     assert format_spec(SourceFile("x.dsc", text)).replace("\n\n", "\n") == text.replace("\n\n", "\n")
@@ -26,7 +26,7 @@ def test_a_formatted_spec_parses_to_the_same(spec: syntax.Spec) -> None:
 
 @settings(max_examples=40, deadline=None)
 @given(expressions)
-def test_a_formatted_expression_parses_to_the_same(expression: syntax.Expression) -> None:
+def test_formatting_preserves_the_expression_tree(expression: syntax.Expression) -> None:
     found = parse_text(f"protocol P\nfinal: {format_expression(expression)}\n").declarations[1]
     assert found == syntax.Final(expression)
 
@@ -51,7 +51,7 @@ def nested() -> Iterator[str]:
                 yield first + "".join(part + after for part, after in zip(parts, rest, strict=True))
 
 
-def test_every_expression_inside_every_other_keeps_the_parentheses_it_needs() -> None:
+def test_nested_expressions_keep_necessary_parentheses() -> None:
     spec = parse_text("protocol P\n" + "".join(f"final: {each}\n" for each in nested()))
     assert parse_text(format_syntax(spec)) == spec
 
@@ -181,7 +181,7 @@ def test_consecutive_comments_are_preserved() -> None:
     assert format_spec(SourceFile("x.dsc", text)) == text
 
 
-def test_only_the_condition_of_a_long_property_goes_onto_a_line_of_its_own() -> None:
+def test_long_property_breaks_before_its_condition() -> None:
     long = " and ".join(f"value_{n} == {n}" for n in range(10))
     text = f"protocol P\n\ninvariant x:\n    {long}\ninvariant y: true\n"
     assert format_spec(SourceFile("x.dsc", text)) == text

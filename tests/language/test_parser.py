@@ -185,7 +185,7 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
 
 
 @pytest.mark.parametrize("kind", [syntax.Name, syntax.Number, syntax.Identifier, syntax.NamedType])
-def test_the_span_of_a_word_is_its_text(kind: type) -> None:
+def test_token_span_covers_its_text(kind: type) -> None:
     source = SourceFile("x.dsc", EVERYTHING)
     checked = 0
     for node in nodes(parse(source)):
@@ -196,7 +196,7 @@ def test_the_span_of_a_word_is_its_text(kind: type) -> None:
     assert checked > 5
 
 
-def test_the_span_of_a_node_holds_those_of_its_parts() -> None:
+def test_node_span_contains_its_children() -> None:
     for node in nodes(parse_text(EVERYTHING)):
         for each in fields(node):
             value = getattr(node, each.name)
@@ -220,7 +220,7 @@ def test_the_span_of_a_node_holds_those_of_its_parts() -> None:
         ("(a)", 1, 2),
     ],
 )
-def test_parentheses_belong_to_what_surrounds_them(text: str, start: int, end: int) -> None:
+def test_parentheses_belong_to_the_enclosing_span(text: str, start: int, end: int) -> None:
     before = len("protocol P\nconst C = ")
     assert parsed(text).span == Span(before + start, before + end)
 
@@ -305,7 +305,7 @@ def test_an_option_has_a_word_or_an_amount(
     assert (option.process.name if option.process else None) == process
 
 
-def test_line_ends_mean_nothing_inside_brackets() -> None:
+def test_newlines_are_ignored_inside_brackets() -> None:
     broken = "protocol P\ncheck a: only = {\n  one,  # first\n\n# second\n  two\n} expect holds\nconst N = (1 +\n2)\n"
     flat = "protocol P\ncheck a: only = {one, two} expect holds\nconst N = 1 + 2\n"
     assert parse_text(broken) == parse_text(flat)
@@ -328,7 +328,7 @@ def test_a_spec_is_recognised_by_its_first_word(head: str, answer: bool) -> None
 
 
 @pytest.mark.parametrize("text", [EVERYTHING, EVERYTHING.rstrip("\n"), EVERYTHING.replace("\n", "\r\n")])
-def test_line_ends_do_not_matter(text: str) -> None:
+def test_line_ending_style_is_ignored(text: str) -> None:
     assert parse(SourceFile.of_bytes("x.dsc", text.encode())) == parse_text(EVERYTHING)
 
 
@@ -355,7 +355,7 @@ check {0}: {0} = 1, only = {{{0}}} expect violates {0}
 
 
 @pytest.mark.parametrize("word", sorted((WORDS | {"up", "of", "steps", "ordered"}) - HARD_KEYWORDS - VALUES))
-def test_a_word_is_a_name_where_only_a_name_can_be_meant(word: str) -> None:
+def test_contextual_keyword_parses_as_a_name(word: str) -> None:
     text = NAMED.replace("{0}({0})", "{0}") if word in RESERVED_CALLABLES else NAMED
     if word in {"assert", "require"}:  # which may go on with a list
         text = text.replace("{0}[1] =", "{0} =")

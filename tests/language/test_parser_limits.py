@@ -66,7 +66,7 @@ LONG = {
 
 
 @pytest.mark.parametrize("name", LONG)
-def test_a_long_text_is_answered(name: str) -> None:
+def test_long_input_is_handled(name: str) -> None:
     with contextlib.suppress(SpecError):
         parse_text(f"protocol P\n{LONG[name]}\n")
 

@@ -44,11 +44,11 @@ def test_a_bracket_left_open_is_reported_once() -> None:
     assert lines_of_mistakes(text)[0] == 6
 
 
-def test_all_members_may_be_wrong() -> None:
+def test_errors_in_all_members_are_reported() -> None:
     assert lines_of_mistakes(HEAD + "    var x = = 0\n    var y = = 0\n") == [6, 7]
 
 
-def test_there_are_limits() -> None:
+def test_recovery_limits_diagnostics_and_input_length() -> None:
     member = "    var x: 0..1 = = 0\n"
     assert len(lines_of_mistakes(HEAD + member * 100)) == MAX_DIAGNOSTICS
     # A long process would take minutes to parse twenty times.

@@ -125,7 +125,7 @@ def test_the_expectation_is_met(spec, check, engine, reduce):
         ("always", "LEAKS = true", ["in every state that can follow"]),
     ],
 )
-def test_the_counterexample_explains(spec, setting, phrases):
+def test_counterexample_explains_the_violation(spec, setting, phrases):
     text = report_as_text(check_text(f"{SPECS[spec]}check c: {setting} expect holds\n", CheckOptions()))
     assert [phrase for phrase in phrases if phrase not in text] == [], text
 
@@ -148,7 +148,7 @@ def test_the_counterexample_explains(spec, setting, phrases):
         ("linearizable", "crash up to 0", "byzantine up to 1", "honest process set"),
     ],
 )
-def test_a_mistake_is_explained(spec, old, new, expected):
+def test_error_is_explained(spec, old, new, expected):
     with pytest.raises(SpecError) as raised:
         system_of(SPECS[spec].replace(old, new))
     error = raised.value.diagnostics[0]
@@ -178,7 +178,7 @@ def test_symmetry_is_kept_only_if_the_abstract_spec_has_it(abstract):
     assert "Node" not in system_of(CONCRETE).symmetric
 
 
-def test_the_monitor_needs_no_more_states_than_one_written_by_hand():
+def test_monitor_needs_no_more_states_than_a_manual_encoding():
     by_hand = REGISTER
     for old, new in {
         "invoke write(1)": "call(1)",

@@ -187,7 +187,7 @@ def test_loops_over_a_ring_commute_too(body: str) -> None:
 
 
 @pytest.mark.parametrize("body", LOOPS)
-def test_loops_over_ordered_ids_may_do_anything(body: str) -> None:
+def test_loops_over_ordered_ids_need_not_commute(body: str) -> None:
     assert problems(LOOP.format(modifier="ordered", body=indented(body, 8))) == []
 
 

@@ -97,7 +97,7 @@ SOUND = [text[start:end] for path in SPECS[:12] for text, start, end in declarat
 
 @given(st.lists(st.sampled_from(WORDS), max_size=12), st.sampled_from(["", " "]), st.data())
 @settings(max_examples=100, deadline=None)
-def test_any_change_of_a_declaration_is_refused_or_read_alike(words: list[str], between: str, data: Any) -> None:
+def test_mutated_declarations_parse_as_in_lark(words: list[str], between: str, data: Any) -> None:
     text = data.draw(st.sampled_from(SOUND))
     first, last = sorted(data.draw(st.tuples(*[st.integers(0, len(text))] * 2)))
     edited = text[:first] + between.join(words) + (text[last:] if last - first < 20 else text[first:])

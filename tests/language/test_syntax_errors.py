@@ -188,7 +188,7 @@ def test_a_form_of_another_language_suggests_an_idiom(marked: str, message: str)
 
 
 @pytest.mark.parametrize("claim", ["a -> b == true", "a || b || c", "a -> not b", "x || not c"])
-def test_between_events_nothing_is_repaired_with_words_for_booleans(claim: str) -> None:
+def test_boolean_keyword_fixes_are_not_offered_between_events(claim: str) -> None:
     found = only(f"protocol P\nschedule s:\n    P1: a\n    P2: b\n    P3: c\n    expect {claim}\n")
     assert (found.code, found.fix) == ("DS0128", None)
     assert "implies" not in found.message + found.help
@@ -244,7 +244,7 @@ def test_expected_tokens_are_described_in_plain_words(text: str, message: str) -
     assert only(text).message == message
 
 
-def test_errors_in_several_declarations_are_found_at_once_and_in_order() -> None:
+def test_errors_in_several_declarations_are_reported_in_order() -> None:
     text = "protocol P\nconst N 3\n\nmessage R(\n\ninvariant ok: true\ninvariant x: a = b\nconst self = 3\n"
     assert [one.code for one in diagnostics(text)] == ["DS0101", "DS0113", "DS0103", "DS0115"]
 

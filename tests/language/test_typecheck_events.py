@@ -59,7 +59,7 @@ def spec(guard: str = "true", formula: str = "true") -> str:
         "after(p, q)",
     ],
 )
-def test_events_that_can_be_compared(formula: str) -> None:
+def test_comparable_events_are_accepted(formula: str) -> None:
     assert problems(spec(formula=formula)) == []
 
 
@@ -87,7 +87,7 @@ def test_events_that_can_be_compared(formula: str) -> None:
         ("(forall e: e == p)", "DS0783"),
     ],
 )
-def test_events_that_cannot(formula: str, problem: str) -> None:
+def test_incomparable_events_are_rejected(formula: str, problem: str) -> None:
     assert problems(spec(formula=formula)) == [problem]
 
 
@@ -114,7 +114,7 @@ def test_no_body_compares_events(guard: str, problem: str) -> None:
         ("don(p) -> done(q)", "done(p) -> done(q)"),
     ],
 )
-def test_a_repair_is_offered_that_works(formula: str, repaired: str) -> None:
+def test_suggested_fix_is_valid(formula: str, repaired: str) -> None:
     text = spec(formula=formula)
     with pytest.raises(SpecError) as caught:
         read_spec(SourceFile("<test>", text))

@@ -39,11 +39,11 @@ DOMAINS = st.recursive(
 
 @settings(max_examples=200, deadline=None)
 @given(DOMAINS)
-def test_the_size_is_what_counting_gives(domain):
+def test_domain_size_matches_enumeration(domain):
     assert domain_size(domain) == sum(1 for _ in members(domain))
 
 
-def test_sizes_without_a_bound_and_beyond_reading():
+def test_unbounded_and_huge_domain_sizes():
     assert domain_size(domains.Set(domains.Stamp())) is None
     assert domain_size(domains.Map(domains.Id("Node", 2), domains.Vector("Node", 2))) is None
     assert domain_size(domains.List(domains.Bool(), None)) is None
@@ -66,7 +66,7 @@ final: A.first and A.second
 
 @settings(deadline=None)
 @given(start=st.integers(0, len(TEXT)), length=st.integers(0, 12), new=st.text("ab (\n", max_size=8))
-def test_a_place_outside_one_edit_is_found_again(start, length, new):
+def test_offset_outside_an_edit_is_mapped(start, length, new):
     changed = TEXT[:start] + new + TEXT[start + length :]
     parsed = analyse_document(SourceFile("spec", TEXT)).parsed
     assert parsed is not None
@@ -81,7 +81,7 @@ def test_a_place_outside_one_edit_is_found_again(start, length, new):
     assert kept == Span(0, start)
 
 
-def test_no_name_in_a_comment_a_text_or_a_number():
+def test_comments_strings_and_numbers_contain_no_names():
     text = 'protocol P "first"\n\nprocess A:\n    var first: 0..3 = 3 # first\n\nfinal: A.first == 3\n'
     parsed = analyse_document(SourceFile("spec", text)).parsed
     assert parsed is not None

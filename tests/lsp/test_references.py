@@ -29,7 +29,7 @@ invariant n: A.n == 0 or B.mode == idle
 """
 
 
-def test_references_and_renaming_keep_to_one_meaning(client):
+def test_references_and_rename_follow_one_binding(client):
     client.open(TEXT)
     found = client.at("references", TEXT, "A.^n", context={"includeDeclaration": False})
     assert [each["range"]["start"]["line"] for each in found] == [5, 7, 13]

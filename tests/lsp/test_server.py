@@ -55,7 +55,7 @@ def test_a_valid_spec_has_no_problems(client):
     assert client.open(SPEC) == []
 
 
-def test_an_error_has_its_code_its_location_and_the_locations_that_give_the_reason(client):
+def test_error_has_code_location_and_related_locations(client):
     wrong = SPEC.replace("    on Grant:\n        enter()", "    on Grant:\n        holder = none")
     problem, *_ = client.open(wrong)
     assert problem["code"].startswith("DS")
@@ -80,12 +80,12 @@ def test_a_setting_out_of_range_is_reported_too(client):
     assert problem["code"].startswith("DS05")
 
 
-def test_a_warning_is_a_warning(client):
+def test_warning_has_warning_severity(client):
     problem, *_ = client.open(SPEC.replace("reachable waits:", "message Unused\nreachable waits:"))
     assert problem["severity"] == 2
 
 
-def test_problems_follow_the_edits_and_go_when_it_is_closed(client):
+def test_diagnostics_follow_edits_and_clear_on_close(client):
     uri = "file:///spec.dsc"
     client.open(SPEC)
     line = SPEC[: SPEC.index("        mode = inside")].count("\n")
@@ -167,7 +167,7 @@ def test_definitions(client):
     assert client.at("definition", SPEC, "l^en(s)") is None
 
 
-def test_names_are_known_while_a_line_is_half_written(client):
+def test_names_resolve_on_an_incomplete_line(client):
     half = SPEC.replace("        mode = inside", "        mode = (")
     client.open(SPEC)
     uri = {"uri": "file:///spec.dsc", "version": 2}
@@ -206,7 +206,7 @@ def test_a_source_package_of_debian_is_left_alone(client):
     assert client.open("Format: 3.0 (quilt)\nSource: hello\n") == []
 
 
-def test_without_pygls_it_says_what_to_install():
+def test_missing_pygls_gets_an_installation_hint():
     program = (
         "import sys, importlib.util as u; found = u.find_spec\n"
         "u.find_spec = lambda name, *rest: None if name == 'pygls' else found(name, *rest)\n"

@@ -81,7 +81,7 @@ def test_an_error_is_reported(old, new, told):
 
 
 @pytest.mark.parametrize("head", ["2 * (N - 1)", "(N % 2)", "(len(Voter) / 2 + 1)", "N"])
-def test_a_threshold_is_laid_out_as_it_is_read(head, tmp_path):
+def test_threshold_formatting_round_trips(head, tmp_path):
     spec = tmp_path / "votes.dsc"
     spec.write_text(VOTES.replace("on 2 Vote(yes)", f"on  {head}  Vote( each yes ) from Q") + "const N = 3\n")
     assert run(["format", str(spec)]) == 0
@@ -118,13 +118,13 @@ def test_a_log_records_the_votes_one_by_one(voters, liars, code, tmp_path):
 
 
 @pytest.mark.parametrize(("line", "told"), CERTIFICATES)
-def test_a_handler_checks_certificates_and_knows_no_more(line, told):
+def test_handler_can_query_only_signatures_that_it_received(line, told):
     text = VOTES.replace("result = yes", f"{line}\n        result = yes")
     report = dscheck.check_text(text + "def backers(v) = count(q in Voter if signed(Vote(v), q))\n")
     assert told in str(report) if told else report.ok, str(report)
 
 
-def test_votes_that_are_sent_for_ever_cost_only_what_is_due():
+def test_unbounded_resending_adds_no_states_for_liveness():
     text = VOTES.replace("action vote when not voted", "fair action vote").replace(" when result == none", "")
     asked = ("eventually decided:", "invariant decided: quiet implies")
     one, other = (dscheck.check_text(f"{text}{each} Chair.result == true\n", reduce="none").checks[0] for each in asked)

@@ -145,7 +145,7 @@ def test_a_guard_that_is_too_large_is_refused_only_if_quiescence_needs_it():
         ("network.capacity = 2, network.full = violation", None),
     ],
 )
-def test_a_check_sets_it(setting, shown):
+def test_check_overrides_the_full_channel_policy(setting, shown):
     text = system("drop").source.text + f"check a: {setting} expect holds\n"
     (plan,) = plans_of(read_spec(SourceFile("spec", text)), {})
     assert plan.configuration.shown().get("network.full") == shown

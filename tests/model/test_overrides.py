@@ -37,7 +37,7 @@ def plans(checks, settings=(), **options):
         ("N in 1..2, FIRST in N..LATER", [1, 2, 2, 3]),
     ],
 )
-def test_settings_name_constants_of_any_place(settings, first):
+def test_settings_override_constants_of_any_scope(settings, first):
     assert [plan.configuration.constants["FIRST"] for plan in plans(f"check a: {settings} expect holds\n")] == first
 
 
@@ -60,7 +60,7 @@ def test_only_selected_checks_are_configured():
     ("settings", "asked"),
     [("", True), ("deadlock = true", True), ("deadlock = false", False), ("deadlock = false, only = {}", False)],
 )
-def test_deadlocks_can_be_left_out(settings, asked):
+def test_deadlock_check_can_be_disabled(settings, asked):
     (plan,) = plans(f"check a: {settings} expect holds\n")
     assert plan.configuration.deadlock is asked
 

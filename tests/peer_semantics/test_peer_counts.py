@@ -57,13 +57,13 @@ def _params(rows):
 
 
 @pytest.mark.parametrize(("model", "settings", "states", "transitions", "levels"), _params(ROWS))
-def test_counts_of_the_peers(model, settings, states, transitions, levels):
+def test_counts_match_other_checkers(model, settings, states, transitions, levels):
     _assert_counts(model, settings, states, transitions, levels)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("model", "settings", "states", "transitions", "levels"), _params(LARGE_ROWS))
-def test_large_counts_of_the_peers(model, settings, states, transitions, levels):
+def test_large_counts_match_other_checkers(model, settings, states, transitions, levels):
     _assert_counts(model, settings, states, transitions, levels)
 
 

@@ -99,7 +99,7 @@ def test_reductions_preserve_verdicts(seed):
 
 
 @pytest.mark.parametrize("seed", seeds(1, 15))
-def test_the_engines_count_the_same(seed):
+def test_engines_agree_on_counts(seed):
     handlers = ending(handlers_of(seed))
     network, faults = TROUBLES[seed % len(TROUBLES)]
     network += "\n    order fifo" * (seed % 4 == 1)
@@ -110,7 +110,7 @@ def test_the_engines_count_the_same(seed):
 
 
 @pytest.mark.parametrize("seed", seeds(4, 100))
-def test_a_handler_that_runs_once_needs_no_receipts(seed, monkeypatch):
+def test_run_once_optimisation_preserves_outcomes(seed, monkeypatch):
     handlers = [each._replace(before=0, after=2) if at else each for at, each in enumerate(handlers_of(seed))]
     text = text_of(handlers, LIAR + ASKED + PROGRESS) + "check all: expect holds\n"
     (fewer,) = systems(text)

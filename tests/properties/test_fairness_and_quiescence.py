@@ -138,7 +138,7 @@ def test_a_result_lists_the_restarted_timers_that_liveness_needs():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first_seed", [0, 12, 24])
-def test_every_size_proves_no_spec_that_fails_with_up_to_five_processes(first_seed):
+def test_parameterized_proof_accepts_no_spec_that_fails_with_up_to_five_processes(first_seed):
     outcomes = set()
     for seed in range(first_seed, first_seed + 12):
         text = random_enrolment_spec(seed)

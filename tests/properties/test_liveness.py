@@ -50,7 +50,7 @@ def agree(text: str) -> dict[str, Outcome] | None:
 
 
 @pytest.mark.parametrize("name", FEATURES)
-def test_the_engines_agree_with_all_sets_of_states(name: str) -> None:
+def test_engines_agree_with_brute_force(name: str) -> None:
     answers = [agree(random_liveness_spec(seed, replace(FEATURES[name], depth=1))) for seed in range(25)]
     outcomes = [outcome for found in answers if found is not None for outcome in found.values()]
     assert outcomes.count(Outcome.VIOLATED) > 1
@@ -60,7 +60,7 @@ def test_the_engines_agree_with_all_sets_of_states(name: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FEATURES)
 @pytest.mark.parametrize("block", range(10))
-def test_the_engines_agree_with_all_sets_of_states_on_thousands(name: str, block: int) -> None:
+def test_engines_agree_with_brute_force_on_thousands_of_specs(name: str, block: int) -> None:
     answers = [
         agree(random_liveness_spec(seed, FEATURES[name])) for seed in range(1_000 + 200 * block, 1_200 + 200 * block)
     ]

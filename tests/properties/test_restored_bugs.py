@@ -23,7 +23,9 @@ DEAD_SENDS = "test_fairness_and_quiescence.py::test_a_dead_send_changes_no_verdi
 POLLING = "test_fairness_and_quiescence.py::test_a_process_that_polls_in_vain_changes_no_verdict"
 LIVENESS = "test_fairness_and_quiescence.py::test_liveness_properties_change_no_other_verdict"
 RESTARTS = "test_fairness_and_quiescence.py::test_a_result_lists_the_restarted_timers_that_liveness_needs"
-PROOFS = "test_fairness_and_quiescence.py::test_every_size_proves_no_spec_that_fails_with_up_to_five_processes"
+PROOFS = (
+    "test_fairness_and_quiescence.py::test_parameterized_proof_accepts_no_spec_that_fails_with_up_to_five_processes"
+)
 
 # The module relative to `dscheck/model`, its correct text, the wrong text, and the test that must fail.
 BUGS = {

@@ -43,7 +43,7 @@ def systems_of(source: SourceFile) -> list[System]:
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.stem)
 @pytest.mark.parametrize("engine", ENGINES)
-def test_the_numbers_are_those_of_the_comments(path: Path, engine: str) -> None:
+def test_counts_and_verdicts_match_the_comments(path: Path, engine: str) -> None:
     source = SourceFile.read(path)
     expected = expectations(source.text)
     assert expected, "the case expects nothing"

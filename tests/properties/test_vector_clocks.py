@@ -86,7 +86,7 @@ def put(items: tuple, position: int, item: object) -> tuple:
 
 
 @pytest.mark.parametrize(("nodes", "engine"), [(2, "reference"), (2, "definition"), (3, "reference")])
-def test_an_enumeration_by_hand_agrees(nodes: int, engine: str) -> None:
+def test_independent_enumeration_agrees(nodes: int, engine: str) -> None:
     report = dscheck.check_text(SPEC.format(nodes=nodes, check="check all: expect holds"), engine=engine)
     (check,) = report.checks
     assert report.ok, str(report)

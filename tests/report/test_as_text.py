@@ -50,20 +50,20 @@ def test_fits_into_the_width_and_has_no_control_character(name, samples):
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_styling_changes_nothing_but_marks(name, samples):
+def test_styling_adds_only_escape_codes(name, samples):
     marked = report_as_text(samples[name], style=lambda role, text: f"\x1b[1m{text}\x1b[0m")
     assert marked.replace("\x1b[1m", "").replace("\x1b[0m", "") == report_as_text(samples[name])
     if name != "empty":
         assert "\x1b[1m" in marked
 
 
-def test_an_expected_violation_is_one_line_unless_asked(samples):
+def test_expected_violation_is_one_line_unless_full_runs_are_requested(samples):
     assert "Client[0] ask" not in report_as_text(samples["green"])
     assert "mutual_exclusion in 6 steps" in report_as_text(samples["green"])
     assert "Client[0] ask" in report_as_text(samples["green"], TextOptions(full_runs=True))
 
 
-def test_strict_makes_a_vacuous_check_red(samples):
+def test_strict_fails_a_vacuous_check(samples):
     assert report_as_text(samples["green"]).endswith("3 checks: 3 met\n")
     assert report_as_text(under_strict(samples["green"])).endswith("3 checks: 2 met, 1 not met\n")
 
@@ -92,7 +92,7 @@ def test_statistics(seconds, told):
     assert line == f"1 state, 1,000 transitions, depth 0, {told}, python"
 
 
-def test_a_block_that_is_met_is_drawn_only_when_asked(samples):
+def test_met_block_is_drawn_only_on_request(samples):
     assert "●" not in report_as_text(samples["sheet"])
     assert "├──────m1───────▶● c  3  [2,1,0]" in report_as_text(samples["sheet"], TextOptions(full_runs=True))
 

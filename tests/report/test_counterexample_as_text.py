@@ -22,7 +22,7 @@ def test_initial_values_are_reported_once_for_equal_neighbours():
     assert "start N[0..1].x = 1, N[2].x = 2, N[0].y = a, up(N[0..1]) = true, all other values are 0" in text
 
 
-def test_messages_to_several_share_a_line():
+def test_multicast_messages_share_a_line():
     out = tuple(MessageEvent("M(1)", "N[0]", f"N[{other}]", "sent") for other in (1, 2))
     out += (MessageEvent("M(2)", "N[0]", "N[1]", "sent"), MessageEvent("M(2)", "N[0]", "N[2]", "dropped"))
     lines = [line.strip() for line in told(Step("N[0]", "action", "go", "N[0] go", {}, sent=out)).splitlines()]
@@ -49,7 +49,7 @@ def test_a_step_that_changes_nothing_says_so():
     assert "nothing changes" in told(Step("N", "action", "go", "N[0] go", {}))
 
 
-def test_a_failing_step_and_the_line_at_fault():
+def test_failing_step_shows_its_source_line():
     source = SourceFile("x.dsc", "protocol X\n    assert a == b\n")
     text = told(Step("N", "action", "go", "N[0] go", {}, failure="assertion failed"), source=source, path="x.dsc")
     assert "fails: assertion failed" in text
@@ -57,7 +57,7 @@ def test_a_failing_step_and_the_line_at_fault():
     assert text.splitlines()[0].endswith("x.dsc:2")
 
 
-def test_why_is_a_tree_with_values():
+def test_explanation_is_a_tree_with_values():
     why = (Reason("a <= 1", "false", (Reason("a", "2", (Reason("N[0].b", "1"), Reason("N[1].b", "1"))),)),)
     rows = told(why=why).splitlines()[-4:]
     assert rows == [
@@ -86,7 +86,7 @@ def test_steps_text(length, text):
     assert steps_text(length) == text
 
 
-def test_a_lasso_is_reported_with_its_cycle_and_why_fairness_does_not_end_it() -> None:
+def test_lasso_shows_its_cycle_and_fairness() -> None:
     steps = tuple(
         Step("A", "action", name, f"A {name}", {}, changes=(Change("A.x", "0", "1"),)) for name in ("up", "down")
     )
@@ -116,12 +116,12 @@ def test_a_lasso_is_reported_with_its_cycle_and_why_fairness_does_not_end_it() -
         (3, 1, "by a cycle after 1 step"),
     ],
 )
-def test_a_lasso_is_named_by_how_it_goes_on(length, begins, text):
+def test_lasso_heading_distinguishes_cycle_and_stuttering(length, begins, text):
     steps = (Step("A", "action", "go", "A go", {}),) * length
     assert length_text(Counterexample("left", {}, {}, steps, (), loop_from=begins)) == text
 
 
-def test_what_fairness_owes_is_reported_once_where_the_answer_is_the_same():
+def test_equal_fairness_explanations_are_merged():
     reasons = tuple(Reason(f"{name} of every Node", "never enabled here") for name in ("enter", "leave"))
     run = Counterexample("left", {}, {}, (), (), loop_from=0, fairness=(*reasons, Reason("A go", "enabled")))
     assert counterexample_as_text(run).splitlines()[-2:] == [

@@ -37,12 +37,12 @@ def underlined(text):
         ("first wrong" + " y" * 300_000, "wrong"),
     ],
 )
-def test_the_carets_stand_below_the_piece(text, piece):
+def test_carets_underline_the_span(text, piece):
     assert underlined(shown(text, piece)) == piece
     assert all(display_width(line) <= WIDTH for line in shown(text, piece).splitlines())
 
 
-def test_a_name_of_a_megabyte_is_cut():
+def test_huge_name_is_truncated():
     text = shown("n" * 1_000_000, "n" * 1_000_000)
     assert len(text) < 1000
     assert "…" in text
@@ -54,11 +54,11 @@ def test_the_end_of_the_text_has_a_caret(text):
     assert "^ something is missing" in diagnostic_as_text(SourceFile("x.dsc", text), diagnostic)
 
 
-def test_of_several_lines_the_first_is_underlined():
+def test_multiline_span_underlines_its_first_line():
     assert underlined(shown("if a and\n   b: pass", "a and\n   b")) == "a and"
 
 
-def test_labels_on_one_line_hang_below_each_other():
+def test_labels_on_one_line_are_stacked():
     text = "aaa bbb ccc"
     related = (Label(Span(0, 3), "first"), Label(Span(8, 11), "third"))
     rows = [line[5:] for line in shown(text, "bbb", "second", related=related).splitlines()[4:9]]
@@ -71,19 +71,19 @@ def test_labels_on_one_line_hang_below_each_other():
     ]
 
 
-def test_labels_on_other_lines_have_their_own_place():
+def test_labels_on_other_lines_show_their_location():
     text = "var x: int\nx = y\n"
     shown_text = shown(text, "y", related=(Label(Span(4, 5), "declared here"),))
     assert "  ::: x.dsc:1:5" in shown_text
     assert "- declared here" in shown_text
 
 
-def test_the_fixed_line():
+def test_suggested_fix_shows_the_corrected_line():
     text = shown("when m = 0:\n", "=", fix=Fix(Span(7, 8), "==", "compare with `==`"))
     assert "   = fix: compare with `==`\n 1 + when m == 0:" in text
 
 
-def test_without_a_place():
+def test_diagnostic_without_a_location():
     diagnostic = Diagnostic("DS0501", "no engine is called `x`", help="the engines are a, b", note="n")
     assert diagnostic_as_text(None, diagnostic, path="x.dsc").splitlines() == [
         "error[DS0501]: no engine is called `x`",

@@ -38,25 +38,25 @@ def test_a_report_is_shown_as_text_and_with_its_page():
     assert 'sandbox="allow-scripts"' in frame, "without its origin, the page cannot touch the notebook"
 
 
-def test_a_report_without_a_run_is_its_text():
+def test_report_without_a_run_is_shown_as_text():
     report = dscheck.check_text(SPEC.replace("<= 1", "<= 2"))
     assert "iframe" not in report._repr_mimebundle_()["text/html"]
     assert "holds" in report._repr_mimebundle_()["text/html"]
 
 
-def test_every_report_can_be_shown_also_one_that_was_saved():
+def test_fresh_and_saved_reports_can_be_displayed():
     for report in SAMPLES.values():
         bundle = replace(report, text="")._repr_mimebundle_()
         assert bundle["text/plain"].strip()
 
 
-def test_a_notebook_may_choose():
+def test_notebook_can_select_the_run_to_show():
     report = dscheck.check_text(SPEC)
     assert list(report._repr_mimebundle_(include={"text/plain"})) == ["text/plain"]
     assert "text/html" not in report._repr_mimebundle_(exclude={"text/html"})
 
 
-def test_a_diagram_is_a_picture():
+def test_diagram_is_displayed_as_svg():
     bundle = CRISTIAN._repr_mimebundle_()
     assert set(bundle) == {"text/plain", "image/svg+xml"}
     assert "<svg" in bundle["image/svg+xml"]
@@ -71,7 +71,7 @@ def test_traces_are_shown():
     assert "iframe" in bundle["text/html"]
 
 
-def test_nothing_that_draws_is_loaded_before_a_notebook_asks():
+def test_drawing_modules_are_imported_lazily():
     loaded = "*(name for name in sys.modules if name.startswith('dscheck.report'))"
     program = f"import sys, dscheck.results.verdict; print({loaded})"
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)

@@ -24,7 +24,7 @@ RUN = Counterexample("left", {"A.x": "1"}, {"A.x": 1}, STEPS, (Reason("A.x == 2"
 FRAMES = tuple(Frame(step.label, number) for number, step in enumerate(STEPS))
 
 
-def test_a_run_that_stops_says_so_below_its_lanes():
+def test_stuttering_is_noted_below_the_lanes():
     root = ElementTree.fromstring(svg_document([Figure("", "", STOPPED, {}, ())]))
     loops = [
         each for each in root.iter() if "loop" in each.get("class", "").split() and each.tag.endswith(("text", "path"))
@@ -33,7 +33,7 @@ def test_a_run_that_stops_says_so_below_its_lanes():
     assert layout_of(STOPPED).bottom > layout_of(replace(STOPPED, stops=False)).bottom
 
 
-def test_text_and_mermaid_say_it_last():
+def test_text_and_mermaid_end_with_the_lasso_note():
     lines = diagram_as_text(STOPPED).splitlines()
     assert [number for number, line in enumerate(lines, 1) if "forever" in line] == [len(lines)]
     mermaid = picture_as_mermaid(Figure("", "", STOPPED, {}, ())).splitlines()
@@ -41,7 +41,7 @@ def test_text_and_mermaid_say_it_last():
     assert "  loop forever" not in mermaid
 
 
-def test_a_picture_of_a_run_has_a_loop_or_stops():
+def test_diagram_marks_the_cycle_or_stuttering():
     assert (diagram_of(RUN).loop_from, diagram_of(RUN).stops) == (0, False)
     stopped = diagram_of(replace(RUN, loop_from=2))
     assert (stopped.loop_from, stopped.stops) == (None, True)
@@ -51,7 +51,7 @@ def page_of(run):
     return page([Figure("", violation_text(run), diagram_of(run), run.initial, FRAMES, run.why, run=run)], "1")
 
 
-def test_the_page_says_from_where_a_run_repeats_and_what_is_owed():
+def test_viewer_shows_the_cycle_start_and_fairness_obligations():
     owed = (
         Reason("A down", "taken in step 2"),
         Reason("B go", "never enabled here"),
@@ -66,25 +66,25 @@ def test_the_page_says_from_where_a_run_repeats_and_what_is_owed():
     assert page_of(RUN).index(REPEATS) < page_of(RUN).index(">A up<")
 
 
-def test_the_page_says_where_a_run_stops():
+def test_viewer_shows_where_stuttering_starts():
     text = page_of(replace(RUN, loop_from=2, fairness=(Reason("A go", "never enabled here"),)))
     assert text.index(">A down<") < text.index(STOPS_BECAUSE)
     assert REPEATS not in text
     assert CYCLE_IS_FAIR not in text
 
 
-def test_what_is_true_from_some_step_on_is_reported_as_a_sentence():
+def test_persistent_condition_is_reported_as_a_sentence():
     text = page_of(replace(RUN, why=(Reason("A.x == 2", "true after step 1"), Reason("A.x", "2"))))
     assert " is true after step 1<" in text
     assert " = 2<" in text
 
 
-def test_the_last_step_of_a_lasso_is_no_worse_than_the_others():
+def test_last_step_of_a_lasso_is_not_blamed():
     assert blamed_steps(RUN) == {}
     assert blamed_steps(replace(RUN, loop_from=None)) == {1: ()}
 
 
-def test_how_a_property_is_violated():
+def test_violation_wording():
     assert violation_text(RUN) == "left is violated by a cycle from the start"
     assert violation_text(replace(RUN, loop_from=2)) == "left is violated by stopping after 2 steps"
     assert violation_text(replace(RUN, property="deadlock", loop_from=None)) == "deadlock in 2 steps"

@@ -27,7 +27,7 @@ def written(folder: Path, events) -> str:
 
 
 @pytest.mark.parametrize("form", ["svg", "html", "mermaid", "diagram"])
-def test_an_accepted_trace_is_drawn_at_once_or_from_its_saved_report(form, tmp_path, capsys):
+def test_accepted_trace_is_drawn_directly_or_from_a_saved_report(form, tmp_path, capsys):
     trace, saved = written(tmp_path, LOGS["log-03"].events), str(tmp_path / "saved.json")
     assert run(["verify", trace, "--format", form]) == 0
     drawn = capsys.readouterr().out
@@ -37,7 +37,7 @@ def test_an_accepted_trace_is_drawn_at_once_or_from_its_saved_report(form, tmp_p
     assert capsys.readouterr().out == drawn
 
 
-def test_python_asks_for_the_picture_too():
+def test_python_api_draws_an_accepted_trace():
     plain, drawn = (repr(dscheck.verify(TRACES / "clocks.jsonl", draw_from=line).traces) for line in (None, 1))
     assert ("DiagramEvent" in plain, "DiagramEvent" in drawn) == (False, True)
 
@@ -66,7 +66,7 @@ def test_ten_thousand_operations_are_a_small_page(read, said, tmp_path, capsys):
     assert said in page
 
 
-def test_sixty_steps_fit_a_page_in_letters_of_six_points():
+def test_sixty_steps_fit_a_page_at_six_points():
     events = tuple(DiagramEvent("on Token", number % 4, "receive", state=number + 1) for number in range(60))
     arrows = tuple(Arrow(f"Token({number})", number, number + 1) for number in range(59))
     layout = layout_of(Diagram("ring", tuple("abcd"), events, arrows))
@@ -74,7 +74,7 @@ def test_sixty_steps_fit_a_page_in_letters_of_six_points():
     assert SIZE * min(wide / layout.width, high / layout.height) >= 6
 
 
-def test_starts_and_byzantine_sends_stand_above_what_they_cause_and_what_waits_is_said_once():
+def test_starts_and_byzantine_sends_precede_their_effects_in_the_layout():
     events = (DiagramEvent("on start", 0, state=0), DiagramEvent("on start", 1, state=0))
     events += (DiagramEvent("Byzantine send", 0, state=1), DiagramEvent("on Say", 1, state=1))
     arrows = (Arrow("Wait", 0, to=1, under_way=True), Arrow("Say", 2, 3, lie=True))

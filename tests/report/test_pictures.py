@@ -50,7 +50,7 @@ def with_class(root: ElementTree.Element, name: str) -> list[ElementTree.Element
 
 
 @pytest.mark.parametrize("diagram", DRAWN, ids=lambda diagram: f"{diagram.title}-{len(diagram.events)}")
-def test_no_label_covers_another_and_all_stand_on_the_paper(diagram):
+def test_labels_do_not_overlap_and_stay_in_bounds(diagram):
     layout = layout_of(diagram)
     assert overlapping_labels(layout) == []
     for label in (*layout.labels, *layout.names):
@@ -59,7 +59,7 @@ def test_no_label_covers_another_and_all_stand_on_the_paper(diagram):
 
 
 @pytest.mark.parametrize("diagram", DRAWN, ids=lambda diagram: f"{diagram.title}-{len(diagram.events)}")
-def test_time_goes_down_and_messages_end_where_they_should(diagram):
+def test_time_runs_downward_and_arrows_end_at_their_events(diagram):
     layout = layout_of(diagram)
     ys: dict[int, list[float]] = {}
     for event, dot in zip(diagram.events, layout.dots, strict=True):
@@ -136,7 +136,7 @@ def named_diagrams(draw):
 
 
 @given(named_diagrams())
-def test_no_text_changes_what_is_drawn(diagram):
+def test_labels_are_escaped_in_svg(diagram):
     """Safe for any name: the elements are those of the same diagram with harmless names."""
     root = tree(diagram)
     assert {each.tag for each in root.iter()} <= {
@@ -152,7 +152,7 @@ def test_no_text_changes_what_is_drawn(diagram):
 
 
 @given(named_diagrams())
-def test_no_text_breaks_a_line_of_mermaid(diagram):
+def test_labels_are_escaped_in_mermaid(diagram):
     lines = picture_as_mermaid(picture(diagram)).split("\n")
     assert lines[0] == "sequenceDiagram"
     statement = re.compile(
@@ -187,7 +187,7 @@ def contrast(first: str, second: str) -> float:
 
 @pytest.mark.parametrize("colours", [LIGHT, DARK], ids=["light", "dark"])
 @pytest.mark.parametrize("name", ["ink", "quiet", "message", "bad", "network", "loop"])
-def test_texts_can_be_read(colours, name):
+def test_text_contrast_meets_wcag(colours, name):
     """The contrast is at least 4.5:1 (WCAG 2.2, 1.4.3), also on the highlighted row."""
     assert contrast(colours[name], colours["paper"]) >= 4.5
     assert contrast(colours[name], colours["now"]) >= 4.5
@@ -207,7 +207,7 @@ def test_a_broad_diagram_is_narrowed_and_names_a_broadcast_once():
     ]
 
 
-def test_long_names_of_messages_in_flight_stand_below_each_other():
+def test_long_labels_of_messages_in_flight_are_stacked():
     report = dscheck.check(Path(__file__).parents[2] / "specs" / "raft_membership.dsc", checks="defect")
     layout = layout_of(diagram_of(report.checks[0].counterexamples[0]))
     assert overlapping_labels(layout) == []

@@ -44,7 +44,7 @@ def test_equal_messages_arrive_in_the_order_in_which_they_were_sent():
     assert names(run_of(first, second, arrival(B, "M", A))) == [("M", "one", "on M"), ("M", "two", None)]
 
 
-def test_what_is_neither_received_nor_lost_is_in_flight():
+def test_undelivered_message_is_in_flight():
     step = action(B, "go", out=sent("M", B, A) + sent("D", B, A, kind="dropped"))
     diagram = dscheck.diagram_of(run_of(step))
     assert diagram.lanes == (B, A)  # in the order of the variables
@@ -54,7 +54,7 @@ def test_what_is_neither_received_nor_lost_is_in_flight():
     )
 
 
-def test_a_copy_comes_from_the_event_that_sent_the_original():
+def test_duplicate_starts_at_the_original_send():
     copied = Step("", "duplicate", "duplicate", "the network duplicates M", {}, sent("M", A, B, kind="duplicated"))
     steps = (action(A, "go", out=sent("M", A, B)), copied, arrival(B, "M", A), arrival(B, "M", A))
     assert names(run_of(*steps)) == [("M", "go", "on M"), ("M", "go", "on M")]
@@ -102,7 +102,7 @@ def test_runs_of_specs(spec):
         assert len(diagram.arrows) == sent_in_all
 
 
-def test_what_made_the_values_of_the_explanation_is_blamed():
+def test_steps_that_wrote_the_explained_values_are_blamed():
     """`count(…) = 2` because of `Client[0].mode` and `Client[1].mode`: the steps that set them, and their values."""
     events = dscheck.diagram_of(MUTEX_RUN).events
     assert [(event.name, event.note) for event in events if event.guilty] == [
@@ -124,7 +124,7 @@ def test_a_bound_variable_names_its_values():
     assert [event.mark for event in events if event.mark] == ["crash", "recover"]
 
 
-def test_links_and_copies_are_marks_of_the_network():
+def test_link_failures_and_duplicates_are_network_marks():
     cut = Step("", "cut", "cut", f"cut link {A}–{B}", {"a": A, "b": B})
     copied = Step("", "duplicate", "duplicate", "M is duplicated", {}, sent("M", A, B, kind="duplicated"))
     diagram = dscheck.diagram_of(run_of(action(A, "go", out=sent("M", A, B)), copied, arrival(B, "M", A), cut))

@@ -43,12 +43,12 @@ SCHEMAS = {
 
 
 @pytest.mark.parametrize("file", PROGRAMS_READ, ids=lambda file: file.stem)
-def test_format_1_stays_as_programs_read_it(file):
+def test_format_1_is_unchanged(file):
     assert json.loads(report_as_json(ANSWERS[file.stem])) == json.loads(file.read_text("utf-8"))
 
 
 @pytest.mark.parametrize("name", ANSWERS)
-def test_a_report_comes_back_whole_and_is_what_its_schema_says(name):
+def test_report_round_trips_and_matches_its_schema(name):
     text = report_as_json(ANSWERS[name])
     again = report_from_json(text, "saved.json")
     assert again == ANSWERS[name]
@@ -64,29 +64,29 @@ def test_the_schemas_are_current(name):
     jsonschema.Draft202012Validator.check_schema(json.loads(written))
 
 
-def test_a_closed_schema_rejects_what_is_not_described():
+def test_closed_schema_rejects_unknown_keys():
     data = to_json(SAMPLES["green"])
     data["files"][0]["checks"][0]["surprise"] = 1
     with pytest.raises(jsonschema.ValidationError):
         validate(data, SCHEMAS["check"])
 
 
-def test_a_diagram_with_every_fault_comes_back():
+def test_diagram_with_every_fault_round_trips():
     assert from_json(to_json(FAULTS), type(FAULTS)) == FAULTS
 
 
-def test_what_is_no_json_is_reported_as_text():
+def test_non_json_values_are_serialized_as_strings():
     assert to_json({("a", 1): {3, 2}, "at": Path("here")}) == {"('a', 1)": [2, 3], "at": "here"}
 
 
 @pytest.mark.parametrize("name", SAMPLES)
-def test_no_answer_of_a_block_is_a_float(name):
+def test_block_results_contain_no_floats(name):
     for file in to_json(SAMPLES[name])["files"]:
         for block in file.get("blocks", ()):
             json.loads(json.dumps(block | {"seconds": 0}), parse_float=pytest.fail)
 
 
-def test_events_of_a_step_come_back():
+def test_step_events_round_trip():
     report = check_text(
         "protocol P\nprocess A:\n    var done: bool = false\n    action go when not done:\n        done = true\n"
         "        event gone\ninvariant not_yet: not A.done\n"
@@ -108,7 +108,7 @@ def test_events_of_a_step_come_back():
         ('{"dscheck": "9", "format": 1, "files": [{"path": "x"}]}', "files[0] has no `protocol`"),
     ],
 )
-def test_what_is_no_answer_is_refused_with_its_location(text, wanted):
+def test_invalid_report_is_rejected_with_its_location(text, wanted):
     with pytest.raises(SavedError, match=r"^saved\.json") as refused:
         report_from_json(text, "saved.json")
     assert wanted in str(refused.value)
@@ -123,7 +123,7 @@ def places(value, path=()):
 
 
 @given(st.data())
-def test_any_part_may_be_wrong_and_nothing_breaks(data):
+def test_corrupted_report_never_crashes_the_loader(data):
     """After any single mutation, the report either loads or gives a user-facing error."""
     whole = to_json(ANSWERS[data.draw(st.sampled_from(["blocks", "broken", "wrong", "trace-rejected"]))])
     document = copy.deepcopy(whole)

@@ -44,13 +44,13 @@ def test_golden(name, golden):
 
 
 @pytest.mark.parametrize(("width", "form"), [(48, "narrow"), (30, "list")])
-def test_where_lanes_do_not_fit(width, form, golden):
+def test_narrow_output_falls_back_from_lanes(width, form, golden):
     text = diagram_as_text(worksheet(), width=width)
     golden(f"diagram-{form}.txt", text + "\n")
     assert ("●" in text) == (form == "narrow")
 
 
-def test_in_ascii_it_is_the_same_picture():
+def test_ascii_diagram_has_the_same_layout():
     text = diagram_as_text(TANGLED)
     assert not text.isascii()
     assert text.translate(IN_ASCII).isascii()
@@ -72,7 +72,7 @@ def test_a_matrix_of_many_lanes_stays_on_the_page(lanes):
     assert text.count("7") >= lanes**3
 
 
-def test_without_anything():
+def test_empty_diagram():
     assert diagram_as_text(Diagram("", (), ())) == ""
     assert "P1" in diagram_as_text(Diagram("", ("P1",), ()))
 
@@ -90,7 +90,7 @@ def test_every_event_and_every_message_is_reported(diagram, width):
 
 
 @given(diagrams())
-def test_a_picture_has_a_dot_for_each_event_and_a_head_for_each_message(diagram):
+def test_diagram_has_a_dot_per_event_and_an_arrowhead_per_message(diagram):
     text = diagram_as_text(diagram, width=1000)
     assert text.count("●") == len(diagram.events)
     received = [arrow for arrow in diagram.arrows if arrow.end is not None]
@@ -123,7 +123,7 @@ def test_causes_are_drawn_first(diagram):
         assert [index for index in order if index in own] == own
 
 
-def test_lines_that_meet_are_joined_and_words_lie_over_them():
+def test_crossing_lines_are_joined_and_labels_overlay_them():
     canvas = Canvas()
     canvas.vertical(2, 0, 2)
     canvas.horizontal(1, 0, 4)
@@ -143,7 +143,7 @@ def test_folds_into_eighty_columns(seed, lanes, golden):
     golden(f"diagram-fold-{lanes}.txt", text + "\n")
 
 
-def test_every_sign_of_a_picture_has_one_of_ascii():
+def test_every_diagram_character_has_an_ascii_fallback():
     text = diagram_as_text(FAULTS, width=80)
     assert text.translate(IN_ASCII).replace("×2", "").isascii()
     assert list(map(len, text.translate(IN_ASCII).splitlines())) == list(map(len, text.splitlines()))

@@ -36,12 +36,12 @@ def test_fits_into_the_width_and_has_no_control_character(name, options):
 
 
 @pytest.mark.parametrize("name", REPORTS)
-def test_styling_changes_nothing_but_marks(name):
+def test_styling_adds_only_escape_codes(name):
     marked = traces_as_text(REPORTS[name], style=lambda _, text: f"\x1b[1m{text}\x1b[0m")
     assert marked.replace("\x1b[1m", "").replace("\x1b[0m", "") == traces_as_text(REPORTS[name])
 
 
-def test_a_rejection_has_at_most_twenty_lines_unless_everything_is_asked_for():
+def test_rejection_has_at_most_twenty_lines_unless_verbose():
     told = traces_as_text(report(trace(LONG))).split("\n\n")[0].splitlines()
     rejection = told[next(at for at, line in enumerate(told) if line.startswith("REJECTED")) :]
     assert len(rejection) <= 20
@@ -51,14 +51,14 @@ def test_a_rejection_has_at_most_twenty_lines_unless_everything_is_asked_for():
     assert all(f"value {number} is" in whole and f"n{number % 12} sends" in whole for number in range(30))
 
 
-def test_places_of_the_file_itself_are_short():
+def test_locations_in_the_same_file_are_abbreviated():
     told = traces_as_text(report(trace(OVERLAP)))
     assert "n1 acquires L (:12)" in told
     assert "run.jsonl:17\n" in told, "the guilty event has its whole place"
     assert ":40  n1 releases L" in told
 
 
-def test_the_sum():
+def test_summary_counts_outcomes():
     assert summary_of_traces(REPORTS["trace-many"]) == "26 traces: 25 accepted, 1 rejected"
     assert summary_of_traces(REPORTS["trace-errors"]) == "1 trace: 1 accepted; 2 files could not be used"
     assert summary_of_traces(REPORTS["trace-unknown"]) == "2 traces: 2 unknown; interrupted"

@@ -214,7 +214,7 @@ def test_the_oom_killer_prefers_the_compiler(fake_compiler, tmp_path):
     assert (tmp_path / "a").read_text() == "1000\n"
 
 
-def test_the_version(fake_compiler, tmp_path):
+def test_compiler_version_is_reported(fake_compiler, tmp_path):
     fake_compiler("[ $1 = --version ] && echo 'cc 12.2' && echo 'more'")
     assert version_line(find_compilers()[0], tmp_path, {}) == "cc 12.2"
     fake_compiler("exit 3", "other")

@@ -71,7 +71,7 @@ def test_a_false_formula_gets_a_minimal_counterexample():
     assert claim.text in result.reason
 
 
-def test_a_message_may_go_to_several():
+def test_schedules_include_multicasts():
     """One event on each of three processes: two receipts leave one event to send."""
     result = asked("find x, y, z: x -> y and x -> z and y || z", extent="processes 3..3, events <= 3")
     (claim,) = result.claims
@@ -124,7 +124,7 @@ def test_timeout_within_one_schedule():
     assert "the time limit of 0.02 s" in result.claims[1].note
 
 
-def test_the_only_schedule_is_called_so():
+def test_note_for_a_single_schedule_is_singular():
     result = asked("forall x: L(x) == 1", "find x: L(x) == 2", extent="processes 1..1, events < 2")
     assert [claim.note for claim in result.claims] == ["on the only schedule", "not on the only schedule"]
 

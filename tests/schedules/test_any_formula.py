@@ -80,7 +80,7 @@ def outcome(formula):
 
 
 @given(formulas(noisy=False))
-def test_a_formula_of_sound_pieces_has_a_value(formula):
+def test_well_typed_formula_evaluates(formula):
     # What a formula binds twice in one place is refused, and rightly.
     assert (
         outcome(formula) in {Outcome.HOLDS, Outcome.VIOLATED} or formula.count("forall") + formula.count("exists") > 1

@@ -79,7 +79,7 @@ def graph_of_sheet(sheet):
     ("processes", "count"),
     [(1, 3), (2, 2), (2, 3), (2, 4), (2, 5), (3, 3), (3, 4), pytest.param(3, 5, marks=pytest.mark.slow), (4, 4)],
 )
-def test_every_schedule_is_given_once(processes, count, lost):
+def test_every_schedule_is_enumerated_once(processes, count, lost):
     given = [graph_of_sheet(each) for each in schedules_within(Extent(processes, processes, count, count), lost=lost)]
     expected = classes(every_schedule(count, processes, lost=lost))
     assert len(given) == len(expected) == len(classes(given))
@@ -95,7 +95,7 @@ COUNTS = {
 
 
 @pytest.mark.parametrize("processes", COUNTS)
-def test_how_many_schedules_there_are(processes):
+def test_schedule_counts(processes):
     counts = [len(list(schedules_within(Extent(*processes, count, count)))) for count in range(1, 8)]
     assert counts == COUNTS[processes]
 
@@ -108,7 +108,7 @@ def test_the_extent_of_the_worksheet():
     assert len(list(schedules_within(Extent(2, 3, 1, 5), lost=True))) == 696
 
 
-def test_a_schedule_is_a_sheet_whose_messages_go_to_other_processes():
+def test_enumerated_schedules_have_no_self_messages():
     for sheet in schedules_within(Extent(1, 3, 1, 5), lost=True):
         assert sorted(causality(sheet).order) == list(range(len(sheet.events)))
         assert {event.lane for event in sheet.events} == set(range(len(sheet.lanes)))

@@ -19,7 +19,7 @@ def shown(sheet, kind):
     return by_name(sheet, clock_values(kind, sheet, causality(sheet)))
 
 
-def test_the_worksheet_has_the_numbers_of_the_course():
+def test_worksheet_has_the_published_clock_values():
     sheet = sheet_from(WORKSHEET)
     assert shown(sheet, "lamport") == {"a": 1, "b": 2, "g": 3, "c": 3, "d": 4, "e": 1, "f": 5}
     assert shown(sheet, "vector") == {
@@ -27,7 +27,7 @@ def test_the_worksheet_has_the_numbers_of_the_course():
     }  # fmt: skip
 
 
-def test_the_worksheet_orders_its_events_by_lines_and_messages_and_what_follows():
+def test_worksheet_order_is_the_closure_of_lanes_and_messages():
     sheet = sheet_from(WORKSHEET)
     names = [event.name for event in sheet.events]
     before = {
@@ -40,7 +40,7 @@ def test_the_worksheet_orders_its_events_by_lines_and_messages_and_what_follows(
     }  # fmt: skip
 
 
-def test_a_schedule_is_read_lane_by_lane_with_messages_to_several_and_to_nobody():
+def test_schedule_supports_multicast_and_lost_messages():
     sheet = sheet_from("P1: a sends m, b sends lost to P2\nP2: receives m as c\nP3: d receives m, e")
     assert sheet == Execution(
         ("P1", "P2", "P3"),
@@ -57,7 +57,7 @@ def test_versions_count_local_events_only_and_travel_with_messages():
     assert shown(sheet, "version") == {"a": (1, 0), "b": (1, 0), "c": (2, 0), "d": (1, 0), "e": (1, 1)}
 
 
-def test_an_event_before_itself_is_refused():
+def test_causal_cycle_is_rejected():
     events = (ExecutionEvent("a", 0, "receive"), ExecutionEvent("b", 0, "send"))
     with pytest.raises(ValueError, match="before itself"):
         causality(Execution(("P1",), events, (ExecutionMessage("m", 1, (0,)),)))

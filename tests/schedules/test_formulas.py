@@ -106,7 +106,7 @@ def test_negated_formulas_are_false(text):
     assert value(f"not ({text})") is False
 
 
-def test_names_stand_for_the_events_that_are_chosen():
+def test_quantified_names_bind_to_events():
     assert value("x -> y", ("x", "y"), ("a", "f")) is True
     assert value("x -> y", ("x", "y"), ("f", "a")) is False
 
@@ -116,7 +116,7 @@ def test_eight_different_events_cannot_be_chosen_from_seven():
     assert value("forall s, t, u, v, w, x, y, z: false") is True
 
 
-def test_matches_are_the_choices_of_different_events_in_order():
+def test_matches_list_distinct_events_in_order():
     block = schedule_of(f"{WORKSHEET}\nfind x, y: L(x) < L(y) and x || y")
     line, sheet = block.lines[-1], execution_of(block)
     vocabulary = vocabulary_of(sheet, clocks_of(block.lines))

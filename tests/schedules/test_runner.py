@@ -19,7 +19,7 @@ def last_claim(*lines):
     return answer("\n".join((WORKSHEET, *lines))).claims[-1]
 
 
-def test_the_worksheet_of_the_course():
+def test_worksheet_claims_are_met():
     result = answer(
         "\n".join(
             (
@@ -115,7 +115,7 @@ def test_the_value_of_a_matrix():
     assert (result.claims[0].value, result.claims[0].value_json) == ("[[1, 0], [1, 1]]", [[1, 0], [1, 1]])
 
 
-def test_one_claim_that_fails_fails_the_block_and_is_its_reason():
+def test_one_false_claim_fails_the_block():
     result = answer(f"{WORKSHEET}\nexpect a -> f\nexpect L(c) == 4\nexpect f -> a")
     assert (result.outcome, result.met) == (Outcome.VIOLATED, False)
     assert result.reason == "`expect L(c) == 4`: L(c) = 3"
@@ -138,7 +138,7 @@ def test_the_diagram_has_causes_first_and_the_values_of_the_clocks():
     assert diagram.arrows == (Arrow("m1", 2, 4), Arrow("m2", 5, 6))
 
 
-def test_a_message_to_two_is_two_arrows_and_a_lost_one_goes_nowhere():
+def test_multicast_is_drawn_as_two_arrows_and_a_lost_message_has_no_end():
     diagram = answer("P1: a sends m, b sends lost\nP2: receives m as c\nP3: receives m as d\nexpect a -> d").diagram
     assert diagram is not None
     arrows = sorted(diagram.arrows, key=lambda each: (each.start, each.end or 0))
@@ -150,7 +150,7 @@ def test_a_lost_message_goes_towards_the_process_that_it_was_sent_to():
     assert answer("P1: a\nP2: b sends m to P1, c sends n").diagram.arrows == (Arrow("m", 1, to=0), Arrow("n", 2))
 
 
-def test_only_clocks_that_are_shown_stand_beside_the_events_in_that_order():
+def test_diagram_shows_only_the_selected_clocks_in_order():
     diagram = answer(f"{WORKSHEET}\nclock matrix as M\nshow V, L\nexpect a -> f").diagram
     assert diagram is not None
     assert {tuple(event.values) for event in diagram.events} == {("V", "L")}

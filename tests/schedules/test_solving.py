@@ -83,7 +83,7 @@ def test_the_vectors_of_the_worksheet_have_one_explanation():
     assert [arrow.message for arrow in result.diagram.arrows] == ["m1", "m2"]
 
 
-def test_lamport_times_leave_more_open():
+def test_lamport_times_allow_several_explanations():
     result = answer(
         "given L(c) == 3",
         "given L(f) == 5",
@@ -131,14 +131,14 @@ def test_inconsistent_values_get_a_minimal_core():
     assert wanted.claims[1].note == "no explanation exists"
 
 
-def test_an_explanation_where_none_is_expected():
+def test_unexpected_solution_fails_the_block():
     result = answer("given L(c) == 3", "solve messages expect none")
     assert (result.met, result.claims[0].met) == (False, False)
     assert result.claims[0].note == "there is an explanation: b → c"
     assert result.claims[0].diagrams
 
 
-def test_messages_that_are_written_out_stay():
+def test_explicit_messages_are_kept():
     head = LANES.replace("a, b, g", "a, b sends m1, g").replace("c, d", "receives m1 as c, d")
     result = answer("given V(f) == [2, 2, 2]", "given L(e) == 1", "solve messages", head=head)
     assert result.claims[0].value == "d → f"
@@ -299,7 +299,7 @@ FORMULAS = [
 
 @settings(deadline=None, max_examples=60)
 @given(sheets(), st.sampled_from(FORMULAS))
-def test_terms_mean_what_the_formulas_mean(case, formula):
+def test_solver_terms_agree_with_formula_evaluation(case, formula):
     """When the messages are fixed, z3 gives each formula the value that plain evaluation gives it."""
     import z3
 
@@ -319,7 +319,7 @@ def test_terms_mean_what_the_formulas_mean(case, formula):
     assert solver.check() == z3.unsat
 
 
-def test_no_message_makes_an_event_come_before_itself():
+def test_inferred_messages_create_no_causal_cycle():
     """P: a, b. Q: c, d. Messages b to c and d to a would each have to come before the other."""
     import z3
 
@@ -357,7 +357,7 @@ def test_the_first_minimal_explanation_is_reported(case, time):
     assert found == expected or (expected is None and found is not None and len(found.messages) > 2)
 
 
-def test_names_of_found_messages_are_new():
+def test_inferred_messages_get_fresh_names():
     sheet = Execution(
         ("m1", "Q"),
         (ExecutionEvent("a", 0, "send"), ExecutionEvent("b", 0), ExecutionEvent("m3", 1)),

@@ -30,7 +30,7 @@ def answer(lines, timeout):
         (f"expect (1 if (exists {MANY}: L(p) < 1) else 2) == ?", "ask"),
     ],
 )
-def test_a_formula_that_binds_many_names_is_given_up(line, kind):
+def test_formula_with_many_bound_names_times_out(line, kind):
     (claim,) = answer(line, 0.02).claims
     assert (claim.kind, claim.outcome, claim.met) == (kind, Outcome.UNKNOWN, None)
     assert claim.note == "timed out after 0.02 s"
@@ -66,7 +66,7 @@ def test_a_timeout_while_encoding_a_claim_gives_unknown():
     assert claim.met is None
 
 
-def test_a_range_is_watched_when_it_begins():
+def test_timed_range_checks_the_deadline_when_iteration_starts():
     assert list(TimedRange(3, NO_DEADLINE)) == [0, 1, 2]
     assert len(TimedRange(3, Deadline(0))) == 3
     with pytest.raises(DeadlineExceeded, match="timed out after 0 s"):

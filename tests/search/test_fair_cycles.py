@@ -108,7 +108,7 @@ def confirm(graph: StepGraph, steps: list[Step], lasso: Lasso, triggers: set[int
 
 
 @pytest.mark.parametrize("block", range(5))
-def test_a_lasso_is_found_exactly_if_there_is_one(block: int) -> None:
+def test_lasso_is_found_if_and_only_if_one_exists(block: int) -> None:
     found = 0
     for seed in range(1000 * block, 1000 * block + 1000):
         random = Random(seed)

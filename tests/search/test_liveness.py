@@ -54,7 +54,7 @@ def explored(text: str, limits: Limits | None = None) -> Exploration:
     return explore_system(system_of(text), "reference", limits)
 
 
-def test_a_truncated_search_does_not_prove_progress() -> None:
+def test_truncated_search_does_not_prove_liveness() -> None:
     found = explored(COUNTER, Limits(max_states=10))
     assert found.end is SearchEnd.MAX_STATES
     assert {found.outcomes[name] for name in ("never", "far", "from_two")} == {Outcome.UNKNOWN}
@@ -75,7 +75,7 @@ def test_a_truncated_search_reports_a_lasso_among_expanded_states() -> None:
     assert found.outcomes["far"] is Outcome.VIOLATED
 
 
-def test_a_run_may_stop_at_the_greatest_depth_where_no_state_has_a_step() -> None:
+def test_run_may_stutter_in_a_terminal_state_at_the_depth_limit() -> None:
     text = "protocol Once\nprocess A:\n    var n: 0..2 = 0\n    fair action go when n == 0:\n        n = 1\n"
     text += "eventually two: A.n == 2\nfinal: true\ncheck all expect violates two\n"
     found = explored(text, Limits(max_depth=1))
@@ -84,7 +84,7 @@ def test_a_run_may_stop_at_the_greatest_depth_where_no_state_has_a_step() -> Non
     assert found.violations["two"].loop == Loop(0, 0, 1)
 
 
-def test_progress_properties_do_not_change_state_counts() -> None:
+def test_liveness_properties_do_not_change_state_counts() -> None:
     asked, plain = explored(COUNTER), explored("\n".join(COUNTER.splitlines()[:7] + COUNTER.splitlines()[-2:]) + "\n")
     same = {"seconds": 0.0, "peak_memory_bytes": 0}
     assert replace(asked.statistics, **same) == replace(plain.statistics, **same)

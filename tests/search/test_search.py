@@ -110,7 +110,7 @@ def test_steps_to_visited_states_are_checked() -> None:
     assert exploration.violations["up"].schedule.steps[-1].successor == (0,)
 
 
-def test_reachable_and_antecedents_are_answered() -> None:
+def test_reachable_and_antecedent_queries_are_evaluated() -> None:
     graph = Written([0], chain(3), asked=[lambda n: n == 2, lambda n: n == 9])
     asked = questions(reachable={"two": 0, "nine": 1}, antecedents={("p", "two"): 0, ("p", "nine"): 1})
     exploration = explore(graph, asked)

@@ -113,13 +113,13 @@ def test_explanations(formula: str) -> None:
     assert lines(explained(formula)) == CASES[formula].strip("\n").split("\n")
 
 
-def test_definitions_are_looked_into() -> None:
+def test_explanation_expands_definitions() -> None:
     told = "\n".join(lines(explained("forall p in Node: low(p)")))
     assert "for p = Node[0] = false" in told
     assert "Node[0].level = 2" in told
 
 
-def test_entries_are_called_as_people_know_them() -> None:
+def test_state_entries_use_source_names() -> None:
     checked = read_spec(SourceFile("<test>", SPEC))
     system = lower(checked, plans_of(checked, {})[0].configuration)
     assert entry_text(system, "Node.mode", (1,)) == "Node[1].mode"

@@ -22,7 +22,7 @@ def test_each_choice_is_a_transition_with_its_binding() -> None:
     assert {step.weights(of) for step in found} == {(2,)}
 
 
-def test_nothing_to_choose_from_is_one_failing_step() -> None:
+def test_empty_choice_is_one_failing_step() -> None:
     _, found = steps("choice from an empty set")
     assert [(step.failed.failure.property, step.successor) for step in found if step.failed] == [("choice", None)]
 
@@ -42,7 +42,7 @@ def test_choices_in_a_loop_multiply() -> None:
     assert {step.successor[:2] for step in found} == {(a, 3) for a in range(4)}
 
 
-def test_a_path_that_a_requirement_ends_leaves_no_trace() -> None:
+def test_failed_requirement_gives_no_transition() -> None:
     of = numbers(rule((choose("x", UP_TO_3, Require(less(number(1), X)), put("a", X)),)))
     assert [step.successor[0] for step in transitions(of, initial_states(of)[0][0])] == [2, 3]
 

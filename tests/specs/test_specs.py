@@ -92,7 +92,7 @@ def write_rows(name: str, table: Mapping[str, Any]) -> None:
         for each in CHECKS
     ],
 )
-def test_a_check_is_met_with_the_counts_on_record(name: str, check: str, request: pytest.FixtureRequest) -> None:
+def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: pytest.FixtureRequest) -> None:
     result = answer(name, check)
     assert result.met, result.reason
     assert [caution.text for caution in result.warnings if caution.kind == "vacuity"] == []
@@ -104,13 +104,13 @@ def test_a_check_is_met_with_the_counts_on_record(name: str, check: str, request
 
 
 @pytest.mark.parametrize("name", dict(BLOCKS))
-def test_answers_to_blocks_are_saved_whole(name: str) -> None:
+def test_block_results_round_trip(name: str) -> None:
     report = dscheck.check(SPECS / f"{name}.dsc", checks=[block for owner, block in BLOCKS if owner == name])
     assert report.blocks
     assert report_from_json(report_as_json(report), "saved.json") == report
 
 
-def test_the_record_has_no_row_without_a_check() -> None:
+def test_recorded_counts_have_no_stale_row() -> None:
     recorded = {(file.stem, check) for file in COUNTS.glob("*.json") for check in rows(file.stem)}
     assert recorded - set(CHECKS) == set()
 

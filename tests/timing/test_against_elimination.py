@@ -65,7 +65,7 @@ def greatest_differences(
 
 @given(st.data())
 @settings(max_examples=60, deadline=None)
-def test_delays_alone_are_shortest_paths(data: st.DataObject) -> None:
+def test_delay_only_optima_equal_shortest_paths(data: st.DataObject) -> None:
     events = data.draw(st.integers(2, 5))
     after = data.draw(delays(events))
     pairs = st.tuples(st.integers(0, events - 1), st.integers(0, events - 1), st.integers(-3, 6))
@@ -170,7 +170,7 @@ def orders(events: int, after: Sequence[Delay]) -> Iterator[tuple[int, ...]]:
 
 @given(st.data())
 @settings(max_examples=40, deadline=None)
-def test_drifting_clocks_are_tried_in_every_order(data: st.DataObject) -> None:
+def test_drift_optima_agree_with_enumerating_event_orders(data: st.DataObject) -> None:
     events = 3
     after = data.draw(delays(events))
     low = data.draw(st.sampled_from([Fraction(1, 2), Fraction(9, 10), Fraction(1), Fraction(11, 10)]))

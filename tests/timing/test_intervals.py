@@ -33,7 +33,7 @@ def inside(part: Interval, point: Fraction) -> bool:
 
 
 @given(st.lists(parts, max_size=4), st.lists(parts, max_size=4))
-def test_sets_behave_as_sets(one: list[Interval], other: list[Interval]) -> None:
+def test_interval_sets_obey_set_algebra(one: list[Interval], other: list[Interval]) -> None:
     first, second = union(one), union(other)
     for point in POINTS:
         in_first, in_second = any(inside(part, point) for part in one), any(inside(part, point) for part in other)
@@ -43,7 +43,7 @@ def test_sets_behave_as_sets(one: list[Interval], other: list[Interval]) -> None
 
 
 @given(st.lists(parts, max_size=4))
-def test_equal_sets_are_equal(some: list[Interval]) -> None:
+def test_equal_sets_have_one_representation(some: list[Interval]) -> None:
     found = union(some)
     assert complement(complement(found)) == found
     assert union(found) == found == union(reversed(found))

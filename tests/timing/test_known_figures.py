@@ -42,7 +42,7 @@ LEASE = """
 """
 
 
-def test_cristian_is_off_by_at_most_half_the_round_trip_less_the_fastest_delay() -> None:
+def test_cristian_error_is_at_most_half_the_round_trip_minus_the_minimum_delay() -> None:
     result = answered(CRISTIAN.format(drift=0) + "expect worst == rtt / 2 - dmin and best == 0 - (rtt / 2 - dmin)")
     assert result.met is True
     assert values(result) == {"worst": "6", "slow": "6", "best": "-6", "unsafe": "impossible"}
@@ -86,7 +86,7 @@ def averaging(processes: int) -> str:
 
 
 @pytest.mark.parametrize(("processes", "skew"), [(2, "5"), (3, "20/3"), (4, "15/2"), (5, "8")])
-def test_averaging_leaves_the_uncertainty_times_one_less_a_share(processes: int, skew: str) -> None:
+def test_clock_averaging_achieves_the_optimal_skew(processes: int, skew: str) -> None:
     result = answered(averaging(processes))
     assert values(result) == {"skew": skew}
     assert result.met is True

@@ -24,7 +24,7 @@ def test_a_clock_rate_is_not_blamed_for_an_order_given_elsewhere() -> None:
     assert lines_of(block, "backwards") == ["clock C", "at b"]
 
 
-def test_a_core_is_smallest_where_a_clock_is_read_at_events_in_no_known_order() -> None:
+def test_core_is_minimal_for_unordered_clock_reads() -> None:
     block = """
         clock C drift 0.01
         at e2
@@ -79,7 +79,7 @@ def test_a_schedule_near_an_unattained_bound_is_valid() -> None:
     assert claim(result, "least").value == "2"
 
 
-def test_an_unbounded_answer_may_be_calculated_with() -> None:
+def test_unbounded_result_can_be_used_in_arithmetic() -> None:
     result = answered("""
         at a
         at b after a
@@ -105,7 +105,7 @@ def test_a_clock_may_have_the_name_of_a_function_that_blocks_do_not_have(name: s
 
 
 @pytest.mark.parametrize(("value", "least"), [(True, "2"), (False, "unbounded")])
-def test_truth_values_among_the_constants_may_be_named(value: bool, least: str) -> None:
+def test_boolean_constants_can_be_referenced(value: bool, least: str) -> None:
     text = "protocol P\nconst B = true\ntiming b:\n    at a\n    given B implies T(a) >= 2\n    query w = min T(a)\n"
     (block,) = check_text(text, constants={"B": value}).blocks
     assert claim(block, "w").value == least
@@ -120,7 +120,7 @@ def test_a_constant_cannot_move_a_param_out_of_its_bounds() -> None:
 
 
 @pytest.mark.parametrize("condition", ["max(n, 2) <= 3", "abs(n) > 3", "(n if n > 3 else 7) == 5"])
-def test_an_earlier_answer_inside_a_function_is_not_taken_for_any_number(condition: str) -> None:
+def test_parameter_dependent_result_inside_a_function_is_unknown(condition: str) -> None:
     result = answered(f"""
         param p = 1 in [0, 5]
         at a
@@ -145,7 +145,7 @@ def test_a_contradiction_is_found_under_every_comparison(sign: str) -> None:
     assert claim(result, "q").value == expected
 
 
-def test_conditions_that_are_written_twice_again_and_again_stay_small() -> None:
+def test_repeated_subconditions_do_not_blow_up() -> None:
     count = 40
     lines = [*(f"at e{number}" for number in range(count)), "let x0 = T(e0) <= 0"]
     lines += [f"let x{number} = x{number - 1} iff T(e{number}) <= {number}" for number in range(1, count)]
@@ -169,7 +169,7 @@ def test_the_extremes_of_a_sum_of_many_cases_are_found(count: int) -> None:
     }  # fmt: skip
 
 
-def test_a_part_of_a_sum_may_be_unbounded_or_come_only_near_to_its_bound() -> None:
+def test_summand_may_be_unbounded_or_not_attain_its_bound() -> None:
     lines = ["at s", *(f"at e{number} after s" for number in range(14))]
     lines += [f"given T(e{number}) - T(s) < {number}" for number in range(1, 14)]
     near = " + ".join(f"abs(T(e{number}) - T(s))" for number in range(1, 14))

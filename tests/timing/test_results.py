@@ -64,7 +64,7 @@ QUERIES = [
 @pytest.mark.parametrize(
     ("lines", "query", "value", "value_json", "note"), [case[1:] for case in QUERIES], ids=[case[0] for case in QUERIES]
 )
-def test_a_query_has_its_exact_answer(lines: str, query: str, value: str, value_json: object, note: str) -> None:
+def test_query_has_its_exact_result(lines: str, query: str, value: str, value_json: object, note: str) -> None:
     found = claim(answered(f"{lines}\nquery q = {query}"), "q")
     assert (found.value, found.value_json, found.outcome, found.met) == (value, value_json, Outcome.HOLDS, True)
     assert type(found.value_json) is type(value_json)
@@ -133,7 +133,7 @@ def test_a_core_may_be_empty() -> None:
     assert minimal_core([1, 2, 3], lambda some: []) == []
 
 
-def test_a_core_is_given_as_it_is_when_time_is_up() -> None:
+def test_core_is_returned_unminimised_on_timeout() -> None:
     def blamed(some: Sequence[int]) -> list[int] | None:
         if 2 not in some:
             raise Undecided("time is up")
@@ -181,7 +181,7 @@ def test_contradictory_facts_are_reported_with_their_lines() -> None:
         ("N == 4 and x + N == 5", True),
     ],
 )
-def test_an_expectation_is_about_answers_and_about_every_schedule(expect: str, met: bool) -> None:
+def test_expectation_applies_to_query_results_and_all_schedules(expect: str, met: bool) -> None:
     result = answered(
         f"""
         param x = 1
@@ -216,7 +216,7 @@ def test_an_expectation_is_about_answers_and_about_every_schedule(expect: str, m
         ("possible x * T(b) < T(a) / x for x", "which is unknown"),
     ],
 )
-def test_a_query_without_an_exact_answer_is_unknown_with_a_reason(query: str, why: str) -> None:
+def test_query_without_an_exact_result_is_unknown_with_a_reason(query: str, why: str) -> None:
     result = answered(f"""
         param x = 1
         at a
@@ -275,7 +275,7 @@ def test_an_invalid_schedule_is_not_confirmed(wrong: dict[str, int], line: str) 
 @pytest.mark.parametrize(
     ("goal", "value"), [("max x * x", "4"), ("max x * (7 / 3 - x)", "49/36"), ("min x * x * x - 3 * x", "-2")]
 )
-def test_the_optimum_of_a_product_does_not_depend_on_luck(goal, value, seed):
+def test_optimum_of_a_product_is_deterministic(goal, value, seed):
     z3.set_param("smt.random_seed", seed)
     try:
         found = answered(f"at a\nat b after a by [0, 2]\nlet x = T(b) - T(a)\nquery q = {goal}")

@@ -58,6 +58,6 @@ def test_every_block_meets_its_expectations(name: str) -> None:
 
 
 @pytest.mark.parametrize(("name", "block", "query", "answer"), ANSWERS)
-def test_a_query_gives_the_number_of_the_literature(name: str, block: str, query: str, answer: str) -> None:
+def test_query_gives_the_published_value(name: str, block: str, query: str, answer: str) -> None:
     values = {claim.name: claim.value for claim in blocks(name)[block].claims if claim.kind == "query"}
     assert values[query] == answer

@@ -101,7 +101,7 @@ def test_the_lock_server_grants_a_lock_that_is_held() -> None:
     assert finding.core[0].place.line == 1876
 
 
-def test_a_log_and_the_same_one_sorted_get_one_verdict() -> None:
+def test_sorting_a_log_does_not_change_its_verdict() -> None:
     for path in sorted((CORPUS / "pobserve" / "regression").rglob("*_unsorted.txt")):
         (one,) = read(str(path.relative_to(CORPUS)), mapping=POBSERVE)
         (other,) = read(str(path.relative_to(CORPUS)).replace("_unsorted", "_sorted"), mapping=POBSERVE)

@@ -25,7 +25,7 @@ def _here(monkeypatch):
     monkeypatch.chdir(ROOT)
 
 
-def test_every_trace_has_its_row_and_every_check_has_one():
+def test_readme_lists_every_trace_and_check():
     shipped = {path.relative_to(ROOT).as_posix() for path in (ROOT / "traces").rglob("*.jsonl")}
     assert shipped <= {command.split()[1] for command, _, _ in ROWS}
     assert {check for _, _, check in ROWS} == set(NAMES)
@@ -46,13 +46,13 @@ def test_verdict(command, verdict, check, capsys, monkeypatch):
 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "traces").glob("*.jsonl")), ids=lambda path: path.name)
-def test_lines_keep_to_the_schema(path):
+def test_lines_match_the_schema(path):
     for line in path.read_text("utf-8").splitlines():
         validate(json.loads(line), SCHEMA)
 
 
 @pytest.mark.parametrize(("path", "command"), SIMULATED)
-def test_simulated_runs_come_out_again(path, command, tmp_path):
+def test_simulated_runs_are_reproducible(path, command, tmp_path):
     copy = tmp_path / "run.jsonl"
     assert run([*command.split(), "-o", str(copy)]) == 0
     before, after = Path(path).read_text("utf-8").splitlines(), copy.read_text("utf-8").splitlines()

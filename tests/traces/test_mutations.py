@@ -65,7 +65,7 @@ def numbers_are_whole(events: Sequence[Event]) -> bool:
 
 @settings(deadline=None, max_examples=120)
 @given(disturbed(), st.sampled_from(ORDERS), st.booleans())
-def test_numbers_and_order_of_a_file_are_judged_exactly(events: list[Event], order: OrderKind, gaps: bool) -> None:
+def test_sequence_and_order_mutations_are_detected_exactly(events: list[Event], order: OrderKind, gaps: bool) -> None:
     graph = _certain_causes(events)
     acyclic = nx.is_directed_acyclic_graph(graph)
     in_file = all(first < second for first, second in graph.edges)
@@ -97,7 +97,7 @@ def _certain_causes(events: Sequence[Event]) -> nx.DiGraph:
 
 @settings(deadline=None, max_examples=120)
 @given(disturbed(), st.sampled_from(ORDERS), st.booleans(), st.booleans(), st.booleans())
-def test_messages_are_judged_exactly(
+def test_message_mutations_are_detected_exactly(
     events: list[Event], order: OrderKind, gaps: bool, once: bool, lossless: bool
 ) -> None:
     ends = [event for event in events if event.kind in ("send", "recv")]
@@ -127,7 +127,7 @@ def test_messages_are_judged_exactly(
 
 @settings(deadline=None)
 @given(executions(), st.data())
-def test_hybrid_clocks_grow_along_every_cause_and_stay_near(events: list[Event], data: st.DataObject) -> None:
+def test_hybrid_clock_mutations_are_detected_exactly(events: list[Event], data: st.DataObject) -> None:
     clocks: list[tuple[int, int]] = []
     times = [data.draw(st.integers(0, 6)) for _ in events]
     graph = causes(events)
@@ -178,7 +178,7 @@ def test_vector_clocks_and_the_order_of_the_file(events: list[Event], data: st.D
 
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.sampled_from(NODES), st.sampled_from(("leader", "follower", None)), st.integers(1, 3))))
-def test_a_term_has_two_leaders_or_falls_exactly_if_some_pair_says_so(steps: list[tuple[str, Any, int]]) -> None:
+def test_leader_and_term_mutations_are_detected_exactly(steps: list[tuple[str, Any, int]]) -> None:
     events = renumbered([Event(node, 1, role=role, term=term if role else None) for node, role, term in steps])
     led = [event for event in events if event.role == "leader"]
     two = any(one.term == other.term and one.node != other.node for one in led for other in led)
@@ -196,7 +196,7 @@ def test_a_term_has_two_leaders_or_falls_exactly_if_some_pair_says_so(steps: lis
 
 @settings(deadline=None, max_examples=80)
 @given(st.lists(st.tuples(st.sampled_from("ab"), st.integers(0, 6)), max_size=7), st.integers(0, 2), st.data())
-def test_times_of_sections_are_judged_by_all_real_times(
+def test_section_time_mutations_are_detected_exactly(
     steps: list[tuple[str, int]], skew: int, data: st.DataObject
 ) -> None:
     clock = dict.fromkeys("ab", 0)

@@ -28,7 +28,7 @@ def test_every_recorded_run_has_its_row() -> None:
 
 
 @pytest.mark.parametrize(("name", "command"), ROWS, ids=[name for name, _ in ROWS])
-def test_a_recorded_run_comes_out_again(name: str, command: str) -> None:
+def test_recorded_run_is_reproducible(name: str, command: str) -> None:
     run = subprocess.run(
         [sys.executable, "-m", "dscheck", *command.split()], capture_output=True, text=True, cwd=ROOT, check=False
     )

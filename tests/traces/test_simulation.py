@@ -62,7 +62,7 @@ def written_and_read(traces: list[Trace]) -> Iterator[Trace]:
 
 
 @pytest.mark.parametrize(("spec", "check"), CASES)
-def test_what_was_simulated_is_read_and_accepted(spec: str, check: str) -> None:
+def test_simulated_trace_is_read_and_accepted(spec: str, check: str) -> None:
     of = system_of(spec, check)
     steps = Steps(of, GeneratedStepper)
     walks = [trace for trace in simulate(of, 4, 25, 11, of=steps) if trace.events]
@@ -98,7 +98,7 @@ def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
     assert seen == {"loss", "duplicate", "cut", "heal", "crash", "recover", "discard"}
 
 
-def test_the_places_are_the_lines_of_the_written_file() -> None:
+def test_event_locations_match_the_written_file() -> None:
     of = system_of("ricart_agrawala", "three")
     (walk,) = simulate(of, 1, 12, 2, make=GeneratedStepper)
     lines = "".join(writer.write([walk])).splitlines()

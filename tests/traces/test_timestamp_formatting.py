@@ -20,5 +20,5 @@ from dscheck.traces.time_formatting import format_timestamp
         (1_711_360_801_000_000_007, "ns", "10:00:01.000000007"),
     ],
 )
-def test_a_time(value, unit, told):
+def test_timestamp_is_formatted(value, unit, told):
     assert format_timestamp(value, unit) == told

@@ -12,7 +12,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
 
 
-def test_one_and_several() -> None:
+def test_counted_uses_singular_and_plural() -> None:
     assert [counted(number, "step") for number in (0, 1, 2, 1000)] == ["0 steps", "1 step", "2 steps", "1,000 steps"]
     assert counted(2, "process", "processes") == "2 processes"
     assert [counted_with(number, "step", "is", "are") for number in (1, 2)] == ["1 step is", "2 steps are"]
@@ -39,7 +39,7 @@ TRACES: dict[str, list[dict[str, Any]]] = {
 
 
 @pytest.mark.parametrize("name", TRACES)
-def test_no_sentence_counts_one_as_several(name: str, tmp_path: Path) -> None:
+def test_no_message_uses_a_plural_for_one(name: str, tmp_path: Path) -> None:
     file = tmp_path / "one.jsonl"
     file.write_text("".join(json.dumps(each) + "\n" for each in TRACES[name]), "utf-8")
     report = verify([str(file)], VerifyOptions(format="native"))

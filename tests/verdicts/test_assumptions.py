@@ -116,7 +116,7 @@ CASES = {
 
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_what_an_assumption_must_not_hide(case: Case, engine: str) -> None:
+def test_assumption_does_not_hide_violations(case: Case, engine: str) -> None:
     check = answered(spec(case.condition, ALL.format(case.settings), kind=case.kind), engine=engine)
     outcome, note = of_assumption(check)
     assert check.met is case.met, check.reason
@@ -127,7 +127,7 @@ def test_what_an_assumption_must_not_hide(case: Case, engine: str) -> None:
     assert check.assuming == ("lease",)
 
 
-def test_engines_count_the_same() -> None:
+def test_engines_agree_on_counts() -> None:
     for case in CASES.values():
         text = spec(case.condition, ALL.format(case.settings), kind=case.kind)
         found = [answered(text, engine=engine) for engine in ENGINES]
@@ -135,7 +135,7 @@ def test_engines_count_the_same() -> None:
         assert len(rows) == 1
 
 
-def test_an_assumption_takes_runs_away_and_no_more() -> None:
+def test_assumption_only_removes_runs() -> None:
     checks = answers(spec(NOBODY, "check delayed expect holds\ncheck free: assumptions = false expect holds"))
     assert checks["delayed"].statistics.transitions < checks["free"].statistics.transitions
     assert checks["free"].assuming == ()
@@ -144,7 +144,7 @@ def test_an_assumption_takes_runs_away_and_no_more() -> None:
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_only_the_crash_of_a_process_that_is_read_waives(engine: str) -> None:
+def test_assumption_is_waived_only_by_the_crash_of_a_process_that_it_reads(engine: str) -> None:
     text = """protocol Example
 
 process Lock:
@@ -186,7 +186,7 @@ check no_more: only = while_up expect holds
 
 
 @pytest.mark.parametrize("engine", ENGINES)
-def test_nobody_is_checked_whether_nobody_is_down(engine: str) -> None:
+def test_absent_process_is_not_checked_for_a_crash(engine: str) -> None:
     """There is no holder, so the process of `holder.using` must not be looked up unless the condition reads it."""
     lock = LOCK.replace("var free: bool = true", "var free: bool = true\n    var holder: Client? = none")
     lock = lock.replace(
@@ -198,7 +198,7 @@ def test_nobody_is_checked_whether_nobody_is_down(engine: str) -> None:
     assert check.met, check.reason
 
 
-def test_its_violation_can_be_expected() -> None:
+def test_assumption_violation_can_be_expected() -> None:
     text = spec("free", "check all expect violates lease in 3 steps")
     check = answered(text)
     assert check.met, check.reason
@@ -240,7 +240,7 @@ def test_a_proof_that_is_not_finished_decides_nothing(expect: str, monkeypatch: 
     assert "because lease_math, which is not decided" in check.assumptions[0]
 
 
-def test_what_is_switched_off_needs_no_proof() -> None:
+def test_disabled_assumption_needs_no_proof() -> None:
     check = answered(spec(NOBODY, "check all: assumptions = false expect holds", claim="12"))
     assert check.met
     assert check.assumptions == ()
@@ -260,7 +260,7 @@ def test_a_proof_is_checked_for_the_constants_of_the_check() -> None:
 # --- Reporting ---
 
 
-def test_the_verdict_says_so_in_text_and_json() -> None:
+def test_verdict_lists_the_assumption_in_text_and_json() -> None:
     report = dscheck.check_text(spec(NOBODY, HOLDS, claim="11"))
     (check,) = report.checks
     assert check.reason.startswith("holds assuming lease: ")
@@ -272,12 +272,12 @@ def test_the_verdict_says_so_in_text_and_json() -> None:
     assert told in data["assumptions"]
 
 
-def test_without_a_proof_it_is_taken_on_trust() -> None:
+def test_unproved_assumption_is_listed_as_trusted() -> None:
     check = answered(spec(NOBODY, HOLDS))
     assert check.assumptions == (f"lease waits until {NOBODY}, not proved: taken on trust",)
 
 
-def test_a_search_that_was_cut_claims_nothing_of_it() -> None:
+def test_truncated_search_does_not_establish_the_assumption() -> None:
     within = answered(spec("not free or free", "check all expect holds within 2 steps"))
     assert within.met
     assert within.reason.startswith("holds assuming lease: no violation within 2 steps")
@@ -295,7 +295,7 @@ def test_a_search_that_was_cut_claims_nothing_of_it() -> None:
     [("false", ()), ("0", ()), ("{}", ()), ("true", ("lease",)), ("lease", ("lease",)), ("{lease}", ("lease",))],
 )
 @pytest.mark.parametrize("outside", [True, False])
-def test_assumptions_are_switched(value: str, assuming: tuple[str, ...], outside: bool) -> None:
+def test_assumptions_can_be_enabled_and_disabled(value: str, assuming: tuple[str, ...], outside: bool) -> None:
     if outside:
         check = answered(spec(NOBODY, HOLDS), constants={"assumptions": value})
     else:
@@ -304,7 +304,7 @@ def test_assumptions_are_switched(value: str, assuming: tuple[str, ...], outside
     assert check.settings.get("assumptions") == (None if assuming else "false")
 
 
-def test_of_two_assumptions_one_may_stay() -> None:
+def test_assumptions_are_disabled_independently() -> None:
     second = LOCK.replace("process Lock", "process Other").format(kind="")
     text = spec(
         NOBODY, "assume Other.lease waits until " + NOBODY + "\ncheck all: assumptions = {Other.lease} expect holds"
@@ -315,12 +315,12 @@ def test_of_two_assumptions_one_may_stay() -> None:
 
 
 @pytest.mark.parametrize(("value", "code"), [("{leese}", "DS0501"), ("7", "DS0502")])
-def test_a_setting_for_no_assumption_is_refused(value: str, code: str) -> None:
+def test_setting_for_an_unknown_assumption_is_rejected(value: str, code: str) -> None:
     report = dscheck.check_text(spec(NOBODY, HOLDS), constants={"assumptions": value})
     assert [each.code for each in report.files[0].diagnostics] == [code]
 
 
-def test_the_answer_may_stop_the_timer_that_waits_for_it():
+def test_reply_may_stop_the_timer_that_waits_for_it():
     spec = """protocol Patience
 message Ask, Answer
 process Client:
@@ -399,7 +399,7 @@ def watcher(checks, *, after="", guard="true", retires="false"):
 
 @pytest.mark.parametrize("engine", ["reference", "native"])
 @pytest.mark.parametrize("interruption", [{"guard": "not busy"}, {"after": " after silence"}])
-def test_a_delay_that_always_comes_back_violates_the_assumption(engine, interruption):
+def test_recurring_delay_violates_the_assumption(engine, interruption):
     text = watcher("check c: network.loss = 1 expect violates patience in 2 steps", **interruption)
     (check,) = dscheck.check_text(text, engine=engine).checks
     assert check.met, check.reason
@@ -408,7 +408,7 @@ def test_a_delay_that_always_comes_back_violates_the_assumption(engine, interrup
     assert check.met is False
 
 
-def test_a_guard_that_can_turn_false_for_good_ends_the_delay():
+def test_guard_that_can_stay_false_ends_the_delay():
     text = watcher("check c: network.loss = 1 expect holds", guard="not busy", retires="not retired")
     assert answered(text).met
 

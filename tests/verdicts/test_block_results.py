@@ -57,18 +57,18 @@ def test_blocks_come_before_the_checks():
 
 
 @pytest.mark.parametrize("asked", [["all"], ["two"], ["sheet", "one"]])
-def test_only_what_is_checked_is_answered(asked):
+def test_only_selected_blocks_are_evaluated(asked):
     assert names(dscheck.check_text(BLOCKS + PROCESS + CHECKS, checks=asked)) == asked
 
 
-def test_names_are_those_of_blocks_and_checks_in_the_order_of_the_file(tmp_path):
+def test_names_list_blocks_and_checks_in_file_order(tmp_path):
     file = tmp_path / "p.dsc"
     file.write_text(BLOCKS + PROCESS + CHECKS)
     assert pipeline.check_names(file) == (("sheet", 5), ("lease", 10), ("all", 16), ("one", 25), ("two", 27))
     assert pipeline.block_names(file) == (("sheet", 5), ("lease", 10), ("all", 16))
 
 
-def test_a_constant_comes_from_its_default_or_from_outside():
+def test_block_constant_has_a_default_and_can_be_overridden():
     def least(**constants):
         (block,) = dscheck.check_text(BLOCKS, checks="lease", constants=constants).blocks
         return block.claims[0].value
@@ -79,7 +79,7 @@ def test_a_constant_comes_from_its_default_or_from_outside():
     assert dscheck.check_text(BLOCKS, constants={"M": 1}).exit_code() == 2
 
 
-def test_what_a_timing_block_takes_from_outside_is_not_without_effect():
+def test_override_used_by_a_timing_block_is_not_reported_as_unused():
     spec = BLOCKS + PROCESS + "\ncheck one: N = 2 expect deadlock\n"
     assert not any(
         "no effect" in each.message for each in dscheck.check_text(spec, constants={"N": 3}).files[0].diagnostics
@@ -89,7 +89,7 @@ def test_what_a_timing_block_takes_from_outside_is_not_without_effect():
     assert any("no effect" in each.message for each in report.files[0].diagnostics)
 
 
-def test_the_command_that_asks_again_answers_the_same(tmp_path, monkeypatch):
+def test_replay_command_gives_the_same_block_result(tmp_path, monkeypatch):
     (tmp_path / "p.dsc").write_text(BLOCKS.replace("least == N", "least == 7"))
     monkeypatch.chdir(tmp_path)
     options = CheckOptions(constants={"N": "3"})
@@ -97,14 +97,14 @@ def test_the_command_that_asks_again_answers_the_same(tmp_path, monkeypatch):
     assert shlex.split(block.replay) == ["dscheck", "schedule", "p.dsc", "--check", "lease", "--set", "N=3"]
 
 
-def test_blocks_alone_are_answered_without_the_checks(tmp_path):
+def test_blocks_can_be_evaluated_without_checks(tmp_path):
     file = tmp_path / "p.dsc"
     file.write_text(BLOCKS + PROCESS + CHECKS)
     assert names(pipeline.evaluate_blocks_in([file], CheckOptions())) == ["sheet", "lease", "all"]
     assert names(pipeline.evaluate_blocks_in([file], CheckOptions(checks=("one",)))) == []
 
 
-def test_a_check_that_rests_on_a_block_has_it_answered():
+def test_check_evaluates_the_block_that_it_depends_on():
     spec = (
         "protocol P\nprocess Q:\n    var x: 0..1 = 0\n    timer lease\n    on start:\n        start lease\n"
         "    action go when x == 0:\n        x = 1\n    on timeout lease:\n        x = 0\n"
@@ -141,7 +141,7 @@ class TestInterrupt:
         assert "UNKNOWN  lease" in report_as_text(interrupted)
 
 
-def test_the_observer_hears_of_each_block():
+def test_observer_is_notified_of_each_block():
     heard = []
     pipeline.check_text(BLOCKS, CheckOptions(limits=Limits(timeout=60)), path="p.dsc", observer=heard.append)
     assert [(each.file, each.check, each.states) for each in heard] == [

@@ -76,19 +76,19 @@ def told(reasons):
         (FEW.replace("few(A.x)", "few(1) and few(2)"), ["n = 2"]),
     ],
 )
-def test_what_a_function_was_given_is_reported_once(body, lines):
+def test_function_arguments_are_reported_once(body, lines):
     story = told(run_of(body).why)
     assert [line for line in story if line in lines] == lines
     assert len(story) == len(set(story)) or body is CHOSEN
 
 
-def test_what_the_start_sends_is_reported():
+def test_initial_messages_are_reported():
     (sent,) = run_of(START).sent
     assert (sent.sender, sent.message, sent.receiver) == ("A", "Ping", "B[0]")
     assert "A sends Ping to B[0]" in str(dscheck.check_text(f"protocol P\n{START}"))
 
 
-def test_of_a_map_only_what_changed_is_reported():
+def test_only_changed_map_entries_are_reported():
     text = str(dscheck.check_text(f"protocol P\n{MAPS}final: true\n"))
     assert "Node[1] take  holders[Node[1]] = Node[1]\n" in text
     assert max(map(len, text.splitlines())) <= 100

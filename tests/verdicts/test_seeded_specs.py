@@ -9,7 +9,7 @@ from tests.support.seeded_specs import BUGS, SPECS, told
 
 
 @pytest.mark.parametrize("number", range(len(BUGS)))
-def test_a_seeded_bug_is_reported_as_on_record(number, golden):
+def test_seeded_bug_matches_its_golden_report(number, golden):
     golden(f"causes/spec-{number + 1:02}.txt", told(*BUGS[number]))
 
 
@@ -43,13 +43,13 @@ process B:
         ("    action check: assert n < 5", "assertion", 11),
     ],
 )
-def test_a_random_run_is_cut_down_to_what_it_needs(asked, name, length, tmp_path, capsys):
+def test_random_counterexample_is_shrunk(asked, name, length, tmp_path, capsys):
     (tmp_path / "ways.dsc").write_text(f"{WAYS}{asked}\n")
     code, check = answer(capsys, "simulate", tmp_path / "ways.dsc", "--judge")
     assert (code, [(each["property"], each["length"]) for each in check["counterexamples"]]) == (1, [(name, length)])
 
 
-def test_random_runs_find_a_deadlock_among_stamps(capsys):
+def test_random_runs_find_a_deadlock_with_timestamps(capsys):
     code, check = answer(capsys, "simulate", SPECS / "ricart_agrawala.dsc", "--judge", "--check", "tied")
     assert (code, check["outcome"]) == (0, "deadlock")
 
@@ -78,7 +78,7 @@ def test_several_counterexamples_differ_in_kind(tmp_path, capsys):
     ]
 
 
-def test_what_is_reachable_has_its_witness(capsys):
+def test_reachable_property_has_a_witness(capsys):
     _, check = answer(capsys, "check", SPECS / "paxos.dsc", "--check", "two", "-v")
     assert {each["shows"]: each["length"] for each in check["witnesses"]} == {
         "first_is_chosen is reached": 6,

@@ -122,7 +122,7 @@ HIDING = {
 
 
 @pytest.mark.parametrize(("body", "expected"), HIDING.values(), ids=HIDING)
-def test_what_never_happened_is_reported(body: str, expected: list[str]) -> None:
+def test_unexercised_parts_are_reported(body: str, expected: list[str]) -> None:
     report = dscheck.check_text(f"protocol P\n{body}check all: expect holds\n")
     (check,) = report.checks
     assert check.met, str(report)
@@ -131,7 +131,7 @@ def test_what_never_happened_is_reported(body: str, expected: list[str]) -> None
     assert report.exit_code(strict=True) == (1 if expected else 0)
 
 
-def test_a_search_that_was_cut_claims_nothing() -> None:
+def test_truncated_search_gives_no_vacuity_warning() -> None:
     body = "process A:\n    var x: 0..9 = 0\n    action go when x < 9:\n        x += 1\n    action late when x == 9:\n"
     body += "        x = 0\n"
     report = dscheck.check_text(f"protocol P\n{body}check all: expect holds\n", max_states=3)
@@ -146,7 +146,7 @@ def test_a_check_that_expects_a_violation_need_not_exercise_the_rest() -> None:
 
 
 @pytest.mark.parametrize("final", ["", "final: true\n"])
-def test_a_spec_in_which_nothing_can_be_a_deadlock_says_so(final: str) -> None:
+def test_impossible_deadlock_is_reported(final: str) -> None:
     body = "shared var x: 0..1 = 0\nprocess A:\n    action go when x == 0:\n        x = 1\n"
     report = dscheck.check_text(f"protocol P\n{body}{final}check all: expect holds\n")
     told = [each.text for each in report.checks[0].warnings]

@@ -359,14 +359,14 @@ SHAPES = [
 
 
 @pytest.mark.parametrize(("case", "state", "length"), SHAPES)
-def test_shapes(careful: Path, case: Case, state: int, length: int | None) -> None:
+def test_special_graph_shapes_agree_with_python(careful: Path, case: Case, state: int, length: int | None) -> None:
     history, answers = assert_same(careful, case)
     assert history[-1] == [state]
     if length is not None:
         assert len(answers[0]) == 2 + 2 * length
 
 
-def test_finishing_may_be_stopped(driver: Path) -> None:
+def test_final_rounds_can_be_interrupted(driver: Path) -> None:
     outcome, end = by_driver(driver, line(3, limit=100, back=True), rounds=10)
     assert end == "end"
     assert outcome[0][-1] == [OPEN]

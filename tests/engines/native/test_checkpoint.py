@@ -191,7 +191,7 @@ def test_a_full_disk_keeps_the_previous_checkpoint(tmp_path: Path) -> None:
     assert told(resume(folder)) == answer
 
 
-def test_there_is_nothing_to_resume(tmp_path: Path, complaint: Callable[..., str]) -> None:
+def test_resume_without_a_checkpoint_is_an_error(tmp_path: Path, complaint: Callable[..., str]) -> None:
     assert "holds no checkpoints" in complaint("resume", tmp_path)
     assert "holds no checkpoints" in complaint("resume", tmp_path / "nowhere")
 
@@ -208,7 +208,7 @@ def test_a_folder_with_other_files_is_left_alone(tmp_path: Path, complaint: Call
     assert "is not empty" in complaint(*CHECK, tmp_path)
 
 
-def test_a_file_in_place_of_the_folder(tmp_path: Path, complaint: Callable[..., str]) -> None:
+def test_checkpoint_path_that_is_a_file_is_an_error(tmp_path: Path, complaint: Callable[..., str]) -> None:
     (tmp_path / "file").touch()
     assert "is not a folder" in complaint(*CHECK, tmp_path / "file")
 

@@ -101,7 +101,7 @@ def test_one_worker_stores_every_state_in_the_order_of_levels(runtime: Runtime, 
 
 
 @pytest.mark.slow
-def test_an_index_that_has_to_grow_keeps_everything(runtime: Runtime) -> None:
+def test_index_growth_keeps_all_states(runtime: Runtime) -> None:
     # With little memory, too, the first index is small.
     for dimensions, max_bytes, workers, small in (
         (6, 12_000_000, 1, False),
@@ -295,7 +295,7 @@ def test_fingerprints_keep_the_states_of_two_levels(runtime: Runtime) -> None:
 
 
 @WORKERS
-def test_stop(runtime: Runtime, workers: int) -> None:
+def test_search_can_be_stopped(runtime: Runtime, workers: int) -> None:
     runtime.set_grid(20, 100, wraps=True)
     with Search(runtime, Asked(workers=workers)) as search:
         search.seed()

@@ -78,7 +78,7 @@ def greeting(body="pass", claim="true", settings=""):
 
 
 @pytest.mark.parametrize(("body", "claim", "settings", "least"), CASES)
-def test_the_proof_alone_tells_what_is_true(body, claim, settings, least, answer, monkeypatch):
+def test_proof_without_search_accepts_only_true_invariants(body, claim, settings, least, answer, monkeypatch):
     blindfold(monkeypatch, 2)
     found = answer(greeting(body, claim, settings))
     assert found["reason"].startswith("no proof: " if least else "proved for every N from 1")
@@ -87,13 +87,13 @@ def test_the_proof_alone_tells_what_is_true(body, claim, settings, least, answer
 
 
 @pytest.mark.parametrize(("body", "claim", "settings", "least"), [each for each in CASES if each[-1] in {2, 3}])
-def test_a_violation_is_shown_in_the_least_instance(body, claim, settings, least, answer):
+def test_violation_is_shown_in_the_smallest_instance(body, claim, settings, least, answer):
     found = answer(greeting(body, claim, settings))
     assert (found["outcome"], found["settings"]["N"]) == ("violated", least)
 
 
 @pytest.mark.parametrize("path", sorted(ANSWERS.glob("*.dsc")), ids=lambda path: path.stem)
-def test_the_answer_is_that_of_the_first_line(path, answer, monkeypatch):
+def test_case_has_the_outcome_stated_in_its_header(path, answer, monkeypatch):
     monkeypatch.setattr(samples, "_ROUNDS", 16)
     text = path.read_text("utf-8")
     found = answer(text) or {"outcome": "refused"}
@@ -138,7 +138,7 @@ def test_a_torn_start_that_observes_crashes_is_not_proved(answer, monkeypatch):
     assert "do not use `crashed`" in result["reason"]
 
 
-def test_a_broken_entry_of_a_certificate_costs_no_other(answer, tmp_path):
+def test_invalid_certificate_entry_does_not_affect_the_others(answer, tmp_path):
     saved, others = tmp_path / "spec.proofs.json", {"broken": 7, "odd": [["\ud800"]], "sound": [["Node₁.said"]]}
     saved.write_text(json.dumps({"never together": others}), "utf-8")
     assert answer(greeting(), "--certify")["met"]
@@ -147,7 +147,7 @@ def test_a_broken_entry_of_a_certificate_costs_no_other(answer, tmp_path):
     assert "spec.proofs.json cannot be read; regenerate it with --certify" in answer(greeting())["notes"]
 
 
-def test_what_z3_does_not_know_is_no_proof(answer, monkeypatch):
+def test_solver_unknown_is_not_a_proof(answer, monkeypatch):
     blindfold(monkeypatch, 2)
     monkeypatch.setattr(obligations, "Prover", lambda: Mock(is_unsatisfiable=lambda *_: None))
     found = answer(greeting(*CASES[0][:3]))
@@ -155,13 +155,13 @@ def test_what_z3_does_not_know_is_no_proof(answer, monkeypatch):
     assert "z3 does not confirm" in found["reason"]
 
 
-def test_an_interrupted_proof_is_still_of_every_size(answer, monkeypatch):
+def test_interrupted_proof_is_still_reported_as_parameterized(answer, monkeypatch):
     monkeypatch.setattr(parameterized, "infer_invariant", Mock(side_effect=KeyboardInterrupt))
     found = answer(greeting())
     assert (found["outcome"], found["settings"]["N"]) == ("unknown", "every")
 
 
-def test_what_cannot_be_said_is_told_with_its_line(answer):
+def test_unsupported_construct_is_reported_with_its_line(answer):
     found = answer(
         greeting("for r in heard:\n            heard -= {r}\n            assert heard != {self}").replace(
             "[N]:", "[N] ordered:"
@@ -173,13 +173,13 @@ def test_what_cannot_be_said_is_told_with_its_line(answer):
     assert "`heard` (line 16) is not supported with `every`: each iteration" in found["reason"]
 
 
-def test_a_property_that_is_named_is_not_passed_over(answer):
+def test_selected_unsupported_property_is_unknown(answer):
     found = answer(greeting(claim="true\nstep never: false", settings=", only = never"))
     assert found["outcome"] == "unknown"
     assert found["reason"].endswith("check never at a fixed size")
 
 
-def test_a_proof_for_whole_steps_is_none_for_torn_ones(answer, monkeypatch):
+def test_proof_for_atomic_steps_does_not_cover_torn_steps(answer, monkeypatch):
     blindfold(monkeypatch, 2)
     text = greeting(*CASES[1][:2], ", faults.crash = 1, faults.torn = false").replace("var said", "durable var said")
     assert answer(text, "--certify")["met"]
@@ -197,7 +197,7 @@ def test_a_message_may_have_the_name_of_a_function(answer):
     assert answer(greeting().replace("Hello", "up"))["met"]
 
 
-def test_a_certificate_saves_the_search_and_is_not_believed(answer, tmp_path, monkeypatch):
+def test_certificate_skips_inference_but_is_rechecked(answer, tmp_path, monkeypatch):
     text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"
     assert answer(text, "--certify")["met"]
     blindfold(monkeypatch, 2)
@@ -237,7 +237,7 @@ def changed(text):
     [*(SPECS / f"{name}.dsc" for name in PROVED), *(PROTOCOLS / f"{name}.dsc" for name in MUTATED)],
     ids=lambda path: path.stem,
 )
-def test_no_seeded_bug_passes_for_proved(path, answer, tmp_path, monkeypatch, record_property):
+def test_seeded_bug_is_never_proved(path, answer, tmp_path, monkeypatch, record_property):
     """The clauses of the right protocol are offered for each change that a search of up to four processes refutes."""
     certificate, bugs = tmp_path / "spec.proofs.json", Counter()
     if path.with_suffix(".proofs.json").exists():
@@ -264,7 +264,7 @@ def test_no_seeded_bug_passes_for_proved(path, answer, tmp_path, monkeypatch, re
 
 
 @pytest.mark.parametrize("hints", [[5] * 9, [-1, "x", [], 10**30], 7])
-def test_hints_decide_nothing(hints, answer, tmp_path, monkeypatch):
+def test_certificate_hints_do_not_affect_the_verdict(hints, answer, tmp_path, monkeypatch):
     text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"
     assert answer(text, "--certify")["met"]
     content = json.loads(saved.read_text("utf-8"))

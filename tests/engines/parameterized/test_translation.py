@@ -276,7 +276,7 @@ def compared(text, steps, only=None, *, thorough=False):
 
 @pytest.mark.parametrize("path", sorted(CASES.glob("*.dsc")), ids=lambda path: path.stem)
 @pytest.mark.parametrize("steps", [8, pytest.param(1_000, marks=pytest.mark.slow)])
-def test_each_form_of_the_language(path, steps):
+def test_translation_covers_each_language_form(path, steps):
     assert compared(path.read_text("utf-8"), steps, thorough=steps > 20) == 3
 
 
@@ -289,13 +289,13 @@ def test_each_form_of_the_language(path, steps):
         "m = {0: 0, 1: 0}\n        m[0] = 1 if len({m[k] for k in m}) >= 2 else 0",
     ],
 )
-def test_one_statement(body):
+def test_translation_covers_single_statements(body):
     text = "protocol P\nmessage M\nprocess A:\n    var m: map[0..1, 0..1] = {}\n    on M:\n        pass\n"
     assert compared(f"{text}    action a:\n        send M to self\n        {body}\n", 10) == 1
 
 
 @pytest.mark.parametrize("name", ["paxos", "lamport_mutex", "smr_flip_flop", "bully", "raft_elections"])
-def test_what_is_proved(name):
+def test_translation_covers_the_proved_specs(name):
     assert compared((SPECS / f"{name}.dsc").read_text("utf-8"), 60, "all") == 1
 
 

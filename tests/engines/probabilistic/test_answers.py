@@ -67,25 +67,25 @@ CHANGED = [
 
 @pytest.mark.parametrize("engine", ["auto", "definition"])
 @pytest.mark.parametrize("case", CASES, ids=lambda path: path.stem)
-def test_a_case_comes_out_as_it_says(case, engine):
+def test_case_meets_its_expectations(case, engine):
     report = dscheck.check(case, engine=engine)
     assert report.checks
     assert report.ok, str(report)
 
 
 @pytest.mark.parametrize(("old", "new", "code", "told"), CHANGED)
-def test_what_is_told(old, new, code, told):
+def test_report_text_and_exit_code(old, new, code, told):
     report = dscheck.check_text(COIN.replace(old, new))
     assert told in " ".join(str(report).split())
     assert report.exit_code() == code
 
 
 @pytest.mark.parametrize("options", [{"max_states": 2}, {"constants": {"only": "{}"}}])
-def test_a_chance_that_was_not_computed_is_never_met(options):
+def test_uncomputed_probability_is_never_met(options):
     assert dscheck.check_text(COIN, **options).checks[0].met is None
 
 
-def test_bounds_decide_only_what_lies_outside_them(monkeypatch):
+def test_probability_bounds_decide_only_thresholds_outside_them(monkeypatch):
     monkeypatch.setattr(solving, "EFFORT", 0)
     found = [dscheck.check_text(COIN.replace("== 1/10", each)).checks[0].met for each in ("<= 0.1", "< 0.11", "< 0.09")]
     assert found == [None, True, False]
@@ -98,7 +98,7 @@ def test_bounds_on_a_rare_event_are_close(engine):
     assert Fraction(bounds.low) <= Fraction(8, 9**20 - 1) <= Fraction(bounds.high) < Fraction(bounds.low) * 1.00000001
 
 
-def test_simulated_runs_draw_by_the_weights():
+def test_simulation_samples_choices_by_weight():
     sides = [trace.events[0].variables["side"] for trace in simulate(*systems(COIN), 400, 1, 0)]
     assert 20 < sides.count(1) < 60
 

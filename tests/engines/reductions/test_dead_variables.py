@@ -41,7 +41,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("more", "asked", "note", "states"), CASES)
-def test_a_value_is_reset_where_nothing_reads_it_again(more, asked, note, states):
+def test_dead_variable_is_reset(more, asked, note, states):
     (system,) = systems(TEMPLATE.format(more=more, asked=asked))
     _, less = compared(system, "values")
     assert less.notes[-1].endswith(note)
@@ -49,7 +49,7 @@ def test_a_value_is_reset_where_nothing_reads_it_again(more, asked, note, states
 
 
 @pytest.mark.parametrize("engine", ["definition", "reference", "native"])
-def test_every_engine_resets_the_same(engine):
+def test_every_engine_resets_the_same_variables(engine):
     (system,) = systems(TEMPLATE.format(more="", asked=""))
     assert explore_system(system, engine, reduce="values").statistics.states == 5
 

@@ -28,7 +28,7 @@ ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, Tr
 
 @settings(deadline=None)
 @given(executions(), st.randoms(use_true_random=False))
-def test_right_clocks_are_accepted_in_any_order_of_the_file(events: list[Event], random) -> None:
+def test_valid_clocks_are_accepted_in_any_line_order(events: list[Event], random) -> None:
     for recorded in (events, without(events, "msg", "kind"), without(events, "vector", "lamport")):
         assert causality.check(trace_of(recorded, "causal")).outcome in {ACCEPTED, NOT_ASKED}
         shuffled = list(recorded)
@@ -62,7 +62,7 @@ def mutated(draw: st.DrawFn) -> list[Event]:
 
 @settings(deadline=None)
 @given(mutated())
-def test_clocks_alone_are_rejected_exactly_when_a_claimed_past_cannot_be(events: list[Event]) -> None:
+def test_clocks_alone_are_rejected_exactly_if_a_claimed_past_is_impossible(events: list[Event]) -> None:
     finding = causality.check(trace_of(without(events, "msg", "kind", "lamport")))
     assert (finding.outcome is ACCEPTED) == claims_hold(events), finding.reason
     if finding.outcome is REJECTED:
@@ -73,7 +73,7 @@ def test_clocks_alone_are_rejected_exactly_when_a_claimed_past_cannot_be(events:
 
 @settings(deadline=None)
 @given(mutated())
-def test_clocks_beside_messages_are_rejected_exactly_when_they_are_not_the_clocks(events: list[Event]) -> None:
+def test_clocks_with_messages_are_rejected_exactly_if_they_differ_from_the_computed_ones(events: list[Event]) -> None:
     events = without(events, "lamport")
     sends = {event.msg for event in events if event.kind == "send"}
     receipts = [event for event in events if event.kind == "recv"]
@@ -85,7 +85,7 @@ def test_clocks_beside_messages_are_rejected_exactly_when_they_are_not_the_clock
 
 @settings(deadline=None)
 @given(executions(), st.data())
-def test_holes_are_no_fault_where_the_trace_says_that_it_has_some(events: list[Event], data: st.DataObject) -> None:
+def test_missing_events_are_accepted_if_gaps_are_declared(events: list[Event], data: st.DataObject) -> None:
     kept = [event for event in events if data.draw(st.booleans())]
     assert causality.check(trace_of(without(kept, "msg", "kind"), gaps=True)).outcome in {ACCEPTED, NOT_ASKED}
     order = happens_before(trace_of(without(kept, "msg", "kind"), gaps=True))
@@ -98,7 +98,7 @@ def test_holes_are_no_fault_where_the_trace_says_that_it_has_some(events: list[E
 
 @settings(deadline=None)
 @given(executions(), st.randoms(use_true_random=False))
-def test_before_is_reachability(events: list[Event], random) -> None:
+def test_happens_before_equals_reachability(events: list[Event], random) -> None:
     random.shuffle(events)
     graph = nx.transitive_closure_dag(causes(events))
     for recorded in (without(events, "msg"), without(events, "vector")):
@@ -207,7 +207,7 @@ def exchange(sent: dict[str, int], got: dict[str, int]) -> TraceFinding:
     return causality.check(trace_of(events))
 
 
-def test_a_receipt_knows_what_was_sent_and_no_more() -> None:
+def test_receive_clock_must_be_the_exact_merge() -> None:
     assert exchange({"a": 1}, {"a": 1, "b": 2}).outcome is ACCEPTED
     more = exchange({"a": 1}, {"a": 1, "b": 2, "c": 1})
     assert (more.kind, more.core[0].role) == ("knows too much", "c: 1, expected 0")
@@ -247,7 +247,7 @@ def test_version_vectors_name_writes_of_their_key() -> None:
     assert causality.check(trace_of([*good, put("b", 3, {"b": 1}, key="y")])).outcome is ACCEPTED
 
 
-def test_without_clocks_and_messages_nothing_is_asked() -> None:
+def test_check_is_skipped_without_clocks_and_messages() -> None:
     assert causality.check(trace_of([])).outcome is NOT_ASKED
     assert causality.check(trace_of([Event("a", 1), Event("b", 1)])).outcome is NOT_ASKED
     assert causality.check(trace_of([Event("a", 1), Event("a", 3)])).kind == "gap"
@@ -255,7 +255,7 @@ def test_without_clocks_and_messages_nothing_is_asked() -> None:
     assert causality.check(trace_of([Event("a", 1), Event("a", 1)])).kind == "duplicate"
 
 
-def test_numbers_beyond_all_bounds_are_judged_like_others() -> None:
+def test_huge_counters_are_checked_like_small_ones() -> None:
     huge = 10**30
     assert causality.check(vectors(a=[{"a": huge}])).kind == "gap"
     assert causality.check(vectors(a=[{"a": 1, "b": huge}])).kind == "dangling reference"
@@ -263,7 +263,7 @@ def test_numbers_beyond_all_bounds_are_judged_like_others() -> None:
     assert causality.check(vectors(a=[{"a": -huge}])).outcome is REJECTED
 
 
-def test_clocks_that_do_not_fit_into_memory_are_unknown_and_messages_need_none(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_oversized_clock_table_is_unknown_but_messages_are_checked(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(columns, "_ALWAYS_FITS", 0)
     monkeypatch.setattr(columns, "default_memory_limit", lambda: 0)
     stamped = [
@@ -282,7 +282,7 @@ def test_clocks_that_do_not_fit_into_memory_are_unknown_and_messages_need_none(m
     assert delivery.check(trace_of(told), causal=True).kind == "not ordered"
 
 
-def test_holes_do_not_excuse_what_no_hole_explains() -> None:
+def test_gaps_do_not_excuse_unrelated_violations() -> None:
     twice = [Event("a", 1, vector={"a": 2}), Event("a", 2, vector={"a": 2})]
     assert causality.check(trace_of(twice, gaps=True)).kind == "duplicate"
     assert causality.check(trace_of([twice[0], replace(twice[1], vector={"a": 4})], gaps=True)).outcome is ACCEPTED

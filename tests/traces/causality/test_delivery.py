@@ -16,7 +16,7 @@ ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 
 @settings(deadline=None)
 @given(executions(16))
-def test_the_order_of_delivery_is_that_of_all_pairs(events: list[Event]) -> None:
+def test_delivery_order_agrees_with_pairwise_comparison(events: list[Event]) -> None:
     closure = nx.transitive_closure_dag(causes(events))
     sends = {event.msg: i for i, event in enumerate(events) if event.kind == "send"}
     messages = [(sends[event.msg], i) for i, event in enumerate(events) if event.kind == "recv"]
@@ -43,7 +43,7 @@ def test_the_order_of_delivery_is_that_of_all_pairs(events: list[Event]) -> None
 
 @settings(deadline=None)
 @given(executions(), st.data())
-def test_a_receipt_before_its_sending_is_found(events: list[Event], data: st.DataObject) -> None:
+def test_delivery_before_its_send_is_rejected(events: list[Event], data: st.DataObject) -> None:
     receipts = [i for i, event in enumerate(events) if event.kind == "recv"]
     if not receipts:
         return
@@ -91,7 +91,7 @@ def test_a_multicast_is_received_by_several_nodes() -> None:
     assert finding.data == {"fifo": True, "causal": True}
 
 
-def test_a_cycle_of_messages_is_a_receipt_before_its_sending() -> None:
+def test_message_cycle_is_a_delivery_before_its_send() -> None:
     events = [
         message("recv", "a", 1, "y"),
         message("send", "a", 2, "x"),
@@ -104,7 +104,7 @@ def test_a_cycle_of_messages_is_a_receipt_before_its_sending() -> None:
     assert delivery.check(trace_of(events[::2] + events[1::2], gaps=True)).kind == "received before sent"
 
 
-def test_a_message_that_overtakes_by_one_is_named_with_the_one_it_overtakes() -> None:
+def test_overtaking_message_is_reported_with_the_overtaken_one() -> None:
     events = [
         message("send", "a", 1, "1", "c"),
         message("send", "a", 2, "2", "b"),
@@ -120,7 +120,7 @@ def test_a_message_that_overtakes_by_one_is_named_with_the_one_it_overtakes() ->
     assert delivery.check(trace_of(direct), fifo=True).kind == "not in FIFO order"
 
 
-def test_clocks_tell_that_a_receipt_came_first_on_another_node() -> None:
+def test_vector_clocks_reveal_a_delivery_before_its_send() -> None:
     got = Event("b", 1, kind="recv", msg="m", vector={"b": 1})
     sent = Event("a", 1, kind="send", msg="m", vector={"a": 1, "b": 1})
     finding = delivery.check(trace_of([sent, got]))
@@ -129,7 +129,7 @@ def test_clocks_tell_that_a_receipt_came_first_on_another_node() -> None:
     assert delivery.check(trace_of([replace(sent, vector={"a": 1}), got])).outcome is ACCEPTED
 
 
-def test_what_nobody_receives_is_told_in_words() -> None:
+def test_undelivered_messages_are_reported() -> None:
     sent = [Event("a", number, kind="send", msg=f"m{number}") for number in (1, 2)]
     assert delivery.check(trace_of(sent)).reason == "none of 2 messages sent is received"
     assert delivery.check(trace_of(sent[:1])).reason == "the one message sent is never received"

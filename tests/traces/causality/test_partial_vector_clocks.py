@@ -46,7 +46,7 @@ def test_clocks_and_messages_count_together(events: list[Event], data: st.DataOb
                 assert order.before(i, j) == graph.has_edge(i, j)
 
 
-def test_a_lock_that_a_message_hands_on_is_exclusive_beside_a_clock_of_another_event() -> None:
+def test_lock_handed_over_by_message_is_exclusive_despite_an_unrelated_clock() -> None:
     events = [
         Event("a", 1, lock="L", holds=True),
         Event("a", 2, lock="L", holds=False),
@@ -95,7 +95,7 @@ def test_a_contradiction_is_found_and_named(events: list[Event], data: st.DataOb
 
 @settings(deadline=None)
 @given(executions(lossy=False), st.data())
-def test_lamport_clocks_grow_along_causes_that_have_none(events: list[Event], data: st.DataObject) -> None:
+def test_lamport_clocks_must_grow_across_unclocked_events(events: list[Event], data: st.DataObject) -> None:
     some = [
         replace(event, vector=None, lamport=event.lamport if data.draw(st.booleans()) else None) for event in events
     ]

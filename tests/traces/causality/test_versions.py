@@ -117,7 +117,7 @@ def could_be_a_store(events: list[Event]) -> bool:
 
 @settings(deadline=None)
 @given(stores())
-def test_what_a_store_with_dots_does_is_accepted(events: list[Event]) -> None:
+def test_dotted_version_store_is_accepted(events: list[Event]) -> None:
     assert could_be_a_store(events)
     finding = causality.check(trace_of(events))
     assert finding.outcome is ACCEPTED, finding.reason
@@ -155,7 +155,7 @@ def mutated(draw: st.DrawFn) -> list[Event]:
 
 @settings(deadline=None, max_examples=150)
 @given(mutated())
-def test_a_trace_of_a_store_is_rejected_exactly_when_no_store_makes_it(events: list[Event]) -> None:
+def test_store_trace_is_rejected_exactly_if_no_execution_produces_it(events: list[Event]) -> None:
     finding = causality.check(trace_of(events))
     assert (finding.outcome is REJECTED) != could_be_a_store(events), finding.reason
     if finding.outcome is REJECTED:
@@ -165,7 +165,7 @@ def test_a_trace_of_a_store_is_rejected_exactly_when_no_store_makes_it(events: l
 
 @settings(deadline=None)
 @given(stores(), st.data())
-def test_holes_are_no_fault_of_a_store_that_says_so(events: list[Event], data: st.DataObject) -> None:
+def test_missing_writes_are_accepted_if_gaps_are_declared(events: list[Event], data: st.DataObject) -> None:
     kept = [event for event in events if data.draw(st.booleans())]
     assert causality.check(trace_of(kept, gaps=True)).outcome in {ACCEPTED, NOT_ASKED}
 
@@ -195,7 +195,7 @@ def test_versions_are_ordered_by_the_writes_in_them(versions: list[Version]) -> 
 
 
 @given(st.lists(PLAIN, max_size=5))
-def test_the_maximal_versions_are_those_that_none_contains(versions: list[Version]) -> None:
+def test_maximal_versions_are_the_undominated_ones(versions: list[Version]) -> None:
     kept = {frozenset(writes(version)) for version in maximal(versions)}
     every = [frozenset(writes(version)) for version in versions]
     assert kept == {one for one in every if not any(one < other for other in every)}
@@ -272,13 +272,13 @@ def test_a_dot_that_is_passed_on_keeps_its_context() -> None:
     assert judged(sent, got).outcome is ACCEPTED  # the sending is the write, if nothing before it is
 
 
-def test_a_vector_beside_a_dot_has_the_dot_and_what_was_read() -> None:
+def test_vector_with_a_dot_covers_the_dot_and_its_context() -> None:
     assert judged(BOTH[0], put("b", B1, {"a": 1}, version={"a": 1, "b": 1})).outcome is ACCEPTED
     assert judged(BOTH[0], put("b", B1, {"a": 1}, version={"b": 1})).kind == "backwards"
     assert judged(BOTH[0], put("b", B1, {"a": 1}, version={"a": 1})).kind == "backwards"
 
 
-def test_a_vector_goes_beyond_the_context_that_its_writer_had() -> None:
+def test_vector_must_dominate_the_context_of_its_writer() -> None:
     def write(node: str, version: dict[str, int], context: dict[str, int] | None) -> Event:
         return Event(node, 1, key="x", function="put", version=version, context=context)
 

@@ -74,14 +74,14 @@ OVERTAKING += [{"node": "b", "kind": "recv", "msg": m} for m in (2, 1)]
         (OVERTAKING[::-1], {"order": "causal"}, "causality", REJECTED),
     ],
 )
-def test_a_fact_says_the_same_wherever_it_is_said(events, facts, check, outcome, tmp_path):
+def test_option_and_header_field_have_the_same_effect(events, facts, check, outcome, tmp_path):
     found = by_each_way(tmp_path, events, facts)
     assert {way: each.get(check) for way, each in found.items()} == dict.fromkeys(found, outcome)
 
 
 @pytest.mark.parametrize(("skew", "outcome"), [(None, ACCEPTED), (40, ACCEPTED), (51, UNKNOWN), (500, UNKNOWN)])
 @pytest.mark.parametrize("sorts", ["sort = time\n", "header.sort = time\n", ""])
-def test_a_log_sorted_by_time_is_in_total_order_only_where_its_clocks_tell(skew, outcome, sorts, tmp_path):
+def test_log_sorted_by_time_is_totally_ordered_only_if_its_clocks_allow(skew, outcome, sorts, tmp_path):
     path = tmp_path / "x.jsonl"
     path.write_text("".join(json.dumps(each) + "\n" for each in lock_events(HANDED_OVER)))
     report = dscheck.verify(path, format="ndjson", mapping=MAPPING + sorts, skew=skew)
@@ -103,7 +103,7 @@ HISTORY = "node,kind,f,value,ts\na,invoke,write,1,1\na,ok,write,1,2\nb,invoke,re
         (HISTORY.format(7), "linearizability", REJECTED),
     ],
 )
-def test_a_log_with_its_newest_line_first_is_read_as_its_twin(text, check, outcome, tmp_path):
+def test_newest_first_log_equals_its_reversal(text, check, outcome, tmp_path):
     first, *rows = text.splitlines()
     if outcome is REJECTED and check == "mutual-exclusion":
         rows = sorted(rows, key=lambda row: int(row.rsplit(",", 1)[1]))
@@ -121,18 +121,18 @@ def test_a_log_with_its_newest_line_first_is_read_as_its_twin(text, check, outco
     assert outcomes(dscheck.verify(native))[check] is outcome
 
 
-def test_logs_one_after_the_other_may_each_have_their_newest_line_first(tmp_path):
+def test_concatenated_logs_may_each_be_newest_first(tmp_path):
     (tmp_path / "t.csv").write_text("node,lock,hold,ts\na,L,false,2\na,L,true,1\nb,L,false,4\nb,L,true,3\n")
     assert dscheck.verify(tmp_path / "t.csv").ok
 
 
-def test_a_clock_that_runs_backwards_is_told(tmp_path):
+def test_clock_that_runs_backwards_is_reported(tmp_path):
     (tmp_path / "t.csv").write_text("node,lock,hold,ts\na,L,true,1\na,L,false,2\nb,L,true,9\nb,L,false,4\n")
     (note,) = dscheck.verify(tmp_path / "t.csv").traces[0].notes
     assert note.startswith("The times of b run backwards: 4 (")
 
 
-def test_what_has_numbers_or_rises_anywhere_is_left_as_it_stands(tmp_path):
+def test_numbered_or_partly_ascending_log_is_not_reversed(tmp_path):
     path = Path(tmp_path / "t.jsonl")
     for lines in (['{"node":"a","seq":1,"ts":9}', '{"node":"a","seq":2,"ts":3}'],
                   ['{"node":"a","ts":9}', '{"node":"a","ts":3}', '{"node":"a","ts":4}'],
@@ -173,7 +173,7 @@ WRITE, TWICE = ("w", 100, 110, "write", 1, None), ("w", 300, 310, "write", 2, No
         ),  # times of one process run backwards
     ],
 )
-def test_the_logs_of_several_clients_are_in_the_order_of_their_times(rows, facts, outcome, tmp_path):
+def test_client_logs_are_merged_by_timestamp(rows, facts, outcome, tmp_path):
     path = tmp_path / "h.jsonl"
     path.write_text("\n".join(history(*rows)))
     assert outcomes(dscheck.verify(path, **facts))["linearizability"] is outcome
@@ -183,7 +183,7 @@ def test_the_logs_of_several_clients_are_in_the_order_of_their_times(rows, facts
     ("header", "times", "told"),
     [({}, {}, True), ({"order": "total"}, {}, False), ({}, {"ts": 1}, False), ({"order": "per-node"}, {}, True)],
 )
-def test_the_order_of_lines_is_told_where_only_they_order_a_history(header, times, told, tmp_path):
+def test_reliance_on_line_order_is_noted(header, times, told, tmp_path):
     lines = [{"format": "dscheck-trace/1", **header}]
     lines += [{"node": node, "kind": kind, "f": "read", **times} for node in "ab" for kind in ("invoke", "ok")]
     (tmp_path / "history.jsonl").write_text("\n".join(map(json.dumps, lines)))
@@ -192,7 +192,7 @@ def test_the_order_of_lines_is_told_where_only_they_order_a_history(header, time
 
 
 @pytest.mark.parametrize(("lease", "outcome"), [(None, REJECTED), (1000, UNKNOWN)])
-def test_a_lock_of_a_history_may_have_been_free_when_its_lease_was_over(lease, outcome, tmp_path):
+def test_lock_in_a_history_is_free_after_its_lease_expires(lease, outcome, tmp_path):
     rows = [("a", "invoke", 0), ("a", "ok", 1), ("b", "invoke", 1500), ("b", "ok", 1501)]
     lines = [json.dumps({"node": node, "kind": kind, "f": "acquire", "ts": ts}) for node, kind, ts in rows]
     (tmp_path / "history.jsonl").write_text("\n".join(lines))

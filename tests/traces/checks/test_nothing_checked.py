@@ -30,14 +30,14 @@ def verified(tmp_path, lines, **options):
         (['{"node":"a","ts_err":1}'], {"skew": 4}, "clock-bounds", "no `ts`"),
     ],
 )
-def test_a_check_whose_fields_lack_another_is_unknown_and_names_it(lines, options, check, missed, tmp_path):
+def test_check_with_a_missing_field_is_unknown_and_names_it(lines, options, check, missed, tmp_path):
     trace = verified(tmp_path, lines, **options)
     found = next(each for each in trace.answered if each.check == check)
     assert trace.outcome is UNKNOWN
     assert missed in found.reason
 
 
-def test_fields_that_belong_to_others_too_leave_no_check_open(tmp_path):
+def test_fields_shared_between_checks_do_not_cause_unknown(tmp_path):
     version = '{"node":"a","f":"put","key":"x","dot":["a",1],"vv_context":{},"siblings":[["a",1]]}'
     assert verified(tmp_path, [version]).outcome is ACCEPTED
     led = ['{"node":"b","term":1}', '{"node":"b","role":"follower"}', '{"node":"a","term":1,"role":"leader"}']
@@ -68,7 +68,7 @@ def test_fields_that_belong_to_others_too_leave_no_check_open(tmp_path):
         (['{"node":"a","vc":{"a":1}}'], {"hidden": ["x"], "words": {"a": "b"}}, "--hidden, --word: not used"),
     ],
 )
-def test_what_is_given_and_never_used_is_told(lines, options, told, tmp_path, monkeypatch):
+def test_unused_fields_and_options_are_reported(lines, options, told, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "t.jsonl").write_text("\n".join(lines))
     report = dscheck.verify("t.jsonl", **options)
@@ -102,12 +102,12 @@ LOG = ['{"host":"a","event":"SendX","id":1,"clock":{"a":1}}', '{"host":"b","even
         ("node = host\nvc = clock\nkind = event\n  Send* -> send\n  Receive* -> recv\n", []),
     ],
 )
-def test_each_line_of_a_mapping_that_no_record_fits_is_told(mapping, told, tmp_path):
+def test_unmatched_mapping_rules_are_reported(mapping, told, tmp_path):
     trace = verified(tmp_path, LOG, format="ndjson", mapping=mapping)
     assert [note for note in trace.notes if note.startswith("mapping:")] == told
 
 
-def test_a_path_leads_into_json_that_stands_in_a_text(tmp_path):
+def test_field_path_descends_into_embedded_json(tmp_path):
     (tmp_path / "t.log").write_text("n1 [1, 0] sent m\nn2 [0, 1] received m\n")
     mapping = (
         "pattern = (?<node>\\w+) (?<vc>\\[.*\\]) (?<what>\\w+) (?<msg>\\w+)\nnode = node\nmsg = msg\nkind = what\n"

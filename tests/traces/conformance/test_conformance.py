@@ -73,14 +73,14 @@ def test_a_simulation_is_a_behaviour(spec: str) -> None:
             assert (found.outcome is ACCEPTED) == bool(trace.events)
 
 
-def test_the_definition_and_an_engine_walk_alike() -> None:
+def test_reference_semantics_and_engine_simulate_the_same_run() -> None:
     of = system("two_phase_commit", "torn_recovery")
     assert list(walks(of, 2, 10, 3)) == list(simulate(of, 2, 10, 3))
     trace = next(simulate(of, 1, 10, 3))
     assert conforms(trace, of).outcome is ACCEPTED
 
 
-def test_other_seeds_and_other_runs_walk_elsewhere() -> None:
+def test_different_seeds_give_different_runs() -> None:
     of = system("ricart_agrawala", "lossy")
     first, second = walks(of, 2, 15, 1)
     (other,) = walks(of, 1, 15, 2)
@@ -172,7 +172,7 @@ def assert_told(found: TraceFinding) -> None:
 
 @settings(max_examples=40, deadline=None)
 @given(st.integers(0, 10**6), st.sampled_from(SMALL))
-def test_a_trace_that_says_less_is_still_accepted(seed: int, case: tuple[str, str]) -> None:
+def test_trace_with_fewer_fields_is_still_accepted(seed: int, case: tuple[str, str]) -> None:
     of = system(*case)
     random = Random(seed)
     trace = next(walks(of, 1, 10, seed, everything=random.random() < 0.5))
@@ -205,7 +205,7 @@ def test_steps_that_are_missing_must_be_hidden(spec: str, check: str) -> None:
     assert False in answers
 
 
-def test_a_loss_need_not_be_recorded_but_what_is_received_later_was_not_lost() -> None:
+def test_unrecorded_loss_is_allowed_unless_the_message_is_delivered_later() -> None:
     of = system("lamport_mutex", "lossy")
     lost = 0
     for seed in range(40):
@@ -217,7 +217,7 @@ def test_a_loss_need_not_be_recorded_but_what_is_received_later_was_not_lost() -
     assert lost > 3
 
 
-def test_one_order_of_concurrent_events_is_as_good_as_another() -> None:
+def test_order_of_concurrent_events_does_not_affect_the_verdict() -> None:
     of = system("ricart_agrawala", "three")
     for seed in range(5):
         trace = next(walks(of, 1, 30, seed))
@@ -241,7 +241,7 @@ def test_one_order_of_concurrent_events_is_as_good_as_another() -> None:
             assert "note" not in found.reason
 
 
-def test_where_processes_share_a_variable_all_orders_are_tried_and_the_variable_is_named() -> None:
+def test_shared_variable_forces_all_interleavings_and_is_named() -> None:
     of = system("lost_update", "")
     out_of_order = 0
     for seed in range(8):
@@ -269,7 +269,7 @@ def test_a_send_may_record_a_step_or_one_message_of_it() -> None:
 # --- invariants ----------------------------------------------------------------------------------
 
 
-def test_a_run_that_breaks_an_invariant_is_rejected_where_it_does() -> None:
+def test_invariant_violation_is_rejected_at_its_step() -> None:
     of = system("lost_update", "")
     broken = 0
     for trace in walks(of, 12, 20, 5):
@@ -308,7 +308,7 @@ check all: expect violates never_bad
 """
 
 
-def test_an_invariant_is_judged_only_where_the_trace_can_be_completed() -> None:
+def test_invariant_is_checked_only_on_completable_runs() -> None:
     (of,) = systems_of(TWO_WAYS)
 
     def found(*actions: str) -> TraceFinding:
@@ -328,7 +328,7 @@ def _step(event: Event) -> dict[str, Any]:
     return {"step": event.other["step"]}
 
 
-def test_too_many_explanations_are_no_answer() -> None:
+def test_too_many_explanations_give_unknown() -> None:
     of = system("ricart_agrawala", "three")
     trace = next(walks(of, 1, 20, 2))
     vague = [Event(event.node, event.seq, event.kind, other=_step(event)) for event in trace.events]
@@ -337,7 +337,7 @@ def test_too_many_explanations_are_no_answer() -> None:
     assert found.kind == "too many"
 
 
-def test_in_depth_it_finds_what_is_too_wide() -> None:
+def test_depth_first_search_accepts_a_trace_too_wide_for_breadth_first() -> None:
     of = system("ricart_agrawala", "three")
     trace = next(walks(of, 1, 15, 2))
     vague = [
@@ -346,7 +346,7 @@ def test_in_depth_it_finds_what_is_too_wide() -> None:
     assert judged(with_events(trace, vague), of, effort=500).outcome is ACCEPTED
 
 
-def test_a_node_that_is_no_process_is_told() -> None:
+def test_node_without_a_matching_process_is_reported() -> None:
     of = system("ricart_agrawala", "lossy")
     trace = next(walks(of, 1, 5, 2))
     found = judged(with_events(trace, [*trace.events, Event("n7", 1), Event("n8", 1)]), of)

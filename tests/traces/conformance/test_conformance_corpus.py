@@ -20,13 +20,13 @@ def judged(trace: Trace, **options: Any) -> TraceFinding:
     return conforms(trace, SYSTEM, steps=STEPS, words=EWD998_WORDS, ignored=EWD998_IGNORED, **options)
 
 
-def test_it_is_a_behaviour() -> None:
+def test_log_conforms() -> None:
     found = judged(ewd998_trace())
     assert found.outcome is TraceOutcome.ACCEPTED, found.reason
     assert found.counts["events"] == 654 - 208, "without the looks at a token that cannot be passed on yet"
 
 
-def test_without_the_deactivations_they_must_be_hidden() -> None:
+def test_unlogged_deactivations_must_be_hidden() -> None:
     trace = ewd998_trace(deactivations=False)
     found = judged(trace)
     assert found.outcome is TraceOutcome.REJECTED
@@ -36,7 +36,7 @@ def test_without_the_deactivations_they_must_be_hidden() -> None:
     assert judged(trace, hidden={"deactivate"}).outcome is TraceOutcome.ACCEPTED
 
 
-def test_every_token_is_what_the_spec_makes_of_it() -> None:
+def test_corrupted_token_is_rejected() -> None:
     trace = ewd998_trace()
     tokens = [at for at, event in enumerate(trace.events) if event.kind == "send" and event.action == "tok"]
     random = Random(1)
@@ -54,7 +54,7 @@ def test_every_token_is_what_the_spec_makes_of_it() -> None:
             assert str(value) in found.reason
 
 
-def test_work_that_nobody_sent_cannot_be_received() -> None:
+def test_delivery_of_unsent_work_is_rejected() -> None:
     trace = ewd998_trace()
     sends = [at for at, event in enumerate(trace.events) if event.kind == "send" and event.action == "pl"]
     for at in Random(2).sample(sends, 4):

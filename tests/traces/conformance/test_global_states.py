@@ -61,7 +61,7 @@ def test_any_process_may_have_acted(states: list[dict[str, Any]], reason: str, t
     assert reason in report.traces[0].findings[-1].reason
 
 
-def test_a_fault_of_the_network_in_a_run_that_dscheck_wrote(tmp_path: Path) -> None:
+def test_network_fault_in_a_generated_run_is_accepted(tmp_path: Path) -> None:
     spec, run = tmp_path / "ping.dsc", tmp_path / "run.itf.json"
     spec.write_text(PING, "utf-8")
     run.write_text(report_as_itf(dscheck.check(spec)), "utf-8")

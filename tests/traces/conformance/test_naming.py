@@ -17,7 +17,7 @@ from tests.support.recorded import system_of
         (["alice", "bob"], ["Node[0]", "Node[1]"]),
     ],
 )
-def test_nodes_find_their_process(nodes: list[str], processes: list[str]) -> None:
+def test_nodes_are_matched_to_processes(nodes: list[str], processes: list[str]) -> None:
     system = system_of("ricart_agrawala", "three")
     actors = match_nodes(system, nodes).actors
     assert [system.process_name(*actor) for node in nodes if (actor := actors[node])] == processes
@@ -27,14 +27,14 @@ def test_nodes_find_their_process(nodes: list[str], processes: list[str]) -> Non
     ("nodes", "recorded", "meant"),
     [(["n1"], "n2", 1), (["n0", "n1"], "n2", 2), (["node-3"], "node-1", 0), (["1"], "2", 2), (["x", "n1"], "n2", None)],
 )
-def test_the_log_of_one_node_names_others_as_it_is_named(nodes: list[str], recorded: str, meant: int | None) -> None:
+def test_peer_names_follow_the_naming_of_the_logging_node(nodes: list[str], recorded: str, meant: int | None) -> None:
     names = match_nodes(system_of("ricart_agrawala", "three"), nodes)
     assert [index for index in range(3) if names.is_process(recorded, "Node", index)] == (
         [] if meant is None else [meant]
     )
 
 
-def test_who_is_who_may_be_given() -> None:
+def test_node_assignment_can_be_given_explicitly() -> None:
     system = system_of("ricart_agrawala", "three")
     assert match_nodes(system, ["x", "y"], {"x": "Node[2]"}).actors == {
         "network": None,
@@ -52,7 +52,7 @@ def test_who_is_who_may_be_given() -> None:
         match_nodes(two_sets, ["x"])
 
 
-def test_what_keeps_steps_from_commuting_is_named() -> None:
+def test_dependency_between_steps_is_named() -> None:
     assert shared_variables(system_of("ricart_agrawala", "three")) == ()
     assert shared_variables(system_of("ewd998", "three")) == ()
     assert "value" in shared_variables(system_of("lost_update"))

@@ -42,7 +42,7 @@ def judged(*events, hidden=HIDDEN):
         ("inside", "quiet", "accepted"),
     ],
 )
-def test_what_may_be_seen_after_a_request(mode, look, outcome):
+def test_observations_after_a_request(mode, look, outcome):
     found = judged(did("Client[0]", "request"), seen({"Client[0].mode": mode}, look))
     assert found.outcome == outcome
     if outcome == "rejected":
@@ -50,12 +50,12 @@ def test_what_may_be_seen_after_a_request(mode, look, outcome):
         assert found.events[0].place.line == 3
 
 
-def test_a_look_needs_no_hidden_step():
+def test_observation_needs_no_hidden_step():
     assert judged(seen({"Client[0].mode": "idle"}), did("Client[0]", "request"), hidden=[]).outcome == "accepted"
     assert judged(did("Client[0]", "request"), seen({"Client[0].mode": "inside"}), hidden=[]).outcome == "rejected"
 
 
-def test_looks_follow_one_run():
+def test_observations_must_fit_a_single_run():
     """Each may be seen after a request, but not in this order."""
     inside, waiting = seen({"Client[0].mode": "inside"}), seen({"Client[0].mode": "waiting"})
     assert judged(did("Client[0]", "request"), waiting, inside).outcome == "accepted"
@@ -74,7 +74,7 @@ def reached(states):
 
 @settings(max_examples=40, deadline=None)
 @given(st.data())
-def test_a_look_is_accepted_if_some_state_explains_it(data):
+def test_observation_is_accepted_if_some_state_explains_it(data):
     """The oracle walks all states that the spec may be in."""
     states, events = set(RUNS.initial()), []
     modes = ["idle", "waiting", "inside"]

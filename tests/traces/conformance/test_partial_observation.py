@@ -124,7 +124,7 @@ def traces(steps: Steps, runs: int) -> Iterator[tuple[str, Trace]]:
 
 
 @pytest.mark.parametrize(("order", "faults"), NETWORKS)
-def test_a_trace_that_says_less_is_judged_as_an_explicit_search_does(order: str, faults: str) -> None:
+def test_partial_trace_agrees_with_brute_force(order: str, faults: str) -> None:
     steps = steps_of(order, faults)
     outcomes = set()
     for name, trace in traces(steps, 3):
@@ -165,14 +165,14 @@ def of_events(steps: Steps, *events: Event) -> Trace:
         ([sent(None, None), sent(1, None), sent(1, None), sent(1, None)], False),
     ],
 )
-def test_sends_of_one_step_are_told_apart_in_any_order(sends: list[Event], *, right: bool) -> None:
+def test_sends_of_one_step_match_in_any_order(sends: list[Event], *, right: bool) -> None:
     steps = steps_of("fifo", "")
     trace = of_events(steps, *sends)
     assert is_behaviour(trace, steps.system) is right
     assert judged(trace, steps).outcome is (ACCEPTED if right else REJECTED)
 
 
-def test_what_is_received_without_saying_what_may_be_another_message_than_the_lost_one() -> None:
+def test_unidentified_delivery_need_not_be_the_lost_message() -> None:
     steps = steps_of("fifo", "loss up to 1")
     everything = [sent(n, peer) for peer in (0, 1) for n in (1, 0)]
     trace = of_events(steps, *everything, received(1, None, 0))
@@ -216,7 +216,7 @@ def test_a_lone_send_belongs_to_the_last_step_of_its_node_hidden_or_not(done: in
     assert judged(trace, steps, hidden={"rest"}).outcome is (ACCEPTED if right else REJECTED)
 
 
-def test_a_whole_number_may_be_recorded_with_a_point() -> None:
+def test_integer_may_be_recorded_as_a_float() -> None:
     steps = steps_of("fifo", "")
     for recorded, outcome in ((1.0, ACCEPTED), ("1", ACCEPTED), (1.5, REJECTED), (True, REJECTED)):
         act = Event("Sender", 1, action="send_all", arguments={"w": recorded}, other={"step": 1})
@@ -224,7 +224,7 @@ def test_a_whole_number_may_be_recorded_with_a_point() -> None:
 
 
 @pytest.mark.parametrize("peer", ["Nobody", "network"])
-def test_the_other_end_of_a_message_has_to_be_a_process(peer: str) -> None:
+def test_message_peer_must_be_a_process(peer: str) -> None:
     steps = steps_of("fifo", "")
     named = [replace(sent(1, 0), peer=other) for other in ("Receiver[0]", "Receiver[1]")]
     found = judged(of_events(steps, *named, replace(sent(0, 0), peer=peer)), steps)
@@ -232,7 +232,7 @@ def test_the_other_end_of_a_message_has_to_be_a_process(peer: str) -> None:
     assert peer in found.reason
 
 
-def test_a_loss_that_is_recorded_in_other_words_is_not_hidden() -> None:
+def test_loss_recorded_under_an_alias_is_not_hidden() -> None:
     steps = steps_of("fifo", "loss up to 2")
     everything = [sent(n, peer) for peer in (0, 1) for n in (1, 0)]
     words = {"drops": "loss"}
@@ -255,7 +255,7 @@ def all_sent(step: int) -> list[Event]:
     return [replace(sent(n, peer), other={"message": "M", "step": step}) for peer in (0, 1) for n in (0, step)]
 
 
-def test_what_was_lost_may_be_received_as_a_copy_of_what_is_sent_later() -> None:
+def test_lost_message_may_be_delivered_as_a_duplicate_of_a_later_send() -> None:
     steps = other_order("loss up to 1\n    duplicate up to 1")
     trace = of_events(steps, *all_sent(1), received(3, 1, 1), *all_sent(2), received(4, 0, 0), received(5, 0, 0))
     assert is_behaviour(trace, steps.system)
@@ -263,7 +263,7 @@ def test_what_was_lost_may_be_received_as_a_copy_of_what_is_sent_later() -> None
 
 
 @pytest.mark.parametrize("hidden", [(), ("send_all",)])
-def test_what_was_lost_may_be_sent_again_by_a_step_that_does_not_tell_what_it_sends(hidden: tuple[str, ...]) -> None:
+def test_lost_message_may_be_resent_by_a_step_with_unrecorded_sends(hidden: tuple[str, ...]) -> None:
     steps = other_order("loss up to 1")
     again = [] if hidden else [Event("Sender", 2, action="send_all", other={"step": 2})]
     trace = of_events(steps, *all_sent(1), received(3, 1, 1), *again, received(4, 0, 0))
@@ -271,7 +271,7 @@ def test_what_was_lost_may_be_sent_again_by_a_step_that_does_not_tell_what_it_se
     assert judged(trace, steps, hidden=hidden).outcome is ACCEPTED
 
 
-def test_a_receipt_that_does_not_say_from_whom_need_not_be_of_the_lost_message() -> None:
+def test_delivery_without_a_sender_need_not_be_the_lost_message() -> None:
     text = BROADCAST.replace("process Sender:", "process Sender[2]:")
     (system,) = systems_of(text.replace("ORDER", "fifo").replace("FAULTS", "loss up to 1"))
     steps = Steps(system, GeneratedStepper)
@@ -310,13 +310,13 @@ def acted(steps: Steps, *actions: str) -> Trace:
 
 
 @pytest.mark.parametrize("last", [1, 2])
-def test_hidden_steps_without_end_do_not_keep_from_other_choices(last: int) -> None:
+def test_unbounded_hidden_steps_do_not_starve_other_choices(last: int) -> None:
     (system,) = systems_of(NOISE.replace("LAST", str(last)))
     steps = Steps(system, GeneratedStepper)
     assert judged(acted(steps, "choose", "rest", "finish"), steps, hidden={"hum"}, effort=5_000).outcome is ACCEPTED
 
 
-def test_a_long_trace_may_take_more_effort() -> None:
+def test_effort_limit_scales_with_trace_length() -> None:
     (system,) = systems_of(NOISE.replace("LAST", "1"))
     steps = Steps(system, GeneratedStepper)
     trace = acted(steps, *["rest"] * 1_100)

@@ -74,14 +74,14 @@ def test_the_step_that_breaks_a_step_property_is_shown() -> None:
     assert judged(trace_of("raise_it", "lower", "raise_it"), of, invariants=False).outcome is ACCEPTED
 
 
-def test_the_definition_says_the_same_as_an_engine() -> None:
+def test_reference_semantics_agrees_with_the_engine() -> None:
     (of,) = systems_of(METER)
     for actions in (("raise_it", "lower"), ("raise_it", "raise_it")):
         trace = trace_of(*actions)
         assert conforms(trace, of).reason == judged(trace, of).reason
 
 
-def test_a_step_that_is_not_recorded_can_break_it() -> None:
+def test_hidden_step_can_violate_a_step_property() -> None:
     (of,) = systems_of(METER)
     up = [Event("Node", 1, action="raise_it", place=Place("log", 1), variables={"level": 3})]
     low = Event("Node", 2, action="rename", place=Place("log", 2), variables={"level": 2})
@@ -91,7 +91,7 @@ def test_a_step_that_is_not_recorded_can_break_it() -> None:
     assert "Node.level: 3, then 2" in found.reason
 
 
-def test_a_property_without_a_value_is_broken() -> None:
+def test_undefined_property_is_violated() -> None:
     text = METER.replace("step grows: Node.level >= old(Node.level)", "step grows: 4 / Node.level >= 1")
     (of,) = systems_of(text)
     assert judged(trace_of("lower"), of).outcome is ACCEPTED
@@ -134,7 +134,7 @@ def _said(line: int, number: int) -> Event:
     return Event("Node", line, "send", action="Said", arguments={"number": number}, place=Place("log", line))
 
 
-def test_further_messages_of_a_step_and_observations_are_no_steps() -> None:
+def test_extra_sends_and_observations_are_not_steps() -> None:
     (of,) = systems_of(TALKER)
     speak = Event("Node", 1, action="speak", place=Place("log", 1))
     look = Event("Node", 4, place=Place("log", 4), variables={"number": 1}, other={"observes": True})
@@ -174,7 +174,7 @@ check all: expect violates no_jumps
 """
 
 
-def test_the_shortest_way_may_break_what_another_one_keeps() -> None:
+def test_longer_explanation_is_tried_if_the_shortest_violates_a_property() -> None:
     (of,) = systems_of(WAYS)
     hidden = {"jump", "begin", "go_on", "turn"}
     assert judged(trace_of("finish"), of, hidden=hidden).outcome is ACCEPTED
@@ -183,7 +183,7 @@ def test_the_shortest_way_may_break_what_another_one_keeps() -> None:
     assert judged(trace_of("finish"), of, hidden=hidden - {"begin", "jump"}).kind == "invariant"
 
 
-def test_orders_that_are_not_known_are_all_judged() -> None:
+def test_all_possible_interleavings_are_checked() -> None:
     of = system_of("lost_update", "unprotected")
     actions = ("begin", "read", "write")
     lanes = [
@@ -220,7 +220,7 @@ check all: expect violates alone
 
 @pytest.mark.parametrize("order", ["per-node", "causal"])
 @pytest.mark.parametrize("clocks", [False, True])
-def test_an_order_that_was_chosen_proves_nothing_of_an_invariant(order: str, *, clocks: bool) -> None:
+def test_one_interleaving_does_not_establish_an_invariant(order: str, *, clocks: bool) -> None:
     (of,) = systems_of(FREE)
 
     def found(ends: Any) -> TraceFinding:

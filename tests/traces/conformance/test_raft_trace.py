@@ -196,7 +196,7 @@ MUTATIONS: dict[str, tuple[Callable[[Lines], int], tuple[str, ...]]] = {
 
 @needs_corpus
 @pytest.mark.parametrize("name", MUTATIONS)
-def test_a_mutation_of_the_log_is_refused_where_it_is(name: str) -> None:
+def test_mutated_log_is_rejected_at_the_mutation(name: str) -> None:
     spoil, texts = MUTATIONS[name]
     lines = some_lines()
     number = spoil(lines)
@@ -324,7 +324,7 @@ def test_a_mutation_of_a_simulated_run_is_refused(name: str) -> None:
     assert met > 0
 
 
-def test_a_receipt_of_what_nobody_sent_is_refused() -> None:
+def test_delivery_of_an_unsent_message_is_rejected() -> None:
     trace = simulated(0)
     receipts = [
         at for at, event in enumerate(trace.events) if event.kind == "recv" and event.other["message"] == "Heartbeat"

@@ -9,7 +9,7 @@ from tests.support.history_traces import history_trace
 from tests.support.plain_history import history_of
 
 
-def test_an_operation_has_its_argument_its_result_and_both_places() -> None:
+def test_operation_has_argument_result_and_both_locations() -> None:
     trace = history_trace(("a", "invoke", ":cas", [1, 2]), ("b", "invoke", "read", None), ("a", "ok", "cas", [1, 2]))
     cas, read = history_of(trace).operations
     assert (cas.process, cas.function, cas.argument, cas.result) == ("a", "cas", (1, 2), (1, 2))
@@ -17,7 +17,7 @@ def test_an_operation_has_its_argument_its_result_and_both_places() -> None:
     assert (read.outcome, read.returned, read.completed) == ("info", None, None)
 
 
-def test_what_failed_did_not_happen_and_nobody_knows_of_what_crashed() -> None:
+def test_failed_operations_are_dropped_and_crashed_ones_are_indeterminate() -> None:
     trace = history_trace(
         ("a", "invoke", "write", 1),
         ("b", "invoke", "write", 2),
@@ -48,7 +48,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize("name", WRONG)
-def test_wrong_histories_are_told_with_their_line(name: str) -> None:
+def test_malformed_history_is_reported_with_its_line(name: str) -> None:
     lines, message = WRONG[name]
     trace = history_trace(*lines)
     with pytest.raises(HistoryError) as caught:
@@ -62,7 +62,7 @@ def test_wrong_histories_are_told_with_their_line(name: str) -> None:
         assert found.events[0].place.line == int(message[6])
 
 
-def test_a_trace_without_operations_is_not_asked() -> None:
+def test_trace_without_operations_is_skipped() -> None:
     trace = history_trace(("a", "internal", "boot", None))
     for check in (linearizability.check, sequential.check, sessions.check):
         assert check(trace).outcome is TraceOutcome.NOT_ASKED

@@ -63,7 +63,7 @@ def built(records):
 
 @settings(deadline=None)
 @given(RECORDS)
-def test_columns_give_back_the_events(records):
+def test_columns_round_trip_events(records):
     events = built(records)
     columns = PackedEvents(events)
     assert [columns[at] for at in range(-len(columns), len(columns))] == [*events, *events]
@@ -154,7 +154,7 @@ TOKENS = st.sampled_from(
 
 @settings(deadline=None, max_examples=100)
 @given(JSON.map(json.dumps) | st.lists(TOKENS, max_size=6).map("".join))
-def test_the_fast_decoder_understands_what_it_accepts_as_the_other_does(text: str) -> None:
+def test_fast_decoder_agrees_with_the_general_decoder(text: str) -> None:
     try:
         fast = fast_decode()(text)
     except ValueError:

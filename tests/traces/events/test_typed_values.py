@@ -124,7 +124,7 @@ agree = RECORDED.agrees
         (0, (), List(PERSON, 3)),
     ],
 )
-def test_it_may_stand_for_it(recorded: Any, value: Any, domain: Domain) -> None:
+def test_recorded_value_matches_its_spec_value(recorded: Any, value: Any, domain: Domain) -> None:
     assert agree(recorded, value, domain)
 
 
@@ -165,7 +165,7 @@ def test_it_may_stand_for_it(recorded: Any, value: Any, domain: Domain) -> None:
         ({"tag": "Stop", "value": {}}, ("Go", 1, 3), MESSAGE),
     ],
 )
-def test_it_may_not_stand_for_it(recorded: Any, value: Any, domain: Domain) -> None:
+def test_recorded_value_does_not_match_another_spec_value(recorded: Any, value: Any, domain: Domain) -> None:
     assert not agree(recorded, value, domain)
 
 
@@ -182,7 +182,7 @@ DOMAINS: list[Domain] = [
 
 
 @given(st.sampled_from(DOMAINS), st.data())
-def test_what_dscheck_prints_stands_for_its_value_and_no_other(domain: Domain, data: st.DataObject) -> None:
+def test_printed_value_matches_only_itself(domain: Domain, data: st.DataObject) -> None:
     values = list(members(domain))
     value, other = data.draw(st.sampled_from(values)), data.draw(st.sampled_from(values))
     assert agree(as_json(value, domain), value, domain)
@@ -211,7 +211,7 @@ OTHERS = [
 
 
 @given(st.sampled_from(DOMAINS), st.data())
-def test_the_values_that_it_may_stand_for_are_those_that_it_may_stand_for(domain: Domain, data: st.DataObject) -> None:
+def test_candidate_values_agree_with_matching(domain: Domain, data: st.DataObject) -> None:
     every = list(members(domain))
     written = st.sampled_from(every).map(lambda value: as_json(value, domain, named_fields=True))
     recorded = data.draw(written | st.sampled_from(OTHERS))
@@ -248,7 +248,7 @@ DIFFERENT = [
 ]
 
 
-def test_what_differs_in_a_log_differs_without_a_type() -> None:
+def test_distinct_recorded_values_differ_without_a_type() -> None:
     assert len({frozen(value) for value in DIFFERENT}) == len(DIFFERENT)
     assert frozen([1, {2, 3}, {"b": 1, "a": [2]}]) == frozen((1.0, frozenset({3, 2}), RecordedMap({"a": (2,), "b": 1})))
 

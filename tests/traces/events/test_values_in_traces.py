@@ -69,7 +69,7 @@ def judged(spec: Path, name: str, text: str) -> TraceOutcome:
         ({"last": "Trip(ann, true)"}, True),
     ],
 )
-def test_what_was_seen_is_compared_by_its_type(seen: dict[str, Any], right: bool, ferry: Path) -> None:
+def test_observed_value_is_compared_by_type(seen: dict[str, Any], right: bool, ferry: Path) -> None:
     expected = TraceOutcome.ACCEPTED if right else TraceOutcome.REJECTED
     assert judged(ferry, "run.jsonl", json.dumps({"node": "Boat", "vars": seen, **ACROSS})) is expected
     later = {name if name == "ashore" else f"Boat.{name}": value for name, value in seen.items()}
@@ -102,7 +102,7 @@ class Boat:
         return {"ashore": self.ashore}
 
 
-def test_an_implementation_has_sets_and_gets_records(ferry: Path, tmp_path: Path) -> None:
+def test_adapter_sets_and_records_are_converted(ferry: Path, tmp_path: Path) -> None:
     steps = ["Boat cross (who = ann, trip = Trip(ann, true))"]
     saved = tmp_path / "boat.jsonl"
     trace = dscheck.drive(Boat({"ann", "bob"}), ferry, steps)
@@ -118,7 +118,7 @@ def test_an_implementation_has_sets_and_gets_records(ferry: Path, tmp_path: Path
     assert dscheck.verify(saved, spec=ferry).ok
 
 
-def test_a_run_of_a_spec_is_itf_without_null_and_read_back(ferry: Path, tmp_path: Path) -> None:
+def test_itf_export_has_no_null_and_round_trips(ferry: Path, tmp_path: Path) -> None:
     """As Quint reads it: a variable that is none once has options throughout."""
     ferry.with_name("found.dsc").write_text(
         FERRY.replace("check all: expect holds", "invariant never: Boat.trips == none")
@@ -200,7 +200,7 @@ HELD = [
 
 @pytest.mark.parametrize("shortcuts", [True, False])
 @pytest.mark.parametrize(("written", "read", "same"), HELD)
-def test_a_register_tells_values_apart(written: Any, read: Any, same: bool, shortcuts: bool) -> None:
+def test_register_distinguishes_values(written: Any, read: Any, same: bool, shortcuts: bool) -> None:
     calls = [("p", "write", written, None), ("p", "read", None, read)]
     expected = TraceOutcome.ACCEPTED if same else TraceOutcome.REJECTED
     assert check(one_by_one(*calls), shortcuts=shortcuts).outcome is expected
@@ -210,7 +210,7 @@ def test_a_register_tells_values_apart(written: Any, read: Any, same: bool, shor
 
 @pytest.mark.parametrize("shortcuts", [True, False])
 @pytest.mark.parametrize("nothing", [None, "", [], set()])
-def test_a_register_that_nobody_has_written_shows_nothing_in_any_way(nothing: Any, shortcuts: bool) -> None:
+def test_unwritten_register_accepts_every_empty_value(nothing: Any, shortcuts: bool) -> None:
     first = ("p", "read", None, nothing)
     assert check(one_by_one(first, ("p", "write", 1, None)), shortcuts=shortcuts).outcome is TraceOutcome.ACCEPTED
     assert check(one_by_one(first, ("p", "write", "", None), first)).outcome is (

@@ -92,7 +92,7 @@ def test_a_lock_that_is_passed_on_is_exclusive_unless_the_token_is_sent_first(
 
 @settings(deadline=None)
 @given(executions(9), st.data())
-def test_an_overlap_is_seen_in_a_total_order_exactly_if_two_hold_at_once(
+def test_overlap_in_a_total_order_is_found_exactly_if_two_nodes_hold_the_lock(
     events: list[Event], data: st.DataObject
 ) -> None:
     marked = holding(without(events, "msg", "kind", "vector"), [data.draw(st.booleans()) for _ in events])
@@ -116,7 +116,7 @@ def uses(*steps: tuple[str, bool, int | None]) -> list[Event]:
     return events
 
 
-def test_where_nothing_relates_the_nodes_times_decide_as_far_as_they_can() -> None:
+def test_timestamps_decide_between_causally_unrelated_nodes() -> None:
     apart = uses(("a", True, 10), ("a", False, 20), ("b", True, 30), ("b", False, 40))
     check = mutual_exclusion.check
     assert check(trace_of(without(apart, "time"))).kind == "not ordered"
@@ -195,14 +195,14 @@ def test_without_terms_there_is_one_leader_at_a_time() -> None:
     assert single_leader.check(trace_of(both, "total")).kind == "overlap seen"
 
 
-def test_a_role_without_a_term_is_one_of_the_term_that_the_node_told_last() -> None:
+def test_role_without_a_term_uses_the_last_term_of_its_node() -> None:
     again = roles(("a", "leader", 1), ("a", "leader", None), ("b", "leader", 2), ("b", "leader", None))
     assert single_leader.check(trace_of(again, "total")).outcome is ACCEPTED
     elected = roles(("a", "candidate", 1), ("a", "leader", None), ("b", "candidate", 1), ("b", "leader", None))
     assert single_leader.check(trace_of(elected)).kind == "two leaders of a term"
 
 
-def test_leaders_are_told_as_leaders() -> None:
+def test_leader_violations_use_leader_wording() -> None:
     both = roles(("a", "leader", None), ("b", "leader", None), ("a", "follower", None))
     finding = single_leader.check(trace_of(both, "total"))
     assert (
@@ -213,7 +213,7 @@ def test_leaders_are_told_as_leaders() -> None:
     assert "releases" not in single_leader.check(trace_of(both[:2], "total")).reason
 
 
-def test_holes_may_hide_what_orders_two_sections_but_not_an_overlap_of_others() -> None:
+def test_gaps_excuse_missing_order_but_not_a_proven_overlap() -> None:
     held = {"lock": "L", "holds": True}
     given_up = {"lock": "L", "holds": False}
     events = [

@@ -104,7 +104,7 @@ def test_a_silent_leader_keeps_its_role_unless_crashes_are_declared(finding):
     assert finding("a leader ts=1; a leader ts=2; b leader ts=5").outcome == "rejected"
 
 
-def test_a_word_may_denote_a_resignation(finding):
+def test_alias_may_denote_a_resignation(finding):
     lines = "a leader ts=1; b leader ts=5; a demoted ts=9"
     assert finding(lines, crashes=True, words={"demoted": "resigned"}).outcome == "rejected"
 

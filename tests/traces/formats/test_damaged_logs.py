@@ -18,7 +18,7 @@ def nodes(text: str, mapping: str | None = None) -> list[str]:
     return [event.node for event in trace.events]
 
 
-def test_colours_are_no_part_of_a_name() -> None:
+def test_colour_codes_are_stripped_from_names() -> None:
     green, plain = "\x1b[1;32m", "\x1b[0m"
     assert nodes(f"{green}INFO{plain} a starts\nINFO {green}a{plain} ends\n", BY_WORDS) == ["a", "a"]
     assert nodes(f"{green}{EVENT}{plain}\n") == ["a"]
@@ -28,7 +28,7 @@ def test_spaces_at_the_end_of_lines_hide_no_clock() -> None:
     assert nodes('a {"a":1} \nbegins \nb {"b":1}\nends\n') == ["a", "b"]
 
 
-def test_spaces_at_the_end_of_lines_are_no_part_of_a_value() -> None:
+def test_trailing_spaces_are_stripped_from_values() -> None:
     (trace,) = read_source(source_of("INFO a begins \nINFO a ends\n"), None, ReadOptions(mapping=BY_WORDS))
     assert [event.action for event in trace.events] == ["begins", "ends"]
 
@@ -47,14 +47,14 @@ def test_spaces_at_the_end_of_lines_are_no_part_of_a_value() -> None:
         ('{"node": "a", "kind": "receive"}\n', "`kind` holds 'receive'", "receive -> recv"),
     ],
 )
-def test_what_cannot_be_read_comes_with_a_way_out(text: str, message: str, way_out: str) -> None:
+def test_unreadable_log_gets_a_remedy(text: str, message: str, way_out: str) -> None:
     with pytest.raises(TraceError) as raised:
         nodes(text)
     assert message in raised.value.message
     assert way_out in raised.value.help
 
 
-def test_a_table_without_a_node_is_told_apart_from_a_text_by_its_name() -> None:
+def test_table_without_a_node_column_is_recognised_by_its_file_name() -> None:
     with pytest.raises(TraceError, match="its name is that of a table") as raised:
         read_source(source_of("Knoten;Sperre\na;L\n", "run.CSV"))
     assert "node = " in raised.value.help
@@ -87,13 +87,13 @@ def test_the_draft_mapping_finds_node_action_and_time(line: str, time: str | Non
     assert (event.time is None) == (time is None)
 
 
-def test_a_folder_is_told_to_name_its_files(tmp_path: Path) -> None:
+def test_folder_error_suggests_naming_its_files(tmp_path: Path) -> None:
     with pytest.raises(TraceError, match="cannot be read") as raised:
         open_source(str(tmp_path))
     assert str(tmp_path / "*") in raised.value.help
 
 
-def test_a_mapping_that_finds_no_node_is_told_what_there_is() -> None:
+def test_mapping_without_a_node_lists_the_available_fields() -> None:
     with pytest.raises(TraceError) as raised:
         nodes("Node,What\na,begins\n", "node = node\naction = What\n")
     assert "Node, What" in raised.value.help

@@ -72,5 +72,5 @@ def test_parts_of_a_history_may_be_missing() -> None:
         ("[]", "no operation"),
     ],
 )
-def test_a_bad_history_is_told(text: str, message: str) -> None:
+def test_malformed_history_is_reported(text: str, message: str) -> None:
     assert message in refused(text, "jepsen-edn").message

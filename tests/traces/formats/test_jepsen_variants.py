@@ -28,7 +28,7 @@ def read(text: str) -> Trace:
         "",  # history.txt
     ],
 )
-def test_the_log_of_each_version_is_known_by_sight(before: str) -> None:
+def test_log_of_each_version_is_auto_detected(before: str) -> None:
     trace = read("".join(f"{before}{line}\n" for line in WRITTEN))
     assert trace.format == "jepsen-log"
     assert [(event.node, event.kind, event.function, event.value) for event in trace.events] == [
@@ -39,7 +39,7 @@ def test_the_log_of_each_version_is_known_by_sight(before: str) -> None:
     ]
 
 
-def test_pages_may_stand_before_the_first_operation() -> None:
+def test_long_preamble_before_the_first_operation_is_skipped() -> None:
     start = (
         "2026-04-01 12:00:00,123{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:\n" + " {:a 1}\n" * 20_000
     )
@@ -58,7 +58,7 @@ def test_pages_may_stand_before_the_first_operation() -> None:
         ("{:rows 1}\tno such table", "{:rows 1}\tno such table"),
     ],
 )
-def test_an_error_is_written_as_it_is(written: str, error: object) -> None:
+def test_error_field_is_kept_verbatim(written: str, error: object) -> None:
     trace = read(f"0\t:invoke\t:write\t[1 2]\n0\t:info\t:write\t[1 2]\t{written}\n\tat more.of.it(X.java:3)\n")
     assert (trace.events[1].value, trace.events[1].other) == ([1, 2], {"error": error})
 
@@ -104,7 +104,7 @@ def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str
         ([("acquire", "nil", "nil")], False),
     ],
 )
-def test_pairs_that_may_have_keys_are_told(calls: list[tuple[str, str, str]], told: bool) -> None:
+def test_ambiguous_key_value_pairs_are_reported(calls: list[tuple[str, str, str]], told: bool) -> None:
     assert any("lack the key" in note for note in read(edn(*calls)).notes) == told
 
 

@@ -75,7 +75,7 @@ def test_client_and_server_may_share_an_id_as_in_zipkin() -> None:
         [{"batches": document(*CALL)["resourceSpans"]}],
     ],
 )
-def test_the_same_spans_in_the_answers_of_several_tools(wrapped: list[object]) -> None:
+def test_exports_of_several_tools_give_the_same_spans(wrapped: list[object]) -> None:
     assert ends(read(*wrapped)) == sorted(AS_MESSAGES)
 
 
@@ -86,7 +86,7 @@ def test_ids_may_be_in_base64() -> None:
     assert read(json.loads(text)).events == read(document(*CALL)).events
 
 
-def test_what_is_zero_may_be_left_out() -> None:
+def test_zero_fields_may_be_omitted() -> None:
     first = {"name": "x", "endTimeUnixNano": "5", "events": [{"name": "e"}]}
     assert [event.time for event in read(document(("a", first))).events] == [0, 0, 5]
     begun = {"name": "x", "startTimeUnixNano": 3, "events": [{"name": "e"}, {"name": "f", "timeUnixNano": "4"}]}
@@ -119,14 +119,14 @@ def test_one_message_may_reach_several_consumers_and_one_of_them_twice() -> None
 
 
 @pytest.mark.parametrize("kind", ["CLIENT", "CONSUMER"])
-def test_who_asks_for_messages_has_them_at_the_end(kind: str) -> None:
+def test_polling_span_receives_its_messages_at_its_end(kind: str) -> None:
     attributes = [{"key": "messaging.operation.type", "value": {"stringValue": "receive"}}]
     poll = span(9, kind, 5, 30, links=links(1), attributes=attributes)
     trace = read(document(("p", span(1, "PRODUCER", 10, 11)), ("c", poll)))
     assert (could(trace, "c#1", "p#1"), could(trace, "c#2", "p#1")) == (True, False)
 
 
-def test_nothing_tells_which_of_several_servers_answered() -> None:
+def test_reply_is_unmatched_if_several_servers_could_have_sent_it() -> None:
     servers = [(f"s{number}", span(number, "SERVER", 2, 8, parent=1)) for number in (2, 3)]
     trace = read(document(CALL[0], *servers))
     assert ends(trace) == [("cli", "send"), ("s2", "recv"), ("s3", "recv")]

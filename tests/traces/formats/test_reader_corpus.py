@@ -71,7 +71,7 @@ def test_every_history_of_knossos_is_read() -> None:
     assert counts["multi-register"] == 250
 
 
-def test_the_disturber_of_a_history_does_no_operations() -> None:
+def test_nemesis_performs_no_operations() -> None:
     (trace,) = read("knossos/cas-register/good/mongodb-v0-ack-rollback-.edn")
     assert {(event.node, event.kind, event.op) for event in trace.events} == {("nemesis", "internal", None)}
 

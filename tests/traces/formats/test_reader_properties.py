@@ -207,7 +207,7 @@ OTHER_NAMES = st.text(max_size=3) | st.sampled_from(["node", "other", "format"])
 
 
 @given(VALUES, st.sampled_from([None, 0, 1 << 53]))
-def test_a_value_with_tags_comes_back(value: Any, big: int | None) -> None:
+def test_tagged_value_round_trips(value: Any, big: int | None) -> None:
     assert decode(json.loads(json.dumps(encode(value, big=big)))) == value
 
 
@@ -264,7 +264,7 @@ def headers(draw: st.DrawFn, of: list[Event]) -> TraceHeader:
 @pytest.mark.parametrize("name", WRITERS)
 @settings(max_examples=40, deadline=None)
 @given(st.lists(events(), min_size=1, max_size=4), st.data())
-def test_what_is_written_is_read_back(name: str, of: list[Event], data: st.DataObject) -> None:
+def test_written_trace_round_trips(name: str, of: list[Event], data: st.DataObject) -> None:
     if name == "shiviz":  # which draws by clocks
         of = [replace(event, vector=event.vector or {event.node: event.seq}) for event in of]
     trace = trace_of(of, data.draw(headers(of)))
@@ -273,7 +273,7 @@ def test_what_is_written_is_read_back(name: str, of: list[Event], data: st.DataO
         assert again.events == trace.events
 
 
-def test_what_shiviz_shows_needs_no_field_of_ours() -> None:
+def test_shiviz_output_adds_dscheck_fields_only_if_needed() -> None:
     vectors = [{"a b": 1}, {"a b": 1, "\t": 1}]
     of = [Event(node, 1, action="x", vector=vector) for node, vector in zip(("a b", "\t"), vectors, strict=True)]
     for events, ours in ((of[:1], False), (of, True)):
@@ -304,7 +304,7 @@ EDN = st.recursive(
 
 
 @given(st.lists(EDN, max_size=4), st.data())
-def test_edn_is_read_as_it_was_written(of: list[Any], data: st.DataObject) -> None:
+def test_edn_round_trips(of: list[Any], data: st.DataObject) -> None:
     text = "\n".join(edn_text(each, data.draw) for each in of)
     assert [value for _, value in values(text, "f")] == of
     inside = edn_text(of, data.draw)
@@ -312,7 +312,7 @@ def test_edn_is_read_as_it_was_written(of: list[Any], data: st.DataObject) -> No
 
 
 @given(st.text(alphabet="ab\r\n\ufeffé", max_size=30), st.integers(1, 5))
-def test_lines_are_those_of_the_text_however_it_is_cut_and_compressed(text: str, cut: int) -> None:
+def test_lines_are_independent_of_chunking_and_compression(text: str, cut: int) -> None:
     plain = text.replace("\r\n", "\n") if "\n" in text else text.replace("\r", "\n")
     expected = [line.removeprefix("\ufeff") for line in plain.removesuffix("\n").split("\n")] if text else []
     in_parts = gzip.compress(text.encode()[:3]) + gzip.compress(text.encode()[3:])

@@ -33,7 +33,7 @@ def test_spans_are_messages_between_services() -> None:
     assert '"spanId": "00f067aa0ba902b7"' in lines[trace.events[3].place.line - 1]
 
 
-def test_bad_spans_are_told() -> None:
+def test_invalid_spans_are_reported() -> None:
     assert "hexadecimal" in refused(OTLP.replace("b7ad6b7169203331", "t61rcWkgMzE")).help
     assert "nanoseconds" in refused(OTLP.replace('"900"', '"soon"')).help
     assert "no span" in refused('{"resourceSpans":[]}').message
@@ -77,7 +77,7 @@ def test_spans_of_jaeger_are_messages_between_services() -> None:
         ('"spans": [', '"spans": [1,', "`spans` must be an array of objects"),
     ],
 )
-def test_bad_spans_of_jaeger_are_told(old: str, new: str, message: str) -> None:
+def test_invalid_jaeger_spans_are_reported(old: str, new: str, message: str) -> None:
     assert message in refused(JAEGER.replace(old, new, 1)).message
 
 
@@ -131,7 +131,7 @@ def test_a_run_in_itf() -> None:
         ({}, [{"x": 1}, {"x": {"#bigint": "123456789012345678901"}, "mbt::nondetPicks": {}}]),
     ],
 )
-def test_a_run_in_itf_is_written_back_as_it_was(at_top: dict[str, object], states: list[object]) -> None:
+def test_itf_run_round_trips(at_top: dict[str, object], states: list[object]) -> None:
     document = {"#meta": {"format": "ITF"}, **at_top, "vars": ["x", "y"], "states": states}
     (trace,) = read(json.dumps(document), "itf")
     assert json.loads("".join(WRITERS["itf"]([trace]))) == document
@@ -150,9 +150,7 @@ check a: expect holds
 
 @pytest.mark.parametrize(("before", "action"), [("", "add"), ("tests::counter::", "add"), ("a::", "a::add")])
 @pytest.mark.parametrize(("seen", "outcome"), [("2", TraceOutcome.ACCEPTED), ("1", TraceOutcome.REJECTED)])
-def test_quint_names_what_a_module_has_after_its_instance(
-    before: str, action: str, seen: str, outcome: TraceOutcome
-) -> None:
+def test_quint_instance_prefixes_are_handled(before: str, action: str, seen: str, outcome: TraceOutcome) -> None:
     picks = {"by": {"tag": "Some", "value": {"#bigint": "2"}}}
     states = [
         {f"{before}n": {"#bigint": "0"}, "mbt::actionTaken": "init", "mbt::nondetPicks": {}},
@@ -191,7 +189,7 @@ def spans(*written: tuple[str, str, str, str, str, int, int]) -> str:
     )
 
 
-def test_a_client_that_did_not_wait_got_no_answer() -> None:
+def test_client_span_that_ends_early_receives_no_reply() -> None:
     trace = one(
         spans(
             ("front", "aa", "01", "", "CLIENT", 1, 5),
@@ -206,7 +204,7 @@ def test_a_client_that_did_not_wait_got_no_answer() -> None:
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(4))))
-def test_at_one_time_an_outer_span_begins_first_and_ends_last(order: tuple[int, ...]) -> None:
+def test_simultaneous_spans_nest_outer_around_inner(order: tuple[int, ...]) -> None:
     written = [
         ("front", "aa", "01", "", "CLIENT", 5, 5),
         ("back", "aa", "02", "01", "SERVER", 5, 5),

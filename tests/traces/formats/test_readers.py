@@ -30,12 +30,12 @@ def test_each_format_is_recognised_by_its_sample(name: str) -> None:
     assert {trace.format for trace in read(text, **options)} == {name}
 
 
-def test_a_name_that_is_nearly_one_is_told() -> None:
+def test_misspelled_format_name_gets_a_suggestion() -> None:
     assert refused(NATIVE, "jepsen_edn").help == "did you mean `jepsen-edn`?"
     assert "shiviz" in refused(NATIVE, "?").help
 
 
-def test_what_is_not_known_by_sight_is_told() -> None:
+def test_undetected_format_is_reported() -> None:
     error = refused("hello\n")
     assert "no line was recognized" in error.message
     assert "--mapping" in error.help
@@ -104,7 +104,7 @@ def test_a_header_begins_an_execution_and_none_is_needed() -> None:
         ("[" * 5000, "nested too deeply"),
     ],
 )
-def test_a_bad_native_line_is_told(line: str, message: str) -> None:
+def test_invalid_native_line_is_reported(line: str, message: str) -> None:
     error = refused(NATIVE + line, "native")
     assert error.place == Place("log", 7)
     assert message in error.message
@@ -137,7 +137,7 @@ def test_a_shiviz_log_out_of_order_is_numbered_by_its_clocks() -> None:
     assert refused('a {"a":1}\nx\nstray\n', "shiviz", unmatched="refuse").place.line == 3
 
 
-def test_bad_shiviz_logs_are_told() -> None:
+def test_invalid_shiviz_logs_are_reported() -> None:
     assert "no group `clock`" in refused("x", "shiviz", pattern="(?<host>.)(?<event>.)").message
     assert "is invalid" in refused("x", "shiviz", pattern="(").message
     assert refused('a {"a":1}\nx\na {"a":}\ny\n').place.line == 3
@@ -174,6 +174,6 @@ def test_a_native_trace_may_be_an_array() -> None:
     assert refused('[{"node": "a", "ts": 1},\n5]').message == "expected a JSON object, found '5'"
 
 
-def test_truth_values_of_a_table_may_have_capitals() -> None:
+def test_table_booleans_may_be_capitalized() -> None:
     (trace,) = read("node,lock,hold\na,L,True\na,L,FALSE\n")
     assert [event.holds for event in trace.events] == [True, False]

@@ -28,7 +28,7 @@ def test_compressed_files_and_standard_input(tmp_path: Path, monkeypatch: pytest
         assert third.events[2].place == Place("-", 4)
 
 
-def test_what_cannot_be_opened_is_told(tmp_path: Path) -> None:
+def test_unopenable_file_is_reported(tmp_path: Path) -> None:
     with pytest.raises(TraceError, match="No such file"):
         open_source(str(tmp_path / "none"))
     with pytest.raises(TraceError, match="directory"):
@@ -37,7 +37,7 @@ def test_what_cannot_be_opened_is_told(tmp_path: Path) -> None:
         open_source("a\x00b")
 
 
-def test_damaged_text_is_told() -> None:
+def test_damaged_text_is_reported() -> None:
     packed = gzip.compress(NATIVE.encode() * 100)
     assert "ends in the middle" in refused(packed[:-20]).message
     assert "damaged" in refused(packed[:50] + b"damaged" + packed[50:]).message
@@ -50,7 +50,7 @@ def test_damaged_text_is_told() -> None:
     assert one(b"\xef\xbb\xbf" + NATIVE.encode()).events == one(NATIVE).events
 
 
-def test_what_fills_up_a_compressed_file_is_no_damage() -> None:
+def test_padding_of_a_compressed_file_is_ignored() -> None:
     text = '{"node": "a", "ts": 1}\n'
     (trace,) = read(gzip.compress(text.encode()) + b"\0" * 512)
     assert len(trace.events) == 1

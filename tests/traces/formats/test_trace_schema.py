@@ -25,7 +25,7 @@ SCHEMA = json.loads((ROOT / "docs" / "dscheck-trace.schema.json").read_text("utf
 VALIDATOR = jsonschema.Draft202012Validator(SCHEMA)
 
 
-def test_it_is_a_schema_and_names_every_field() -> None:
+def test_schema_is_valid_and_lists_every_field() -> None:
     jsonschema.Draft202012Validator.check_schema(SCHEMA)
     assert SCHEMA["$defs"]["event"]["properties"].keys() == {
         *FIELDS,
@@ -34,7 +34,7 @@ def test_it_is_a_schema_and_names_every_field() -> None:
     }
 
 
-def test_it_names_every_field_of_a_header_that_is_read() -> None:
+def test_schema_lists_every_header_field_that_is_read() -> None:
     assert SCHEMA["$defs"]["header"]["properties"].keys() == {*OF_HEADER, *HEADER_FIELDS, TIME_BASES}
 
 
@@ -78,7 +78,7 @@ def test_the_sample_is_valid(line: str) -> None:
 
 
 @pytest.mark.parametrize("name", SAMPLES)
-def test_what_is_converted_is_valid(name: str) -> None:
+def test_converted_traces_match_the_schema(name: str) -> None:
     text, options = SAMPLES[name]
     traces = read_source(source_of(text), name, ReadOptions(**options))
     for line in WRITERS["native"](traces):
@@ -141,7 +141,7 @@ GOOD: list[dict[str, Any]] = [
 
 
 @pytest.mark.parametrize("fields", GOOD, ids=json.dumps)
-def test_what_the_schema_takes_of_a_header_the_reader_takes(fields: dict[str, Any]) -> None:
+def test_reader_accepts_headers_that_the_schema_accepts(fields: dict[str, Any]) -> None:
     record = {"format": "dscheck-trace/1", **fields}
     VALIDATOR.validate(record)
     (trace,) = read_source(source_of(json.dumps(record)), "native")
@@ -151,7 +151,7 @@ def test_what_the_schema_takes_of_a_header_the_reader_takes(fields: dict[str, An
 
 
 @pytest.mark.parametrize("record", BAD, ids=json.dumps)
-def test_what_the_schema_refuses_the_reader_refuses(record: dict[str, Any]) -> None:
+def test_reader_rejects_what_the_schema_rejects(record: dict[str, Any]) -> None:
     assert not VALIDATOR.is_valid(record)
     with pytest.raises(TraceError):
         read_source(source_of(json.dumps(record)), "native")

@@ -67,7 +67,7 @@ def test_entries_may_have_the_numbers_of_the_nodes() -> None:
     assert check(wrong).outcome is TraceOutcome.REJECTED
 
 
-def test_a_list_whose_order_nothing_tells_is_refused_until_somebody_says_it() -> None:
+def test_clock_list_needs_an_explicit_node_order() -> None:
     text = "ann [1, 0, 0] begins\nbob [1, 0, 1] goes on\n"
     with pytest.raises(TraceError, match="lists of 3 entries") as raised:
         read(text, pattern=PATTERN)
@@ -89,7 +89,7 @@ def test_a_list_whose_order_nothing_tells_is_refused_until_somebody_says_it() ->
         ('\n\nx y\na {"a":1}\n', [("a", 1, None, "x y")]),
     ],
 )
-def test_forms_that_are_known_by_sight(text: str, found: list[tuple[str, int, int | None, str]]) -> None:
+def test_clock_formats_are_auto_detected(text: str, found: list[tuple[str, int, int | None, str]]) -> None:
     (trace,) = read(text)
     assert trace.format == "shiviz"
     assert [(event.node, event.seq, event.time, event.action) for event in trace.events] == found

@@ -84,7 +84,7 @@ def test_an_unknown_object_is_an_error_and_a_foreign_operation_a_reason() -> Non
     assert "melt" in found.reason
 
 
-def test_the_explanation_names_the_operations_that_suffice_and_no_others() -> None:
+def test_explanation_is_a_minimal_set_of_operations() -> None:
     calls: list[tuple[Any, ...]] = [("p", "write", number, None) for number in range(10, 40)]
     calls += [("a", "write", 1, None), ("b", "write", 2, None), ("c", "read", None, 1)]
     calls += [("p", "write", number, None) for number in range(40, 60)]
@@ -97,7 +97,7 @@ def test_the_explanation_names_the_operations_that_suffice_and_no_others() -> No
     assert "the value is 2" in found.reason
 
 
-def test_removing_a_write_makes_no_contradiction() -> None:
+def test_explanation_does_not_create_a_conflict_by_dropping_a_write() -> None:
     """`read → 1` alone would be refused if the write of 1, which explains it, were dropped."""
     found = check(one_by_one(("a", "write", 1, None), ("c", "read", None, 1), ("c", "read", None, 3)))
     assert [each.text.split(" (")[0] for each in found.core] == ["c read → 3"]
@@ -120,7 +120,7 @@ def test_the_initial_value_comes_from_the_option_or_the_header() -> None:
     assert check(history_trace(*lines)).outcome is REJECTED
 
 
-def test_an_initial_value_that_nobody_told_is_hinted_at() -> None:
+def test_undeclared_initial_value_gets_a_hint() -> None:
     found = check(one_by_one(("a", "read", None, 0), ("a", "write", 1, None), ("a", "read", None, 1)))
     assert found.outcome is REJECTED
     assert "With 0, which was read first" in found.reason
@@ -145,7 +145,7 @@ def test_a_hard_object_does_not_hide_that_another_is_refuted() -> None:
     assert found.counts["nodes"] < 2_000
 
 
-def test_takings_that_overlap_may_change_places() -> None:
+def test_overlapping_dequeues_may_be_reordered() -> None:
     puts = [("p", "invoke", "enqueue", 1), ("p", "ok", "enqueue", None), ("p", "invoke", "enqueue", 2)]
     takes = [("p", "ok", "enqueue", None), ("a", "invoke", "dequeue", None), ("b", "invoke", "dequeue", None)]
     ends = [("b", "ok", "dequeue", 1), ("a", "ok", "dequeue", 2)]

@@ -85,6 +85,6 @@ def test_transactions_over_several_registers() -> None:
     assert "which was read first" in judged(path, REJECTED).reason
 
 
-def test_what_is_linearizable_is_sequentially_consistent() -> None:
+def test_linearizable_histories_are_sequentially_consistent() -> None:
     for path in sorted((CORPUS / "knossos/cas-register/good").glob("*.edn"))[:10]:
         assert sequential.check(trace_of(path), initial=0).outcome is ACCEPTED

@@ -130,7 +130,7 @@ PRUNINGS = [
 
 
 @pytest.mark.parametrize("name", sorted(CALLS))
-def test_every_way_agrees_with_trying_all_orders(name: str) -> None:
+def test_every_algorithm_agrees_with_brute_force(name: str) -> None:
     @given(traces(CALLS[name]))
     @settings(max_examples=60, deadline=None)
     def agree(trace: Trace) -> None:
@@ -175,7 +175,7 @@ def _known_until(part: Partition, end: int) -> Partition:
 
 
 @pytest.mark.parametrize("name", sorted(CALLS))
-def test_a_contradiction_is_one_whatever_the_others_do(name: str) -> None:
+def test_shrunk_conflict_holds_regardless_of_other_operations(name: str) -> None:
     @given(traces(CALLS[name]))
     @settings(max_examples=60, deadline=None)
     def contradicts(trace: Trace) -> None:

@@ -131,9 +131,7 @@ CASES = [("cas-register", 0.3, None), ("cas-register", 0.3, 0), ("queue", 0.0, N
 
 @pytest.mark.parametrize(("name", "crash", "initial"), CASES)
 @pytest.mark.parametrize("operations", [5, 12])
-def test_distinct_values_are_judged_as_by_trying_every_order(
-    name: str, crash: float, initial: Any, operations: int
-) -> None:
+def test_distinct_values_agree_with_brute_force(name: str, crash: float, initial: Any, operations: int) -> None:
     decided: list[bool] = []
 
     def agree(chance: Random) -> None:
@@ -162,7 +160,7 @@ def test_distinct_values_are_judged_as_by_trying_every_order(
 
 
 @pytest.mark.parametrize("seed", [10264, 14940, 19642, 21320])
-def test_two_that_took_one_value_suffice_however_many_were_put(seed: int) -> None:
+def test_queue_shortcut_conflict_is_minimal(seed: int) -> None:
     part = happened(Random(seed), "queue", 12)
     found = shortcut_for(part)
     assert found is not None
@@ -174,7 +172,7 @@ def test_two_that_took_one_value_suffice_however_many_were_put(seed: int) -> Non
 
 @given(st.randoms(use_true_random=True))
 @settings(max_examples=120, deadline=None, database=None)
-def test_what_revisions_show_is_an_order(chance: Random) -> None:
+def test_revision_order_is_a_valid_linearization(chance: Random) -> None:
     part = happened(chance, "cas-register", 10, values=3, crash=0.2)
     [plain] = decide([part], nodes=1_000_000, shortcuts=False)
     [quick] = decide([part], nodes=1_000_000)
@@ -184,7 +182,7 @@ def test_what_revisions_show_is_an_order(chance: Random) -> None:
         assert is_linearization(part, quick.order)
 
 
-def test_revisions_decide_what_would_have_to_be_searched() -> None:
+def test_revisions_avoid_the_search() -> None:
     made = Happening(Random(3), "cas-register", values=3, lies=False)
     trace = made.trace(300, 20)
     found = check(trace, native=False)
@@ -210,21 +208,21 @@ def judged(*calls: Any) -> tuple[TraceOutcome, list[str]]:
     return found.outcome, found.data["methods"]
 
 
-def test_a_value_can_be_set_to_another_one_only_once() -> None:
+def test_two_successful_cas_from_one_value_are_rejected() -> None:
     calls = [("a", "write", 1, None), ("a", "cas", [1, 2], True), ("b", "cas", [1, 3], True)]
     found = check(one_by_one(*calls))
     assert found.outcome is REJECTED
     assert [each.place.line for each in found.core] == [4, 6]
 
 
-def test_a_crashed_write_that_somebody_saw_happened() -> None:
+def test_observed_crashed_write_took_effect() -> None:
     crashed = [("a", "invoke", "write", 1), ("a", "info", "write", 1)]
     cas = [("b", "invoke", "cas", [1, 2]), ("b", "ok", "cas", [1, 2])]
     assert judged(*crashed, *cas) == (ACCEPTED, ["zones of unique written values"])
     assert judged(*cas, *crashed) == (REJECTED, ["zones of unique written values"])
 
 
-def test_crashed_operations_on_the_way_to_a_value_that_somebody_saw_happened() -> None:
+def test_crashed_operations_that_lead_to_an_observed_value_took_effect() -> None:
     way = [("a", "write", 1), ("b", "cas", [1, 2]), ("c", "cas", [2, 3])]
     crashed = [(process, kind, function, value) for process, function, value in way for kind in ("invoke", "info")]
     seen = [("d", "invoke", "read", None), ("d", "ok", "read", 3)]
@@ -233,7 +231,7 @@ def test_crashed_operations_on_the_way_to_a_value_that_somebody_saw_happened() -
 
 
 @pytest.mark.slow
-def test_a_hundred_crashed_writes_that_nobody_saw_do_not_matter() -> None:
+def test_unobserved_crashed_writes_are_pruned() -> None:
     calls: list[Any] = []
     for number in range(1, 101):
         calls += [(f"c{number}", "invoke", "write", number), (f"c{number}", "info", "write", number)]
@@ -264,7 +262,7 @@ EMPTY = {
 
 
 @pytest.mark.parametrize("case", EMPTY)
-def test_a_queue_is_found_empty_at_a_moment_when_nothing_need_be_inside(case: str) -> None:
+def test_empty_dequeue_needs_an_instant_when_the_queue_may_be_empty(case: str) -> None:
     before, after, expected = EMPTY[case]
     asked = [("e", "invoke", "dequeue", None)]
     assert judged(*before, *asked, *after, ("e", "ok", "dequeue", None)) == (
@@ -325,6 +323,6 @@ NEAR: dict[str, tuple[list[Any], TraceOutcome, str]] = {
 
 
 @pytest.mark.parametrize("case", NEAR)
-def test_each_condition_sees_what_differs_by_one_event(case: str) -> None:
+def test_shortcuts_distinguish_histories_that_differ_by_one_event(case: str) -> None:
     calls, expected, method = NEAR[case]
     assert judged(*calls) == (expected, [method])

@@ -14,12 +14,12 @@ ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, Trac
 
 
 @pytest.mark.parametrize("held", [True, "somebody"])
-def test_a_lock_without_owner_that_is_held_at_first_can_be_released(held: Any) -> None:
+def test_initially_held_ownerless_lock_can_be_released(held: Any) -> None:
     assert check(one_by_one(("p", "release", None, None)), object_name="lock", initial=held).outcome is ACCEPTED
     assert check(one_by_one(("p", "acquire", None, None)), object_name="lock", initial=held).outcome is REJECTED
 
 
-def test_an_owned_lock_is_held_by_somebody_with_a_name() -> None:
+def test_owned_lock_needs_a_named_holder() -> None:
     release = one_by_one(("p", "release", None, None))
     assert check(release, object_name="owned-lock", initial="p").outcome is ACCEPTED
     assert check(release, object_name="owned-lock", initial="q").outcome is REJECTED
@@ -29,7 +29,7 @@ def test_an_owned_lock_is_held_by_somebody_with_a_name() -> None:
 
 
 @pytest.mark.parametrize(("put", "take"), [("enqueue", "dequeue"), ("push", "pop")])
-def test_nil_is_nothing_that_can_be_put_in(put: str, take: str) -> None:
+def test_nil_cannot_be_inserted(put: str, take: str) -> None:
     found = check(one_by_one(("p", put, None, None), ("p", put, 1, None), ("p", take, None, 1)))
     assert found.outcome is UNKNOWN
     assert "h.log:1: nil cannot be in a" in found.reason
@@ -47,7 +47,7 @@ def test_a_set_is_read_as_a_list(seen: Any) -> None:
 
 
 @pytest.mark.parametrize("nothing", [None, [], ""])
-def test_a_register_of_transactions_that_holds_nothing_may_be_read_as_an_empty_list(nothing: Any) -> None:
+def test_empty_transactional_register_may_be_read_as_an_empty_list(nothing: Any) -> None:
     calls = [
         ("p", "txn", [["r", "x", None]], [["r", "x", nothing]]),
         ("p", "txn", [["append", "x", 1]], [["append", "x", 1]]),
@@ -65,16 +65,14 @@ def test_counts_agree_with_their_nouns() -> None:
 
 
 @pytest.mark.parametrize(("put", "take", "later"), [("enqueue", "dequeue", [2, 1]), ("push", "pop", [1, 2])])
-def test_a_value_that_was_taken_may_be_put_in_again(put: str, take: str, later: list[int]) -> None:
+def test_removed_value_may_be_inserted_again(put: str, take: str, later: list[int]) -> None:
     calls = [("p", put, 1, None), ("p", take, None, 1), *(("p", put, value, None) for value in later)]
     assert check(one_by_one(*calls), shortcuts=False).outcome is ACCEPTED
 
 
 @pytest.mark.parametrize("crashed", [("write", "cas"), ("cas", "write")])
 @pytest.mark.parametrize("between", [2, 0])
-def test_which_of_two_operations_that_never_returned_took_effect_may_matter_later(
-    crashed: tuple[str, str], between: int
-) -> None:
+def test_choice_between_pending_operations_can_affect_later_results(crashed: tuple[str, str], between: int) -> None:
     """Both make a 1 of the 0. The one that can do that again, after what was written between, has to be kept."""
     asked = {"write": 1, "cas": [0, 1]}
     lines = [(f"p{number}", "invoke", function, asked[function]) for number, function in enumerate(crashed)]

@@ -74,7 +74,7 @@ def test_the_methods_of_a_class_are_the_operations(calls, outcome, text):
     assert (finding.outcome, text in finding.reason) == (outcome, True), finding.reason
 
 
-def test_the_initial_value_goes_to_the_constructor_and_words_rename():
+def test_initial_value_goes_to_the_constructor_and_aliases_apply():
     trace = one_by_one(("a", "get", None, 5))
     assert finding_of(trace, Account, initial=5, words={"get": "look"}).outcome == "accepted"
     assert finding_of(trace, Account, initial=4, words={"get": "look"}).outcome == "rejected"

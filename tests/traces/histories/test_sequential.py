@@ -38,7 +38,7 @@ CALL = st.one_of(
 
 @given(st.lists(CALL, min_size=1, max_size=8))
 @settings(max_examples=120, deadline=None)
-def test_it_agrees_with_trying_every_interleaving(calls: Calls) -> None:
+def test_check_agrees_with_brute_force(calls: Calls) -> None:
     programs = [[call for call in calls if call[0] == process] for process in "abc"]
     expected = TraceOutcome.ACCEPTED if interleaved(programs, {}) else TraceOutcome.REJECTED
     found = check(one_by_one(*calls))
@@ -52,7 +52,7 @@ def test_a_stale_read_is_sequentially_consistent_but_not_linearizable() -> None:
     assert linearizability(trace).outcome is TraceOutcome.REJECTED
 
 
-def test_each_key_may_be_right_and_all_together_wrong() -> None:
+def test_sequential_consistency_is_not_compositional() -> None:
     """Dekker's pattern: each process writes its own flag and does not see the other's."""
     trace = one_by_one(
         ("a", "write", 1, None, "x"),
@@ -66,7 +66,7 @@ def test_each_key_may_be_right_and_all_together_wrong() -> None:
     assert "these 4 operations" in found.reason
 
 
-def test_a_crashed_write_may_have_happened_at_its_place_or_not() -> None:
+def test_crashed_write_may_or_may_not_take_effect() -> None:
     crashed = [("a", "invoke", "write", 1), ("a", "info", "write", "timeout")]
     for value in (None, 1):
         read = [("b", "invoke", "read", None), ("b", "ok", "read", value)]
@@ -119,7 +119,7 @@ def test_an_operation_that_never_returned_may_take_effect_after_what_its_process
 
 
 @pytest.mark.parametrize("seen", [None, 1])
-def test_what_a_process_gave_up_may_take_effect_before_what_it_does_next_or_after(seen: int | None) -> None:
+def test_abandoned_operation_may_take_effect_before_or_after_the_next_one(seen: int | None) -> None:
     trace = history_trace(
         ("a", "invoke", "write", 1), ("a", "info", "write", None),
         ("a", "invoke", "read", None), ("a", "ok", "read", seen),

@@ -42,7 +42,7 @@ def session_calls(draw: st.DrawFn) -> list[tuple[str, str, Any]]:
 
 @given(session_calls())
 @settings(max_examples=150, deadline=None)
-def test_it_agrees_with_trying_every_order_of_the_values(calls: list[tuple[str, str, Any]]) -> None:
+def test_check_agrees_with_brute_force(calls: list[tuple[str, str, Any]]) -> None:
     trace = one_by_one(
         *((process, function, value, None) if function == "write" else (process, function, None, value)
           for process, function, value in calls)
@@ -77,7 +77,7 @@ def test_the_broken_guarantee_is_named_with_its_lines(kind: str) -> None:
     assert "h.log:" in found.reason
 
 
-def test_values_that_were_written_twice_or_made_by_others_are_not_judged() -> None:
+def test_duplicate_and_derived_values_are_not_checked() -> None:
     twice = [("a", "write", 1, None, "x"), ("a", "write", 1, None, "x")]
     appended = [("a", "put", "x", None, "y"), ("a", "append", "z", None, "y"), ("a", "get", None, "xz", "y")]
     once = [("a", "write", 1, None, "z")]
@@ -87,7 +87,7 @@ def test_values_that_were_written_twice_or_made_by_others_are_not_judged() -> No
     assert check(one_by_one(*once)).outcome is TraceOutcome.ACCEPTED
 
 
-def test_a_write_that_never_returned_promises_nothing() -> None:
+def test_pending_write_imposes_no_guarantee() -> None:
     crashed = [("a", "invoke", "write", 1), ("a", "info", "write", None)]
     unseen = [("a", "invoke", "read", None), ("a", "ok", "read", None)]
     assert check(history_trace(*crashed, *unseen)).outcome is TraceOutcome.ACCEPTED
@@ -97,7 +97,7 @@ def test_a_write_that_never_returned_promises_nothing() -> None:
     assert check(history_trace(*crashed, *late)).outcome is TraceOutcome.ACCEPTED, "it took effect after the other one"
 
 
-def test_a_write_that_never_returned_but_was_seen_is_newer_than_what_its_process_did_before() -> None:
+def test_observed_pending_write_follows_earlier_operations_of_its_process() -> None:
     lines = [("a", "invoke", "write", 1), ("a", "ok", "write", None)]
     lines += [("a", "invoke", "write", 2), ("a", "info", "write", None)]
     for value in (2, 1):
@@ -105,7 +105,7 @@ def test_a_write_that_never_returned_but_was_seen_is_newer_than_what_its_process
     assert check(history_trace(*lines)).outcome is TraceOutcome.REJECTED
 
 
-def test_a_value_that_nobody_wrote_may_be_the_first_one() -> None:
+def test_unwritten_value_may_be_the_initial_value() -> None:
     calls = [("a", "read", None, 0), ("a", "write", 1, None)]
     found = check(one_by_one(*calls))
     assert found.outcome is TraceOutcome.REJECTED

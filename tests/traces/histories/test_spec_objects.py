@@ -45,7 +45,7 @@ STACK = spec_object("stack_object", DEPTH="12")
 
 
 @pytest.mark.parametrize("built_in", ["cas-register", "stack"])
-def test_a_spec_gives_the_verdict_of_the_object_that_is_built_in(built_in: str) -> None:
+def test_spec_agrees_with_the_built_in_model(built_in: str) -> None:
     spec = {"cas-register": REGISTER, "stack": STACK}[built_in]
     verdicts: set[bool | None] = set()
 
@@ -81,7 +81,7 @@ def amount(most: int) -> st.SearchStrategy[int]:
     st.tuples(st.just("look"), st.none(), st.integers(0, 6)),
 )))  # fmt: skip
 @settings(max_examples=150, deadline=None)
-def test_an_account_is_judged_as_by_trying_every_order(trace: Trace) -> None:
+def test_account_spec_agrees_with_brute_force(trace: Trace) -> None:
     for part in partition(history_of(trace).operations, spec_object("bank_account", MAX="100"), Assumptions()):
         expected = has_order(part)
         assert decide([part], nodes=100_000)[0].linearizable is expected
@@ -115,7 +115,7 @@ process Lease:
 """
 
 
-def test_the_process_that_asks_is_the_caller() -> None:
+def test_invoking_process_is_passed_as_the_caller() -> None:
     lease = made(LEASE).object({})
     kept = [("n1", "acquire", None, True), ("n2", "acquire", None, False), ("n1", "release", None, None)]
     assert check(one_by_one(*kept), object_name=lease).outcome is ACCEPTED
@@ -125,7 +125,7 @@ def test_the_process_that_asks_is_the_caller() -> None:
     assert "holder = 1" in found.reason
 
 
-def test_an_object_may_begin_in_any_of_several_states_but_in_one_of_them() -> None:
+def test_object_starts_in_exactly_one_of_its_initial_states() -> None:
     lease = made(LEASE).object({})
     assert check(one_by_one(("n1", "acquire", None, False)), object_name=lease).outcome is ACCEPTED
     both = [("n1", "acquire", None, False), ("n3", "acquire", None, True)]
@@ -149,7 +149,7 @@ process Store:
 """
 
 
-def test_a_key_that_an_action_knows_does_not_split_the_history() -> None:
+def test_key_parameter_prevents_partitioning() -> None:
     store = made(STORE).object({})
     calls = [("a", "put", 1, None, 0), ("b", "put", 2, None, 1), ("c", "newest", None, 1)]
     assert check(one_by_one(*calls), object_name=store).outcome is ACCEPTED
@@ -164,7 +164,7 @@ def test_arguments_come_in_their_order_or_by_name(argument: Any) -> None:
     assert check(one_by_one(*calls, ("c", "newest", None, 0)), object_name=store).outcome is REJECTED
 
 
-def test_words_of_the_history_may_be_others() -> None:
+def test_operation_names_can_be_aliased() -> None:
     register = spec_object("read_write_register", {"lookup": "read"})
     calls = [("a", "write", 1, None), ("b", "lookup", None, 1)]
     assert check(one_by_one(*calls), object_name=register).outcome is ACCEPTED
@@ -184,7 +184,7 @@ UNFIT = {
 
 
 @pytest.mark.parametrize("name", UNFIT)
-def test_an_operation_that_the_spec_cannot_read_is_told_with_its_line(name: str) -> None:
+def test_unreadable_operation_is_reported_with_its_line(name: str) -> None:
     call, message = UNFIT[name]
     for question in (check, sequential.check):
         found = question(one_by_one(call), object_name=REGISTER)
@@ -197,7 +197,7 @@ def test_a_result_that_the_object_never_has_is_refused() -> None:
     assert check(one_by_one(("a", "read", None, "x")), object_name=REGISTER).outcome is REJECTED
 
 
-def test_an_initial_value_that_fits_no_variable_is_told() -> None:
+def test_unmatched_initial_value_is_reported() -> None:
     found = check(one_by_one(("a", "read", None, 1)), object_name=REGISTER, initial={"colour": 3})
     assert found.outcome is UNKNOWN
     assert "expected a value for each of value" in found.reason
@@ -225,7 +225,7 @@ NO_OBJECTS = {
 
 
 @pytest.mark.parametrize("name", NO_OBJECTS)
-def test_a_spec_that_is_no_object_says_why(name: str) -> None:
+def test_unsuitable_spec_is_rejected_with_a_reason(name: str) -> None:
     text, reason = NO_OBJECTS[name]
     with pytest.raises(NotAnObject, match=reason.replace("(", "\\(")):
         made(f'protocol X "x"\n{text}')
@@ -256,7 +256,7 @@ def test_both_options_name_the_object(tmp_path: Path) -> None:
         assert str(trace.outcome) == "rejected"
 
 
-def test_an_operation_that_no_action_is_called_like_is_named(tmp_path: Path) -> None:
+def test_operation_without_a_matching_action_is_named(tmp_path: Path) -> None:
     file = tmp_path / "h.jsonl"
     file.write_text('{"node":"a","kind":"invoke","f":"wriet","value":1}\n{"node":"a","kind":"ok","f":"wriet"}\n')
     [trace] = verify(file, spec=str(SPECS / "read_write_register.dsc")).traces
@@ -264,7 +264,7 @@ def test_an_operation_that_no_action_is_called_like_is_named(tmp_path: Path) -> 
     assert any("no operation wriet" in each.reason for each in trace.findings)
 
 
-def test_a_model_that_cannot_be_read_is_told(tmp_path: Path) -> None:
+def test_unreadable_model_is_reported(tmp_path: Path) -> None:
     file = tmp_path / "h.jsonl"
     file.write_text('{"node":"a","kind":"invoke","f":"write","value":1}\n')
     for model, reason in (("nowhere.dsc", "cannot be read"), (str(SPECS / "peterson.dsc"), "the model of a history")):

@@ -82,7 +82,7 @@ def timed(draw: st.DrawFn) -> tuple[Trace, ClockModel]:
 
 @settings(max_examples=150, deadline=None)
 @given(timed())
-def test_the_bounds_are_those_of_a_walk(given_: tuple[Trace, ClockModel]) -> None:
+def test_bounds_agree_with_the_reference_implementation(given_: tuple[Trace, ClockModel]) -> None:
     trace, model = given_
     last = len(trace.events) - 1
     sections = (Section("a", 0, last), Section("a", None, 0)) if last > 0 else ()
@@ -120,7 +120,7 @@ def plainly_solved(bounds: Bounds, start: Sequence[int]) -> tuple[Times | int, l
 
 @settings(max_examples=100, deadline=None)
 @given(st.data())
-def test_looking_only_at_what_was_lowered_gives_the_same_values_in_the_same_rounds(data: st.DataObject) -> None:
+def test_incremental_relaxation_agrees_with_full_relaxation(data: st.DataObject) -> None:
     count = data.draw(st.integers(1, 7))
     variable = st.integers(0, count - 1)
     drawn = data.draw(st.lists(st.tuples(variable, variable, st.integers(-3, 6)), max_size=20))

@@ -52,7 +52,7 @@ def all_distances(bounds: Bounds) -> list[list[Fraction | None]]:
 
 @settings(deadline=None)
 @given(systems(), st.data())
-def test_a_system_has_values_or_a_negative_cycle(bounds: Bounds, data: st.DataObject) -> None:
+def test_constraints_have_a_solution_or_a_negative_cycle(bounds: Bounds, data: st.DataObject) -> None:
     start = [data.draw(st.integers(-5, 5)) * data.draw(st.sampled_from((1, 10**30))) for _ in range(bounds.variables)]
     distances = all_distances(bounds)
     solved = solve(bounds, start)
@@ -94,7 +94,7 @@ def test_the_verdict_is_that_of_z3(given_: tuple[Trace, ClockModel]) -> None:
 
 @settings(max_examples=40, deadline=None)
 @given(timed(), st.data())
-def test_two_sections_could_meet_exactly_if_z3_finds_how(given_: tuple[Trace, ClockModel], data: st.DataObject) -> None:
+def test_section_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel], data: st.DataObject) -> None:
     trace, model = given_
     system = time_system(trace, model)
     solved = system.solved()
@@ -122,7 +122,7 @@ def test_a_contradiction_names_its_bounds_with_their_values() -> None:
     assert {each.place.line for each in finding.core} == {1, 2}
 
 
-def test_neighbours_of_a_node_are_told_as_one_bound() -> None:
+def test_consecutive_bounds_of_a_node_are_merged() -> None:
     ticks = [("b", "internal", None, time) for time in range(10, 60, 10)]
     events = stamped(
         ("b", "send", "m", 0), *ticks, ("b", "recv", "n", 60), ("a", "recv", "m", 0), ("a", "send", "n", 5)
@@ -142,7 +142,7 @@ def test_a_lease_bounds_a_section() -> None:
     assert clock_bounds.check(believing(trace_of(events), ClockModel(drift_ppm=20_000, lease=99))).outcome is ACCEPTED
 
 
-def test_what_bounds_nothing_is_not_asked() -> None:
+def test_check_is_skipped_without_bounds() -> None:
     events = stamped(("a", "send", "m", 10), ("b", "recv", "m", 5))
     assert clock_bounds.check(trace_of(events)).outcome is NOT_ASKED
     assert clock_bounds.check(trace_of(without(events, "time"), skew=1)).outcome is NOT_ASKED

@@ -28,9 +28,7 @@ ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, Trac
 
 @settings(max_examples=60, deadline=None)
 @given(timed(), st.data())
-def test_an_event_could_precede_another_exactly_if_z3_finds_how(
-    given_: tuple[Trace, ClockModel], data: st.DataObject
-) -> None:
+def test_could_precede_agrees_with_z3(given_: tuple[Trace, ClockModel], data: st.DataObject) -> None:
     trace, model = given_
     solver, times = in_z3(trace, model)
     one, two = (data.draw(st.integers(0, len(times) - 1)) for _ in range(2))
@@ -78,7 +76,7 @@ def leased(draw: st.DrawFn) -> tuple[Trace, ClockModel]:
 @pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(leased())
-def test_two_could_hold_a_lease_exactly_if_z3_finds_how(given_: tuple[Trace, ClockModel]) -> None:
+def test_lease_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel]) -> None:
     trace, model = given_
     found = clock_bounds.check(believing(trace, model))
     if found.outcome is TraceOutcome.NOT_ASKED:
@@ -125,7 +123,7 @@ def uses(*steps: tuple[str, bool, int]) -> Trace:
     return trace_of(events)
 
 
-def test_a_lease_that_was_not_given_back_ends_by_itself() -> None:
+def test_unreleased_lease_expires() -> None:
     crashed = uses(("a", True, 0), ("b", True, 120), ("b", False, 130))
     assert judged(crashed, skew=10, lease=100).outcome is ACCEPTED
     early = judged(crashed, skew=11, lease=100)
@@ -141,7 +139,7 @@ def test_a_lease_that_was_not_given_back_ends_by_itself() -> None:
     assert judged(between, skew=0, lease=121).kind == "two could hold"
 
 
-def test_two_holders_are_told_with_the_bounds_that_allow_it() -> None:
+def test_two_holders_are_reported_with_their_bounds() -> None:
     apart = uses(("a", True, 0), ("a", False, 100), ("b", True, 120), ("b", False, 130))
     assert judged(apart, skew=10, lease=200).outcome is ACCEPTED
     closer = uses(("a", True, 0), ("a", False, 100), ("b", True, 119), ("b", False, 130))
@@ -199,7 +197,7 @@ def test_an_event_is_named_by_line_number_or_words(name: str, line: int) -> None
         assert told in first.reason
 
 
-def test_the_question_is_asked_alone_or_beside_checks() -> None:
+def test_could_precede_runs_alone_or_with_other_checks() -> None:
     trace = trace_of(stamped(("a", "send", "m", 0), ("b", "recv", "m", 5)))
     alone = dscheck.verify(trace, could_precede=(":1", ":2"))
     assert [each.check for each in alone.traces[0].findings] == ["could-precede"]

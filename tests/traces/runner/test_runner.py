@@ -34,7 +34,7 @@ def replaced(monkeypatch):
 
 
 @pytest.mark.parametrize("check", CHECKS, ids=lambda each: each.name)
-def test_each_row_is_whole(check):
+def test_each_registered_check_is_complete(check):
     assert check.about.endswith(".")
     assert set(check.options) <= QUESTION_FIELDS
     found = check.run(TRACE, VerifyOptions())
@@ -43,7 +43,7 @@ def test_each_row_is_whole(check):
     assert found.reason
 
 
-def test_what_follows_from_another_check_is_asked_by_name():
+def test_optional_checks_run_only_when_named():
     asked = {each.name for each in chosen_checks(VerifyOptions())}
     by_name = {"isolation", "sequential-consistency", "session-guarantees", "could-precede", "conformance"}
     assert set(NAMES) - asked == by_name
@@ -74,7 +74,7 @@ def test_a_check_that_takes_too_long_is_unknown_and_earlier_results_stand(replac
     assert report.exit_code() == 3
 
 
-def test_an_interrupt_ends_the_call_with_what_is_known(replaced):
+def test_interrupt_returns_partial_results(replaced):
     def interrupted(_trace, _asked):
         raise KeyboardInterrupt
 
@@ -96,7 +96,7 @@ def test_an_interrupt_while_reading(monkeypatch):
     assert (report.traces, report.exit_code()) == ((), 130)
 
 
-def test_the_observer_hears_which_check_is_running():
+def test_observer_is_notified_of_each_check():
     heard = []
     verify([TRACE], VerifyOptions(checks=("causality", "delivery")), observer=heard.append)
     assert [(each.file, each.check) for each in heard] == [("t", "reading"), ("t", "causality"), ("t", "delivery")]
@@ -126,7 +126,7 @@ def test_verify_from_python(tmp_path):
     assert dscheck.verify(dataclasses.replace(trace, events=trace.events[:1]), checks=["causality"]).ok
 
 
-def test_read_trace_reads_one(tmp_path):
+def test_read_trace_returns_a_single_trace(tmp_path):
     path = tmp_path / "t.jsonl"
     path.write_text('{"format": "dscheck-trace/1"}\n{"node": "a"}\n' * 2, "utf-8")
     assert [len(each.events) for each in dscheck.read_traces(path)] == [1, 1]

@@ -72,7 +72,7 @@ def test_files_of_one_run_are_one_trace(files, why, written):
          "none refers"),
     ],
 )  # fmt: skip
-def test_other_files_are_judged_each_by_itself(files, why, written):
+def test_unrelated_files_are_checked_separately(files, why, written):
     names = written(**{str(at): file for at, file in enumerate(files, start=1)})
     report = dscheck.verify(names)
     assert len(report.traces) >= len(names)
@@ -126,7 +126,7 @@ RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node"
          {"a": ["a:1", "a2:1"]}, "span several"),
     ],
 )  # fmt: skip
-def test_a_node_may_go_on_in_another_file(files, numbers, note, limit, written, monkeypatch):
+def test_node_may_continue_in_another_file(files, numbers, note, limit, written, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
     seen = []
     monkeypatch.setattr(trace_answers, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
@@ -139,7 +139,7 @@ def test_a_node_may_go_on_in_another_file(files, numbers, note, limit, written, 
         assert [event.seq for event in ordered] == list(range(1, len(places) + 1))
 
 
-def test_an_operation_that_a_restart_broke_off_may_have_happened(written):
+def test_operation_interrupted_by_a_restart_is_indeterminate(written):
     names = written(
         a=[{"node": "a", "kind": "invoke", "f": "write", "value": 1, "ts": 1}],
         b=[{"node": "a", "kind": "invoke", "f": "read", "ts": 5}, {"node": "a", "kind": "ok", "value": 1, "ts": 6}],
@@ -167,7 +167,7 @@ def operation(node, function, value, begins, ends):
         ((None, None), (None, None), None, "unknown"),
     ],
 )
-def test_the_histories_of_several_clients_are_in_the_order_of_their_times(write, read, skew, outcome, written):
+def test_client_histories_are_merged_by_timestamp(write, read, skew, outcome, written):
     names = written(b=operation("b", "read", 7, *read), a=operation("a", "write", 7, *write))
     report = dscheck.verify(names, merge=True, model="register", skew=skew, checks="linearizability")
     assert report.outcome == outcome, str(report)
@@ -199,7 +199,7 @@ PRODUCER, CONSUMER = 4, 5
     ],
 )
 @pytest.mark.parametrize("first", [0, 1])
-def test_the_spans_of_several_services_tell_their_messages(one, other, messages, first, written, monkeypatch):
+def test_spans_of_several_services_are_linked_by_messages(one, other, messages, first, written, monkeypatch):
     files = [("a", spans("a", one)), ("b", spans("b", other))]
     names = written(**dict(files[first:] + files[:first]))
     trace = dscheck.read_trace(names)
@@ -211,7 +211,7 @@ def test_the_spans_of_several_services_tell_their_messages(one, other, messages,
     assert dscheck.verify(names).ok
 
 
-def test_a_list_of_entries_that_nobody_can_name_is_told_for_each_file(written):
+def test_unnamed_clock_entries_are_reported_per_file(written):
     names = written(a=[{"node": "a", "vc": [1, 0, 0]}], b=[{"node": "b", "vc": [1, 1, 0]}], c=IDLE)
     names += written(d=IDLE)
     report = dscheck.verify(names)
@@ -222,7 +222,7 @@ def test_a_list_of_entries_that_nobody_can_name_is_told_for_each_file(written):
 # --- what the headers say ------------------------------------------------------------------------------
 
 
-def test_headers_that_agree_are_put_together(written):
+def test_compatible_headers_are_merged(written):
     names = written(
         a=[header(order="total", init={"a.x": 1}, set={"N": 2}, hidden=["lose"], clock={"skew": 5}, host="one"), *A],
         b=[header(gaps=True, init={"b.x": 1}, set={"N": 2, "M": 1}, hidden=["drop", "lose"], host="two", line=3), *B],
@@ -244,7 +244,7 @@ def test_headers_that_agree_are_put_together(written):
         ({"init": {"x": 1}}, {"init": {"x": True}}, "`init.x` is 'True' here, and '1' in a:1"),
     ],
 )
-def test_headers_that_contradict_each_other_are_told_with_both_places(one, other, message, written):
+def test_conflicting_headers_are_reported_with_both_locations(one, other, message, written):
     timed = [[{**each, "ts": at} for at, each in enumerate(events)] for events in (A, B)]
     names = written(a=[header(**one), *timed[0]], b=[header(**other), *timed[1]])
     (error,) = dscheck.verify(names).errors
@@ -256,7 +256,7 @@ def test_headers_that_contradict_each_other_are_told_with_both_places(one, other
     assert not dscheck.verify(names, merge=False, checks=["causality"]).errors
 
 
-def test_what_a_spec_judges_by_is_read_from_all_files_or_asked_for(written, monkeypatch):
+def test_fields_that_the_spec_needs_are_read_from_all_files_or_requested(written, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", 1)
     names = written(a=[{**each, "vars": {"x": 1}} for each in A], b=[header(spec="x.dsc"), *B], c=[header(nodes=["c"])])
     (error,) = dscheck.verify(names).errors

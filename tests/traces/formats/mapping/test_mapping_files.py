@@ -114,7 +114,7 @@ def test_paths_begin_in_the_folder_of_the_mapping_file() -> None:
         ("header.words. = 5", "there is no field `header.words.`"),
     ],
 )
-def test_what_makes_no_sense_is_told_with_its_line(tmp_path: Path, line: str, told: str) -> None:
+def test_invalid_header_rule_is_reported_with_its_line(tmp_path: Path, line: str, told: str) -> None:
     log = tmp_path / "log"
     log.write_text('{"n": "a"}\n', "utf-8")
     report = verify([str(log)], VerifyOptions(reading=ReadOptions(mapping=f"node = n\n{line}", mapping_file="own.map")))
@@ -123,7 +123,7 @@ def test_what_makes_no_sense_is_told_with_its_line(tmp_path: Path, line: str, to
     assert told in f"{error.message} {error.help}"
 
 
-def test_a_constant_that_stands_in_the_log_must_be_one(tmp_path: Path) -> None:
+def test_header_value_taken_from_the_log_must_be_constant(tmp_path: Path) -> None:
     log = tmp_path / "log"
     log.write_text('{"nodes": [1, 2]}\n{"n": "a"}\n', "utf-8")
     mapping = "node = n\nkeep = n\n  * -> true\nheader.set.N = nodes"
@@ -151,7 +151,7 @@ check two: SEATS = 2 expect holds
 """
 
 
-def test_the_log_is_judged_as_the_mapping_says(tmp_path: Path) -> None:
+def test_mapping_header_settings_apply_to_the_check(tmp_path: Path) -> None:
     (tmp_path / "specs").mkdir()
     (tmp_path / "specs" / "lock.dsc").write_text(LOCK, "utf-8")
     log = tmp_path / "log"
@@ -191,7 +191,7 @@ def test_unknown_model_in_a_mapping_is_an_error(tmp_path: Path) -> None:
 # --- the files -------------------------------------------------------------------------------------
 
 
-def test_every_file_is_read_has_its_row_and_names_what_there_is() -> None:
+def test_shipped_mappings_parse_and_are_documented() -> None:
     page = (MAPPINGS / "README.md").read_text("utf-8")
     for path in MAPPINGS.glob("*.map"):
         assert f"| `{path.name}` |" in page
@@ -250,7 +250,7 @@ def _committed_without_an_answer(records: list[dict[str, Any]]) -> None:
     ],
     ids=lambda value: getattr(value, "__name__", None),
 )
-def test_a_ledger_that_breaks_its_word_is_rejected(
+def test_corrupted_ledger_log_is_rejected(
     tmp_path: Path, name: str, spoil: Callable[[list[dict[str, Any]]], None], line: int, told: str
 ) -> None:
     records = _records(name)
@@ -274,7 +274,7 @@ def test_the_log_of_termination_detection() -> None:
 
 
 @needs_corpus
-def test_without_its_deactivations_they_must_be_hidden(tmp_path: Path) -> None:
+def test_unlogged_deactivations_must_be_hidden(tmp_path: Path) -> None:
     lines = (CORPUS / "ewd998" / "EWD998ChanTrace.ndjson").read_text("utf-8").splitlines(keepends=True)
     left = [line for line in lines if '"event":"d"' not in line]
     assert len(lines) - len(left) == 70

@@ -31,7 +31,7 @@ def test_ndjson_through_a_mapping() -> None:
 
 
 @pytest.mark.parametrize("text", [ETCD_RAFT, EWD998, CCF, POBSERVE, FS_LOCK])
-def test_the_examples_are_mappings(text: str) -> None:
+def test_example_mappings_parse(text: str) -> None:
     assert parse_mapping(text).rules
 
 
@@ -49,7 +49,7 @@ def test_the_examples_are_mappings(text: str) -> None:
         ("sort = name", "not one of time", ""),
     ],
 )
-def test_a_bad_mapping_is_told(text: str, message: str, help_text: str) -> None:
+def test_invalid_mapping_is_reported(text: str, message: str, help_text: str) -> None:
     with pytest.raises(TraceError) as raised:
         parse_mapping(text, "m.map")
     assert message in raised.value.message

@@ -24,7 +24,7 @@ MOMENT = 1_136_214_245_000_000_000  # 2006-01-02 15:04:05 UTC
         ("2.1.2006 15:04:05,5", 500_000_000),  # spreadsheets
     ],
 )
-def test_one_moment_in_many_forms(written: str, nanoseconds: int) -> None:
+def test_date_formats_parse_to_the_same_instant(written: str, nanoseconds: int) -> None:
     assert date_in_nanoseconds(written) - MOMENT == nanoseconds
 
 
@@ -38,14 +38,14 @@ def test_one_moment_in_many_forms(written: str, nanoseconds: int) -> None:
         ("Jan 2, 2006 12:00:00 AM", "Jan 2, 2006 12:00:00 PM", 43_200),
     ],
 )
-def test_what_has_no_year_or_day_is_compared(earlier: str, later: str, seconds: int) -> None:
+def test_dates_without_year_or_day_are_comparable(earlier: str, later: str, seconds: int) -> None:
     assert date_in_nanoseconds(later) - date_in_nanoseconds(earlier) == seconds * 10**9
 
 
 @pytest.mark.parametrize(
     "written", ["soon", "I1302 15:04:05", "Jan 32 10:00:00", "Xyz 2 10:00:00", "01/02/2006 10:00:00"]
 )
-def test_what_is_no_date_is_refused(written: str) -> None:
+def test_invalid_date_is_rejected(written: str) -> None:
     with pytest.raises(ValueError, match=r"is not a date|out of range|must be in"):
         date_in_nanoseconds(written)
 
@@ -60,7 +60,7 @@ def test_what_is_no_date_is_refused(written: str) -> None:
         ("1970-01-02T10:00:00 1970-01-01T10:00:00", [0, -24]),
     ],
 )
-def test_midnight_and_new_year_may_pass(lines: str, hours: list[float]) -> None:
+def test_dates_roll_over_at_midnight_and_new_year(lines: str, hours: list[float]) -> None:
     times = TimestampParser()
     found = [times.whole(line.replace("_", " ")) for line in lines.split()]
     assert [(each - found[0]) / 3.6e12 for each in found] == pytest.approx(hours)

@@ -10,7 +10,7 @@ from tests.support.seeded_logs import LOGS, ROOT
 
 
 @pytest.mark.parametrize("name", LOGS)
-def test_the_answer_names_the_wrong_line(name, golden, tmp_path, monkeypatch):
+def test_report_names_the_wrong_line(name, golden, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     log, file = LOGS[name], Path(f"{name}.jsonl")
     file.write_text(log.text(seeded=False), "utf-8")
