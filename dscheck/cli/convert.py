@@ -47,6 +47,9 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
             read = [_moved(run.trace, run.file, folder) for run in parts]
             if problems := [problem for trace in read for problem in trace.unparsed]:
                 raise Complaint(problems[0])  # the converted trace would look complete
+            if times := [trace.unread_time for trace in read if trace.unread_time and trace.header.order != "total"]:
+                remedy = "read it with a mapping file that sets `ts`, or pass --order total"
+                raise Complaint(f"{times[0]} looks like a time, and contradicts the order of the lines", remedy)
             write = partial(shiviz.write, clocks=with_vector_clocks) if form == shiviz.NAME else WRITERS[form]
             text = "".join(write(read))
             for note in dict.fromkeys(note for trace in read for note in trace.notes):

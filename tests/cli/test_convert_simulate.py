@@ -183,3 +183,11 @@ def test_clocks_for_shiviz_are_made_of_messages(folder, dscheck):
     code, out, err = dscheck("convert", "--to", "shiviz", "a.jsonl")
     assert (code, out) == (2, "")
     assert "vector clocks cannot be computed: its messages form a cycle" in err
+
+
+def test_convert_refuses_a_history_whose_unread_times_contradict_its_lines(folder, dscheck):
+    lines = [(3, "a", "invoke"), (4, "a", "ok"), (1, "b", "invoke"), (2, "b", "ok")]
+    Path("x.log").write_text("".join("INFO[000{}] node={} kind={} f=write value=1\n".format(*line) for line in lines))
+    code, _, err = dscheck("convert", "x.log", "--to", "native")
+    assert (code, "looks like a time" in err) == (2, True)
+    assert dscheck("convert", "x.log", "--to", "native", "--order", "total")[0] == 0

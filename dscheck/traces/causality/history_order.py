@@ -178,7 +178,7 @@ def in_program_order(trace: Trace) -> Trace:
 def _rests_on_lines(trace: Trace) -> bool:
     """Whether only the order of the lines relates the operations of different processes."""
     is_recorded = trace.format == "recorded" or is_from_recorder(trace.header)  # as the events happen
-    if trace.files or (is_recorded and trace.header.order == "causal") or _is_timed(trace):
+    if _is_spread_over_files(trace) or (is_recorded and trace.header.order == "causal") or _is_timed(trace):
         return False
     return len({row.node for row in packed(trace.events).rows() if row.kind == "invoke"}) > 1
 

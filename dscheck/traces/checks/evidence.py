@@ -235,8 +235,8 @@ def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]
 
 def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     """Report that an acceptance rests on the order of the lines, which times that were not read contradict."""
-    uses_real_time = finding.check in (linearizability.CHECK, isolation.CHECK)
-    if trace.unread_time and uses_real_time and finding.outcome is TraceOutcome.ACCEPTED and OF_LINES in trace.notes:
+    uses_lines = finding.check in (linearizability.CHECK, isolation.CHECK) and trace.header.order != "total"
+    if trace.unread_time and uses_lines and finding.outcome is TraceOutcome.ACCEPTED:
         yield Omission(
             MISSING_FIELD,
             f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards.",

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import EventKind, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.formats.fields import EventBuilder
@@ -217,6 +217,12 @@ def trace_of_spans(
         events.append(builder.event(moment, place))
     header = replace(header_of(events.events(), "per-node", options), unit=unit)
     notes: tuple[str, ...] = ("The events of each service are in the order of its own clock.", *states.notes())
+    if states.fields:
+        nodes = ", ".join(sorted({span.node for span in spans}))
+        notes = (
+            *notes,
+            f"It is assumed that no span is missing, and that each node is one process: {shortened(nodes, 200)}.",
+        )
     if maps_attributes(mapping):
         notes = (*notes, *mapping.unfitted({"name", *(key for span in spans for key in span.attributes)}))
     if repeated:

@@ -192,6 +192,15 @@ def unix_unit(number: int) -> TimeUnit | None:
     return next((unit for unit in TIME_UNITS if number * NANOSECONDS[unit] // SECOND in UNIX_SECONDS), None)
 
 
+def parse_unix_time(text: str) -> Timestamp | None:
+    """Parse digits with an optional fraction. Return None if they are no Unix time between 2014 and 2039."""
+    whole, _, fraction = text.partition(".")
+    if not f"{whole}{fraction}".isdecimal() or (unit := unix_unit(int(whole))) is None:
+        return None
+    size = NANOSECONDS[unit]
+    return Timestamp(int(Decimal(text) * size), max(1, size // 10 ** len(fraction[:9])), UTC)
+
+
 _NUMBER = re.compile(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)

@@ -259,3 +259,8 @@ def test_a_value_that_may_have_thousands_is_told() -> None:
     table = "node;f;kind;value\na;write;invoke;1.500\na;write;ok;2.500\n"
     assert "t:2: 1.500 is read as a fraction; if it is 1500, remove the separator." in one(table).notes
     assert not any("1.500" in note for note in one(table.replace(";", ",")).notes)
+
+
+def test_start_and_end_in_different_units_are_refused() -> None:
+    with pytest.raises(TraceError, match="different units"):
+        read_source(source_of("client,op,value,start (ms),end (us)\n1,write,1,10,20000\n", "t.csv"))

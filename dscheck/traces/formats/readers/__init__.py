@@ -33,7 +33,10 @@ from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import maps_attributes
 from dscheck.traces.formats.time_bases import with_declared_time_bases
 
-_COMPLETE_EXPORT = "The export is assumed to be complete. A limit or a filter can omit lines without leaving a sign."
+_COMPLETE_EXPORT = (
+    "The export is assumed to be complete, although a limit or a filter leaves no sign. A line without its own "
+    "timestamp is assumed to have been collected without delay."
+)
 
 
 def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:

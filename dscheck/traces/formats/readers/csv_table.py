@@ -28,6 +28,7 @@ _SEPARATORS = (",", "\t", ";", "|")
 _FOR_EXCEL = re.compile(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)
 _MAX_TITLE_LINES = 20  # lines of title and comments above the header row
 _UNIT = re.compile(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
+_TIME_UNIT = re.compile(r"[(\[]([nuµm]?s)[)\]]\Z")
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _ENDING = re.compile(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")
 
@@ -192,6 +193,9 @@ def _rows(source: Source, table: Table, unclear: list[str], *, named: bool) -> I
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
     if twice is not None:
         raise TraceError(place, f"two columns have the same name: {twice}")
+    of_times = (name for name, field in zip(table.names, table.fields, strict=True) if field in ("call", "return"))
+    if len({unit[1] for name in of_times if (unit := _TIME_UNIT.search(name))}) > 1:
+        raise TraceError(place, "the columns of start and end have different units", "convert one of them")
     lines = islice(source.lines(), table.above, None)
     reader = csv.reader(
         (line + "\n" for _, line in lines), delimiter=table.separator, skipinitialspace=True, strict=True

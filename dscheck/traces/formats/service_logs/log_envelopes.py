@@ -9,9 +9,9 @@ from typing import Any, Literal
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, leading_time, split_prefix
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date
+from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
@@ -24,10 +24,12 @@ _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
 
 
-def plain_lines(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
+def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
     for number, line in source.lines(errors="backslashreplace"):
         prefix, text = split_prefix(line)
+        if TIME in prefix and line.removesuffix(text).endswith(("stdout P ", "stderr P ")) and resembles_event(text):
+            skipped.doubt(number, "is only a part of a line, which the container runtime has split")
         yield number, _without_delay(prefix, text), text
 
 
@@ -55,7 +57,11 @@ def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:
     if not isinstance(envelope.get(TIME), str) or (written := leading_time(text)) is None:
         return envelope
     with suppress(ValueError, OverflowError):  # an invalid date
-        if (collected := parse_date(envelope[TIME])) and (own := parse_date(written)) and not collected.period:
+        if (
+            (collected := parse_date(envelope[TIME]))
+            and (own := parse_date(written) or parse_unix_time(written))
+            and not collected.period
+        ):
             delay = collected.time - own.time
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD

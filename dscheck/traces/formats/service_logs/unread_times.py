@@ -30,7 +30,7 @@ class UnreadTimes:
     def __init__(self) -> None:
         self._last: dict[tuple[str, str | None], Decimal] = {}  # by key and node; None for any node
         self._falls: dict[str, str] = {}
-        self._no_clocks: set[str] = set()
+        self._clocks: dict[str, bool] = {}  # whether each key behaves like a clock, once that is known
 
     def add(self, logged: Mapping[str, Any], node: str, place: Place) -> None:
         """Compare the times in a record with those of earlier ones."""
@@ -38,8 +38,11 @@ class UnreadTimes:
             time = Decimal(0)
             for digits in match.groups():
                 time = 60 * time + Decimal(digits.replace(",", "."))
-            if time < self._last.get((key, node), time) and match.re is not _TIME_OF_DAY:
-                self._no_clocks.add(key)  # a duration or an id
+            own_last = self._last.get((key, node), time)
+            if time < own_last and ":" not in match[0]:
+                self._clocks[key] = False  # a duration or an id
+            elif time > own_last or ":" in match[0] or match.re is _UNIX_TIME:
+                self._clocks.setdefault(key, True)
             if time < self._last.get((key, None), time) and key not in self._falls:
                 source = "" if key in (LOGGER, TEXT) else f" in `{key}`"
                 self._falls[key] = f"{shortened(match[0])}{source} ({place})"
@@ -47,7 +50,7 @@ class UnreadTimes:
 
     def first_fall(self) -> str:
         """Describe the first time that is earlier than the one before it; return an empty string if there is none."""
-        return next((fall for key, fall in self._falls.items() if key not in self._no_clocks), "")
+        return next((fall for key, fall in self._falls.items() if self._clocks.get(key)), "")
 
 
 def _times_in(logged: Mapping[str, Any]) -> Iterator[tuple[str, re.Match[str]]]:

@@ -181,11 +181,12 @@ def test_ambiguous_zone_is_not_replaced_by_one_that_it_cannot_name(verified):
         '{{"__REALTIME_TIMESTAMP":"17419464{flushed}000000","_HOSTNAME":"{node}","MESSAGE":"{text}"}}',
     ],
 )
+@pytest.mark.parametrize("own", ["2025-03-14 11:00:0{},500", "174194640{}.500"])
 @pytest.mark.parametrize(("release", "outcome"), [(2, "accepted"), (5, "rejected")])
-def test_buffered_lines_keep_their_own_timestamps(verified, envelope, release, outcome):
+def test_buffered_lines_keep_their_own_timestamps(verified, envelope, own, release, outcome):
     events = [(1, "a", True, 10), (release, "a", False, 11), (3, "b", True, 20), (4, "b", False, 21)]
     lines = [
-        envelope.format(node=node, flushed=flushed, text=f"2025-03-14 11:00:0{second},500 INFO lock=j hold={hold}")
+        envelope.format(node=node, flushed=flushed, text=f"{own.format(second)} INFO lock=j hold={hold}")
         for second, node, hold, flushed in events
     ]
     assert verified(lines).outcome == outcome
@@ -203,6 +204,7 @@ ELECTION = ["INFO node=b role=leader term=1", "INFO node=b role=follower term=2"
         ('INFO node=b msg="won election for term 2"', "unknown"),
         ("INFO node=b term=2 transitioning to leader", "unknown"),
         ("INFO node=b term=2 is_leader=1", "unknown"),
+        ("2025-03-14T10:00:01.000000001Z stdout P INFO node=b role=leader term=3", "unknown"),
         ("INFO node=a term=3\nINFO node=c role=follower term=3 reported_leader=b", "unknown"),
         ('INFO node=a msg="won election for term 2"', "accepted"),
         ("INFO node=b role=follower term=3\nINFO node=b role=leader generation=2", "unknown"),
@@ -247,3 +249,16 @@ def test_files_that_share_a_term_recorded_apart_from_the_role_may_be_one_run(tmp
     (tmp_path / "one.log").write_text("INFO node=a role=leader term=2\nINFO node=b role=follower term=2\n")
     (tmp_path / "two.log").write_text("INFO node=c term=2\nINFO node=c role=leader\nINFO node=d role=follower\n")
     assert dscheck.verify(str(tmp_path)).outcome == "unknown"
+
+
+def test_setting_that_differs_between_clients_is_not_taken_for_a_time(verified):
+    events = [({"a": 9, "b": 1}[node], node, *rest) for _, node, *rest in CONCATENATED]
+    assert verified(history("INFO {1} timeout={0}s version=1.20.1{0}", events)).outcome == "accepted"
+
+
+def test_unread_time_prevents_acceptance_in_one_file_of_a_run(tmp_path):
+    (tmp_path / "clients.log").write_text("\n".join(history(UNREAD_TIMES[0], CONCATENATED)) + "\n")
+    (tmp_path / "server.log").write_text("INFO node=s action=start\n")
+    assert dscheck.verify(str(tmp_path), merge=True).outcome == "unknown"
+    (tmp_path / "clients.log").write_text("\n".join(history("INFO {1}", CONCATENATED)) + "\n")
+    assert_assumes(dscheck.verify(str(tmp_path), merge=True).traces[0], "lines are assumed to be in real-time order")
