@@ -2,8 +2,8 @@
 
 Servers catch whatever their handlers raise, and asyncio keeps the exception of a task to itself. So assertions are
 collected when they are created, and their tracebacks show later where each one was caught. An assertion is *expected*
-if a handler that names it caught it, as `except AssertionError` and `pytest.raises(AssertionError)` do, or if C code
-consumed it, as pydantic does with those of validators. Any other one, and any that is logged, is a failure.
+if a handler that names it caught it, as `except AssertionError` and `pytest.raises(AssertionError)` do, or if
+pydantic's compiled validator consumed it. Any other one, and any that is logged, is a failure.
 """
 
 import ast
@@ -17,13 +17,14 @@ from contextlib import ExitStack, contextmanager
 from dis import opname
 from functools import lru_cache, partial
 from inspect import CO_ASYNC_GENERATOR, CO_COROUTINE
-from traceback import walk_tb
+from traceback import walk_stack, walk_tb
 from types import FrameType, TracebackType
 from typing import Any, Literal
 
 from dscheck.host.patching import CannotPatch, replaced
 
 _CATCH_ALL = frozenset({"Exception", "BaseException"})
+_VALIDATOR_METHODS = frozenset({"validate_python", "validate_json", "validate_strings", "validate_assignment"})
 _TRACEBACK = vars(BaseException)["__traceback__"]
 _Raises = Literal["never", "sometimes", "always"]  # whether a handler executes a bare `raise`
 _Clause = tuple[frozenset[str], _Raises]  # with the names in the handler
@@ -248,7 +249,7 @@ def _exception_being_logged(caller: FrameType) -> BaseException | None:
 
 def _was_discarded(error: BaseException) -> bool:
     """Return whether an exception was stopped by anything that did not expect it."""
-    if error.__traceback__ is None:  # It was never raised.
+    if error.__traceback__ is None:  # It was never raised, or C code has cleared it.
         return False
     frame = error.__traceback__.tb_frame  # The traceback begins in the frame that stopped the exception.
     source = "".join(linecache.getlines(frame.f_code.co_filename, frame.f_globals))
@@ -267,16 +268,20 @@ def _was_discarded(error: BaseException) -> bool:
                 if may_be_expected and not is_named:
                     error.add_note(_MAYBE_RAISED_AGAIN)
                 return not is_named
-    return not may_be_expected and not _reached_c_caller(error.__traceback__)
+    return not may_be_expected and not _reached_validator(error.__traceback__)
 
 
-def _reached_c_caller(traceback: TracebackType) -> bool:
-    """Return whether the outermost frame passed its exception on, to C code other than a task."""
+def _reached_validator(traceback: TracebackType) -> bool:
+    """Return whether the outermost frame ended with an exception during a call of pydantic's `SchemaValidator`.
+
+    That leaves no frame, and libraries call it directly, so it is recognized by the names that its callers use.
+    """
     frame = traceback.tb_frame
     code = frame.f_code
     if code.co_flags & (CO_COROUTINE | CO_ASYNC_GENERATOR):
         return False
-    return frame.f_lasti == traceback.tb_lasti or opname[code.co_code[frame.f_lasti]] == "RERAISE"
+    has_raised = frame.f_lasti == traceback.tb_lasti or opname[code.co_code[frame.f_lasti]] == "RERAISE"
+    return has_raised and any(_VALIDATOR_METHODS.intersection(each.f_code.co_names) for each, _ in walk_stack(frame))
 
 
 def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:

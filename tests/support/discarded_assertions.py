@@ -7,6 +7,7 @@ import threading
 import weakref
 from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass
+from types import SimpleNamespace
 from typing import Any
 from unittest import TestCase, mock
 
@@ -213,7 +214,25 @@ async def expected_by_pytest():
         pytest.fail("wrong")
 
 
-async def consumed_by_c_code():
+async def replaced_by_a_failing_rollback():
+    def rollback():
+        raise ConnectionError
+
+    def transfer():
+        try:
+            try:
+                fail()
+            except Exception:
+                rollback()
+                raise
+        finally:
+            SILENT.info("closing")
+
+    with suppress(ConnectionError):
+        transfer()
+
+
+async def consumed_by_a_compiled_validator():
     lock = threading.Lock()
 
     def validate():
@@ -224,10 +243,11 @@ async def consumed_by_c_code():
                 return
 
     with closing(sqlite3.connect(":memory:")) as database:
+        validator = SimpleNamespace(validate_python=database.execute)  # stands in for that of pydantic
         for function in (fail, validate):
             database.create_function("validate", 0, function)
             with pytest.raises(sqlite3.OperationalError):
-                database.execute("select validate()")
+                validator.validate_python("select validate()")
 
 
 DISCARDING = [
@@ -249,6 +269,7 @@ DISCARDING = [
     from_an_earlier_mock,
     in_an_async_generator,
     in_a_finalizer,
+    replaced_by_a_failing_rollback,
 ]
 EXPECTING = [
     expected_under_a_condition,
@@ -256,5 +277,5 @@ EXPECTING = [
     expected_by_name,
     expected_by_pytest,
     expected_by_unittest,
-    consumed_by_c_code,
+    consumed_by_a_compiled_validator,
 ]
