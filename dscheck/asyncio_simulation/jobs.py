@@ -236,7 +236,8 @@ class Jobs:
         if not pool.idle:
             self._workers.append(_Worker(self._table, f"{pool.thread_name_prefix}_{pool.running - 1}"))
             pool.idle.append(self._workers[-1])
-        worker = pool.idle.pop()
+        # anyio reuses its latest thread, whereas those of a `ThreadPoolExecutor` queue up for work.
+        worker = pool.idle.pop(-1 if pool is self._unlimited else 0)
         worker.task = partial(self._execute, pool, job, worker)
         worker.resume()
 

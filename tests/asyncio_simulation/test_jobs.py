@@ -93,6 +93,14 @@ def test_a_race_across_a_sleep_is_found_unless_a_lock_prevents_it(make_lock):
         explore_node(main)
 
 
+def test_the_idle_threads_of_an_executor_take_turns():
+    async def main(node):
+        await asyncio.gather(asyncio.to_thread(time.sleep, 1), asyncio.to_thread(time.sleep, 1))
+        assert await asyncio.to_thread(threading.get_ident) != await asyncio.to_thread(threading.get_ident)
+
+    explore_node(main, bound=0, samples=0)
+
+
 def test_a_crash_ends_a_sleeping_job_and_no_thread_is_left():
     def scenario(world):
         def job(token):
