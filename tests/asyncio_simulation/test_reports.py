@@ -43,6 +43,7 @@ def test_a_pass_counts_distinct_schedules_and_lists_the_faults_that_were_off():
     result = explore_node(lambda node: asyncio.sleep(random.random()), samples=20, delay=1)
     assert (result.runs, result.schedules) == (21, 1)
     assert "; 1 distinct schedule\n" in str(result)
+    assert "see Limits in asyncio.md" in str(result)
     assert "faults off: pause, drift, skew, loss, duplicate, split, reset, crash, cut; start with pause=1\n" in str(
         result
     )
