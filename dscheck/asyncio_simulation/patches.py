@@ -85,10 +85,11 @@ def _rebind_globals(by_identity: dict[int, Any], is_selected: Callable[[str], bo
 @cache
 def _install_audit_hook() -> None:
     """Block the routes that bypass the patches. Python cannot remove the hook, but it is inert outside a run."""
+    forbidden = _FORBIDDEN_AUDIT_EVENTS  # The hook outlives this module's globals when the interpreter exits.
 
     def audit(event: str, _arguments: object) -> None:
-        if event in _FORBIDDEN_AUDIT_EVENTS and active_run() is not None:
-            escape(_FORBIDDEN_AUDIT_EVENTS[event])
+        if event in forbidden and active_run() is not None:
+            escape(forbidden[event])
 
     sys.addaudithook(audit)
 
