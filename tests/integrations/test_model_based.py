@@ -148,6 +148,27 @@ def test_properties_are_invariants(ticket):
     assert "invariant" in {finding.kind for finding in dscheck.verify(saved).traces[0].findings}
 
 
+@pytest.mark.parametrize(
+    ("old", "new", "phrase"),
+    [
+        ("        ticket = 0\n", "        assert ticket > 3\n", "the driven step `drop` fails in Ticket"),
+        ("n == served + 1", "n == served", "no driven step of Ticket was enabled"),
+    ],
+)
+def test_steps_that_cannot_be_driven_cause_a_warning(ticket, old, new, phrase):
+    ticket.write_text(ticket.read_text().replace(old, new))
+    with pytest.warns(UserWarning, match=phrase):
+        run_state_machine_as_test(dscheck.machine_for(ticket, Tickets), settings=settings(FAST, max_examples=5))
+
+
+@pytest.mark.parametrize("name", ["begin", "teardown"])
+def test_an_action_may_be_named_like_a_method_of_the_machine(ticket, name):
+    ticket.write_text(ticket.read_text().replace("drop", name))
+    adapter = type("Renamed", (Tickets,), {name: Tickets.drop})
+    machine = dscheck.machine_for(ticket, partial(adapter, wrong="goes back"))
+    assert f"`{name}` is enabled" in str(fails(machine, Deviation))
+
+
 def test_step_properties_are_checked(ticket):
     ticket.write_text(
         TICKET.format(bound=3).replace("        ticket = 0\n", "        ticket = 0\n        served = 0\n")

@@ -119,6 +119,7 @@ class Driver:
         self._possible: dict[State, frozenset[str]] = {state: runs.broken(None, state) for state in runs.initial()}
         self._initial: Mapping[str, Any] = {}
         self._failing_rules: set[str] = set()
+        self._withheld_rules: set[str] = set()
         with self._save_on_failure():
             self._observe()
 
@@ -193,6 +194,21 @@ class Driver:
                 stacklevel=3,
             )
 
+    def warn_of_undriven_steps(self) -> None:
+        """Warn of the driven steps that `enabled` withheld because they fail, and if it never had one to offer."""
+        protocol = self.runs.system.protocol
+        messages = [
+            f"the driven step `{rule}` fails in {protocol}, so it was not executed; `dscheck check` shows the failure"
+            for rule in sorted(self._withheld_rules)
+        ]
+        if self.observations > 1 and not any(event.action for event in self._events) and not self.enabled():
+            messages.append(
+                f"no driven step of {protocol} was enabled, so none was executed; "
+                "check the constants and `left_out`, or observe more variables"
+            )
+        for message in messages:
+            warnings.warn(message, stacklevel=3)
+
     # --- Candidate states ---
 
     def _call(self, label: Label) -> None:
@@ -243,11 +259,11 @@ class Driver:
         if not self._possible:
             raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values))
         failing = [
-            {label.rule for label in self.runs.labels(state) if label.successor is None} & self._roles.spontaneous
-            for state in self._possible
+            {label.rule for label in self.runs.labels(state) if label.successor is None} for state in self._possible
         ]
-        if all(failing):
-            self._failing_rules.update(*failing)
+        self._withheld_rules |= set(self._roles.driven).intersection(*failing)
+        if all(rules & self._roles.spontaneous for rules in failing):
+            self._failing_rules.update(*(rules & self._roles.spontaneous for rules in failing))
 
     def _take_spontaneous_steps(self) -> None:
         """Close the candidate set under spontaneous steps. If `settled`, keep only the quiescent states."""

@@ -97,6 +97,7 @@ class _Machine(RuleBasedStateMachine):
             return
         driver.loop.stop()
         driver.warn_of_failing_steps()
+        driver.warn_of_undriven_steps()
         machine = type(self)
         if driver.has_compared:
             machine.observes = True
@@ -134,7 +135,10 @@ def _machine(
 
     members: dict[str, Any] = {"begin": begin, "__doc__": f"Drives {class_of(adapter).__name__} from {runs.path}."}
     for step_name in roles.driven:
-        members[method_of(step_name)] = _rule(step_name)
+        member = method_of(step_name)
+        while member in members or hasattr(_Machine, member):  # such as an action `begin`
+            member += "_"
+        members[member] = _rule(step_name, member)
     members["look_once_more"] = _fallback_rule()
     if runs.properties:
         members["keeps_its_properties"] = _invariant(runs.properties)
@@ -146,13 +150,13 @@ def _possible(machine: Any, name: str | None = None) -> list[Label]:
     return labels
 
 
-def _rule(name: str) -> Any:
-    """Build the Hypothesis rule for one spec rule."""
+def _rule(name: str, member: str) -> Any:
+    """Build the Hypothesis rule for one spec rule, as the method `member` of a machine."""
 
     def act(self: Any, step: Label) -> None:
         self.under_way.do(step)
 
-    act.__name__ = method_of(name)
+    act.__name__ = member
     steps = strategies.runner().flatmap(lambda machine: strategies.sampled_from(_possible(machine, name)))
     return precondition(lambda machine: bool(_possible(machine, name)))(rule(step=steps)(act))
 
