@@ -90,7 +90,8 @@ class TraceRecorder:
         if order not in ORDERS:
             raise ValueError(f"order must be one of {', '.join(ORDERS)}, not {order!r}")
         self._name = name
-        self._header = TraceHeader(order, spec=spec, initial=dict(initial or {}), other={"recorder": True, **header})
+        initial = deepcopy(dict(initial or {}))  # the program may modify the values later
+        self._header = TraceHeader(order, spec=spec, initial=initial, other={"recorder": True, **header})
         self._lock = RLock()
         self._events: list[Event] = []
         self._clocks: dict[str, VectorClock[str]] = {}

@@ -163,3 +163,11 @@ def test_a_forked_process_can_record_only_to_a_file(tmp_path, streams):
     else:
         with pytest.raises(RuntimeError, match="stream_to"):
             recorder.save(tmp_path / "run.jsonl")
+
+
+def test_initial_values_are_copied():
+    store = [1]
+    recorder = dscheck.TraceRecorder(initial={"value": store})
+    store.append(2)
+    recorder.call(0, "read").ok(store)
+    assert dscheck.verify(recorder, model="register").outcome == "rejected"
