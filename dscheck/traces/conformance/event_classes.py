@@ -6,6 +6,7 @@ its results by class.
 
 import pickle
 from collections.abc import Hashable, Iterable, Sequence
+from functools import cache, partial
 from typing import Any
 
 from dscheck.traces.events.event import Event
@@ -37,6 +38,7 @@ class EventClasses:
     """The events of a trace by class. A class is identified by the index of its first event.
 
     Attributes:
+        column: returns a field of each event.
         class_of: the class of each event.
         representatives: the first event of each class, in order of appearance.
         flat_names: the names of the spec that events have as fields of their own, outside `vars` and `args`.
@@ -45,16 +47,25 @@ class EventClasses:
     def __init__(self, events: Sequence[Event], names: frozenset[str] = frozenset()) -> None:
         """Classify events. `names` are the variables, parameters and message fields of the spec."""
         self.events = events
+        self.column = cache(partial(column_of, events))
         self._others = column_of(events, "other")
         self._other_names: set[str] = set().union(*self._others)
-        columns = [column_of(events, name) for name in _COMPARED_FIELDS]
+        columns = list(map(self.column, _COMPARED_FIELDS))
         own = names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
         native = {name: column_of(events, attribute) for name, attribute in _NATIVE_FIELDS.items() if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
         columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own)), *native.values()]
+        # Readers share the values of equal lines, so most events need no fingerprint of their own.
+        shared: dict[tuple[int, ...], int] = {}
+        identities = zip(*(map(id, column) for column in columns), strict=True)
+        originals = list(map(shared.setdefault, identities, range(len(events))))
+        rows = zip(*(map(column.__getitem__, shared.values()) for column in columns), strict=True)
         first: dict[Hashable, int] = {}
-        self.class_of = list(map(first.setdefault, map(fingerprint, zip(*columns, strict=True)), range(len(events))))
+        classes = dict(
+            zip(shared.values(), map(first.setdefault, map(fingerprint, rows), shared.values()), strict=True)
+        )
+        self.class_of = list(map(classes.__getitem__, originals))
         self.representatives = {index: events[index] for index in first.values()}
 
     def other_field(self, name: str) -> list[Any]:

@@ -12,7 +12,7 @@ from dscheck.traces.conformance.message_links import MessageLinks
 from dscheck.traces.conformance.step_matcher import StepMatcher, switch_of
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 
 # The class of an event, and that of its send if it is a delivery.
 _EventKey = tuple[int, int | None]
@@ -71,8 +71,8 @@ def group_steps(
     candidates = CandidateRules(matcher.system, received)
     distinct = {index: replace(step, rules=candidates.of(step)) for index, step in distinct.items()}
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
-    links = MessageLinks(classes.events, chosen, matcher.names.actors, send_of)
-    kinds = column_of(classes.events, "kind")
+    links = MessageLinks(classes, chosen, matcher.names.actors, send_of)
+    kinds = classes.column("kind")
     detached = [index for index in unanswered if labels[index] is None and kinds[index] == "send"]
     with_id = np.flatnonzero(kinds_of(classes.events, ("internal",)) & marks_of(classes.events, "msg"))
     unread = {
@@ -94,9 +94,7 @@ def _groups(
     Args:
         labels: the field `step` of each event.
     """
-    nodes = column_of(classes.events, "node")
-    kinds = column_of(classes.events, "kind")
-    messages = column_of(classes.events, "msg")
+    nodes, kinds, messages = map(classes.column, ("node", "kind", "msg"))
     causes = classes.other_field("step_of")
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message

@@ -12,9 +12,8 @@ from typing import NamedTuple
 
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.conformance.constraints import Link
+from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.steps import Actor
-from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import column_of
 
 # The index of a send, or the id if it does not single out one; and the receiver.
 _Key = tuple[int | str, Actor]
@@ -31,10 +30,10 @@ class MessageLinks:
     """
 
     def __init__(
-        self, events: Sequence[Event], chosen: Sequence[int], actors: Mapping[str, Actor], send_of: SendOf
+        self, classes: EventClasses, chosen: Sequence[int], actors: Mapping[str, Actor], send_of: SendOf
     ) -> None:
         """Link the `chosen` events, which must be in program order."""
-        kinds, ids, nodes = (column_of(events, name) for name in ("kind", "msg", "node"))
+        kinds, ids, nodes = map(classes.column, ("kind", "msg", "node"))
         self._nodes = nodes
         self._sends = sends = {at: ids[at] for at in chosen if kinds[at] == "send" and ids[at] is not None}
         sent_ids = set(sends.values())
@@ -46,7 +45,7 @@ class MessageLinks:
             if ids[at] in sent_ids
         }
         self._unsent = {at: _WITHOUT_TICKETS for at in deliveries if at not in self._keys}
-        for copies in _copies(events, self._unsent):
+        for copies in _copies(classes, self._unsent):
             self._unsent.update({at: Link((), at == copies[-1], str(copies[0])) for at in copies})
         last = dict(zip(self._keys.values(), self._keys, strict=True))
         self._last_deliveries = set(last.values())
@@ -104,11 +103,11 @@ class MessageLinks:
         return _WITHOUT_TICKETS if self.has_unsent else None
 
 
-def _copies(events: Sequence[Event], deliveries: Collection[int]) -> Iterator[list[int]]:
+def _copies(classes: EventClasses, deliveries: Collection[int]) -> Iterator[list[int]]:
     """Yield the groups of several deliveries of one id at one node. Different senders may use the same id."""
     if len(deliveries) < 2:
         return
-    ids, nodes, peers = (column_of(events, name) for name in ("msg", "node", "peer"))
+    ids, nodes, peers = map(classes.column, ("msg", "node", "peer"))
     senders: dict[tuple[str, str], set[str]] = {}
     for at in deliveries:
         if peers[at] is not None:
