@@ -20,6 +20,7 @@ from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, plans_of
 from dscheck.options import CheckOptions
 from dscheck.report.formats import render_report
+from dscheck.report.text.assumptions import NOT_CROSS_CHECKED
 from dscheck.results.verdict import CheckResult, FileResult, Report
 from dscheck.source import SourceFile
 from dscheck.spelling import hint
@@ -31,7 +32,7 @@ from dscheck.version import version
 _PREFIXES = {
     "agrees": "TLC agrees",
     "disagrees": "TLC DISAGREES",
-    "skipped": "not cross-checked",
+    "skipped": NOT_CROSS_CHECKED,
     "unknown": "no result from TLC",
     "failed": "TLC failed",
 }

@@ -200,9 +200,15 @@ def run_and_report(
         if form == "text" and output is None:
             text: str | None = render_text(style=style_for(sys.stdout))
         else:
-            from dscheck.cli.report_formats import DrawingStopped, print_file_errors, render_if_possible
+            from dscheck.cli.report_formats import (
+                DrawingStopped,
+                print_file_errors,
+                print_omitted_caveats,
+                render_if_possible,
+            )
 
             print_file_errors(report, form, output)
+            print_omitted_caveats(report, form)
             limits = Limits(timeout=flags.get("timeout"), max_memory=flags.get("max_memory"))
             try:
                 text = render_text() if form == "text" else render_if_possible(report, form, limits)

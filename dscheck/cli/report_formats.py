@@ -10,6 +10,8 @@ from dscheck.options import Limits
 from dscheck.report.diagrams.picture import figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.report.formats import FORMATS, render_report
+from dscheck.report.text.assumptions import caveats_of_passes
+from dscheck.report.text.columns import printable
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import Report
@@ -54,6 +56,13 @@ def note_omitted_runs(report: Report | TraceReport, form: str) -> None:
             f"{form} holds one run and shows {pictures[0].name}; "
             f"for {others}, use dscheck report SAVED.json --format {form} --run 2"
         )
+
+
+def print_omitted_caveats(report: Report | TraceReport, form: str) -> None:
+    """Print what the passes rest on, if the format holds only runs or states."""
+    if form != "text" and not FORMATS[form].verdicts:
+        for caveat in caveats_of_passes(report):
+            write_stderr(printable(str(caveat)))
 
 
 def print_file_errors(report: Report | TraceReport, form: str, output: str | None) -> None:

@@ -111,15 +111,19 @@ def assert_violates(
         The counterexample.
 
     Raises:
-        AssertionError: no run violates the property, the result is unknown, or the spec is invalid.
+        AssertionError: no run violates the property, the result is unknown, or the spec is invalid. No run
+            violates a property of all runs together, such as `reachable`.
     """
     __tracebackhide__ = True
     expect = "deadlock" if property == "deadlock" else f"violates {property}"
     limits = Limits(max_states=max_states, timeout=timeout, max_depth=max_steps)
     file, result = _run_check(spec, {**constants, **(settings or {})}, expect, engine, search, limits)
     counterexample = next((run for run in result.counterexamples if run.property == property), None)
-    if counterexample is None or result.met is not True:
+    if result.met is not True:
         _fail(file, result, f"{spec} does not violate {property}: {result.reason}")
+    if counterexample is None:
+        remedy = f"declare a check with `expect violates {property}` instead"
+        _fail(file, result, f"{property} of {spec} does not hold, but no single run is a counterexample; {remedy}")
     return counterexample
 
 

@@ -19,25 +19,27 @@ class Format:
         single: whether the format holds only one run, which `--run` selects.
         traces: whether it supports the results of `dscheck verify`.
         drawn: whether it needs a diagram. Drawing is subject to the limits, which a verdict never is once it is known.
+        verdicts: whether it holds the verdicts with their assumptions, and not only runs or states.
     """
 
     suffix: str
     single: bool = False
     traces: bool = True
     drawn: bool = False
+    verdicts: bool = False
 
 
 FORMATS = {
-    "json": Format(".json"),
+    "json": Format(".json", verdicts=True),
     "diagram": Format(".txt", drawn=True),
     "svg": Format(".svg", drawn=True),
     "html": Format(".html", drawn=True),
     "mermaid": Format(".mmd", single=True, drawn=True),
     "itf": Format(".itf.json", single=True, traces=False),
     "shiviz": Format(".log", drawn=True),
-    "junit": Format(".xml"),
-    "sarif": Format(".sarif"),
-    "github": Format(".txt"),
+    "junit": Format(".xml", verdicts=True),
+    "sarif": Format(".sarif", verdicts=True),
+    "github": Format(".txt", verdicts=True),
     "scenario": Format(".scenario", traces=False),
     "dot": Format(".dot", traces=False),
 }

@@ -143,13 +143,17 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     """Print what was not collected, what passing results rest on, and how many results came from the cache."""
     for notice in terminalreporter.config.stash.get(_NOTICES, []):
         terminalreporter.write_line(f"dscheck: {notice}")
-    items_by_assumption: dict[str, list[str]] = {}
-    for report in terminalreporter.getreports("passed"):
-        for name, value in getattr(report, "user_properties", ()):
-            if name == ASSUMPTION:
-                items_by_assumption.setdefault(value, []).append(report.nodeid)
-    for text, (first, *others) in items_by_assumption.items():
-        terminalreporter.write_line(f"dscheck: {first}{f' and {len(others):,} more' if others else ''}: {text}")
+    assumed = [
+        (report.nodeid, value)
+        for report in terminalreporter.getreports("passed")
+        for name, value in getattr(report, "user_properties", ())
+        if name == ASSUMPTION
+    ]
+    if assumed:
+        from dscheck.report.text.assumptions import Caveat, merge_equal
+
+        for caveat in merge_equal(Caveat(name, text) for name, text in assumed):
+            terminalreporter.write_line(f"dscheck: {caveat}")
     cached = sum(_cached_at(report) is not None for report in terminalreporter.getreports("passed"))
     if cached:
         verdicts = "1 passing result was" if cached == 1 else f"{cached:,} passing results were"

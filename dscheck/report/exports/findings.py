@@ -6,9 +6,9 @@ from typing import Literal
 from dscheck.diagnostics import Severity
 from dscheck.record import record
 from dscheck.report.text.as_text import result_as_text
+from dscheck.report.text.assumptions import caveats, separate_runs_note
 from dscheck.report.text.run_ending import violation_text
-from dscheck.report.text.status import caveats, status
-from dscheck.report.text.traces_as_text import separate_runs_note
+from dscheck.report.text.status import status
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
 from dscheck.traces.finding import TraceOutcome
@@ -85,9 +85,10 @@ def _of_result(file: FileResult, result: BlockResult | CheckResult) -> Iterator[
                 run.line or result.line, details=details, seconds=0.0 if number else seconds, run=run,
             )  # fmt: skip
         return
+    notes = (f"note: {note}" for note in result.notes)
     yield Finding(
         file.path, result.name, kind, result.name, f"{result.name}: {reason}", result.line, details=details,
-        seconds=seconds, assumptions=(*caveats(result), *(f"note: {note}" for note in result.notes)),
+        seconds=seconds, assumptions=tuple(dict.fromkeys((*caveats(result), *notes))),
     )  # fmt: skip
 
 

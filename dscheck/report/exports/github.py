@@ -6,6 +6,7 @@ https://docs.github.com/actions/reference/workflow-commands-for-github-actions
 import re
 
 from dscheck.report.exports.findings import Finding, findings_of
+from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.report.text.columns import printable
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
@@ -14,19 +15,29 @@ _COMMANDS = {"not met": "error", "error": "error", "unknown": "warning", "warnin
 
 
 def report_as_github(report: Report | TraceReport) -> str:
-    """Return one workflow command per line, omitting results that meet their expectation."""
-    return "".join(_command(finding) for finding in findings_of(report) if finding.kind != "met")
+    """Return one workflow command per line. Of a result that meets its expectation, only the caveats appear."""
+    problems = (
+        _command(_COMMANDS[finding.kind], finding.kind, _message(finding), finding.file, finding.line, finding.column)
+        for finding in findings_of(report)
+        if finding.kind != "met"
+    )
+    notices = (_command("notice", "note", str(each), each.file, each.line) for each in caveats_of_passes(report))
+    return "".join((*problems, *notices))
 
 
-def _command(finding: Finding) -> str:
-    properties = {"file": finding.file, "line": finding.line, "col": finding.column, "title": f"dscheck {finding.kind}"}
+def _command(name: str, title: str, message: str, file: str, line: int, column: int = 0) -> str:
+    properties = {"file": file, "line": line, "col": column, "title": f"dscheck {title}"}
     property_text = ",".join(f"{key}={escaped_property(str(value))}" for key, value in properties.items() if value)
+    return f"::{name} {property_text}::{escaped_message(message)}\n"
+
+
+def _message(finding: Finding) -> str:
     message = finding.details or finding.message
     if finding.name and not message.startswith(finding.message):
         message = f"{finding.message}\n{message}" if message != finding.message else message
     if finding.help and finding.help not in message:
         message += f"\n{finding.help}"
-    return f"::{_COMMANDS[finding.kind]} {property_text}::{escaped_message(message)}\n"
+    return message
 
 
 def escaped_message(text: str) -> str:

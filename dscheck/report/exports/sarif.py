@@ -11,6 +11,7 @@ from typing import Any
 from urllib.parse import quote
 
 from dscheck.report.exports.findings import Finding, findings_of
+from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
@@ -20,16 +21,20 @@ _LEVELS = {"not met": "error", "error": "error", "unknown": "warning", "warning"
 
 
 def report_as_sarif(report: Report | TraceReport) -> str:
-    """Return the SARIF document, omitting results that meet their expectation."""
+    """Return the SARIF document. A pass is not a result, but its caveats are notifications (section 3.58)."""
     findings = [finding for finding in findings_of(report) if finding.kind != "met"]
     rules = {finding.rule: _rule(finding, of_trace=isinstance(report, TraceReport)) for finding in findings}
     indices = {rule: index for index, rule in enumerate(rules)}
     driver = {"name": "dscheck", "semanticVersion": report.version, "rules": list(rules.values())}
-    run = {
+    run: dict[str, Any] = {
         "tool": {"driver": driver},
         "columnKind": "unicodeCodePoints",
         "results": [_result(finding, indices[finding.rule]) for finding in findings],
     }
+    if caveats := caveats_of_passes(report):
+        notifications = [{"level": "note", "message": _message(str(caveat))} for caveat in caveats]
+        is_complete = all(finding.kind != "error" for finding in findings)
+        run["invocations"] = [{"executionSuccessful": is_complete, "toolExecutionNotifications": notifications}]
     return json.dumps({"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}, indent=2) + "\n"
 
 

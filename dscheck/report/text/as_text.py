@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping, Sequence
 
 from dscheck.diagnostics import Severity
+from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.run_ending import length_text
@@ -35,6 +36,8 @@ def report_as_text(
     blocks: list[str] = []
     for file in report.files:
         blocks += _file_blocks(file, options, style)
+    if options.quiet and (hidden := caveats_of_passes(report)):
+        blocks.append("\n".join(printable(str(caveat)) for caveat in hidden))
     blocks.append(summary_line(report, style=style))
     return "\n\n".join(blocks) + "\n"
 

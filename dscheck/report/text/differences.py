@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from dscheck.diagnostics import Severity
+from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.report.text.columns import printable
 from dscheck.report.text.run_ending import length_text
 from dscheck.report.text.status import count, status
@@ -15,7 +16,7 @@ _Facts = dict[str, str]  # The compared attributes of one result. The empty key 
 
 
 def differences_as_text(old: Report | TraceReport, new: Report | TraceReport) -> tuple[str, bool]:
-    """Return the differences as text, and whether any of them is a regression."""
+    """Return the differences as text, followed by what the new passes rest on, and whether there is a regression."""
     before = _by_name(old)
     after = _by_name(new)
     changed = [name for name in before | after if before.get(name) != after.get(name)]
@@ -29,6 +30,7 @@ def differences_as_text(old: Report | TraceReport, new: Report | TraceReport) ->
         keys = [key for key in old_facts | new_facts if key and old_facts.get(key) != new_facts.get(key)]
         if name in before and name in after:
             lines += [f"    {key}: {old_facts.get(key, 'none')} → {new_facts.get(key, 'none')}" for key in keys]
+    lines += map(str, caveats_of_passes(new))
     lines.append(f"{count(len(before | after), 'result')}: {len(changed)} changed, {regressions} regressed")
     return "".join(f"{printable(line)}\n" for line in lines), bool(regressions)
 

@@ -84,15 +84,6 @@ def remarks(file: FileResult, result: CheckResult | BlockResult, *first: tuple[s
         yield from keyed("", (f"  {line}" for line in sentence_lines(warning.detail, room - 2)))
 
 
-def caveats(result: CheckResult | BlockResult) -> Iterator[str]:
-    """Yield a result's assumptions and vacuity warnings, for the outputs that omit the details of a pass."""
-    if isinstance(result, CheckResult):
-        yield from (f"assumes: {text}" for text in result.assumptions)
-    for warning in result.warnings:
-        if warning.kind == "vacuity":
-            yield f"warning: {warning.text}" + (f" (line {warning.line})" if warning.line else "")
-
-
 def count(number: int, noun: str) -> str:
     """Format a number with a singular or plural noun: `1 state`, `2,345 states`."""
     return f"{number:,} {noun}" + ("" if number == 1 else "s")

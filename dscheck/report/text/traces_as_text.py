@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
+from dscheck.report.text.assumptions import caveats_of_passes, separate_runs_note
 from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.status import TextOptions, count, duration
 from dscheck.report.text.style import Role, Style, plain
@@ -69,19 +70,9 @@ def traces_as_text(
 
 def _assumptions(report: TraceReport, style: Style) -> Iterator[str]:
     """Render what the accepted traces rest on, for a report that omits their details. Each text appears once."""
-    names: dict[str, list[str]] = {}
-    for trace in report.traces:
-        for text in trace.assumptions if trace.outcome is TraceOutcome.ACCEPTED else ():
-            names.setdefault(text, []).append(trace.name)
-    for text, (first, *others) in names.items():
-        more = f" and {len(others):,} more" if others else ""
-        note = text if len(report.traces) == 1 else f"{first}{more}: {text}"
+    for caveat in caveats_of_passes(replace(report, apart="")):  # Separate runs have a note of their own.
+        note = caveat.text if len(report.traces) == 1 else str(caveat)
         yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
-
-
-def separate_runs_note(report: TraceReport) -> str:
-    """Say why the files of a report were not merged."""
-    return f"Each file was checked as a separate run, since {report.apart}. Use --merge to combine them."
 
 
 def _in_a_line(trace: TraceResult, style: Style) -> str:

@@ -1,0 +1,70 @@
+"""What the passes of a report rest on, for the outputs that omit the details of a pass."""
+
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
+
+from dscheck.record import record
+from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, Report, check_exit_code
+
+if TYPE_CHECKING:
+    from dscheck.traces.verdict import TraceReport
+
+NOT_CROSS_CHECKED = "not cross-checked"
+
+
+@record
+class Caveat:
+    """A sentence that qualifies the result called `name`. `line` is 1-based, or 0 for the whole file."""
+
+    name: str
+    text: str
+    file: str = ""
+    line: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.name}: {self.text}"
+
+
+def caveats(result: CheckResult | BlockResult) -> Iterator[str]:
+    """Yield a result's assumptions, its warnings and remarks, and what a cross-check left out."""
+    if isinstance(result, CheckResult):
+        yield from (f"assumes: {text}" for text in result.assumptions)
+    for warning in result.warnings:
+        label = "warning" if warning.kind == "vacuity" else "remark"
+        yield f"{label}: {warning.text}" + (f" (line {warning.line})" if warning.line else "")
+    yield from (f"note: {note}" for note in result.notes if note.startswith(NOT_CROSS_CHECKED))
+
+
+def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
+    """Return the caveats of the met checks and blocks, or of the accepted traces. Each text appears once."""
+    if isinstance(report, Report):
+        return merge_equal(
+            Caveat(f"{file.path} {result.name}", text, file.path, result.line)
+            for file in report.files
+            for result in file.questions
+            if check_exit_code(result) == EXIT_MET
+            for text in caveats(result)
+        )
+    apart = [separate_runs_note(report)] if report.apart else []
+    return merge_equal(
+        Caveat(trace.name, text, trace.file)
+        for trace in report.traces
+        if trace.outcome == "accepted"
+        for text in (*trace.assumptions, *apart)
+    )
+
+
+def merge_equal(entries: Iterable[Caveat]) -> list[Caveat]:
+    """Replace the caveats that have the same text by the first of them, whose name counts the others."""
+    groups: dict[str, list[Caveat]] = {}
+    for entry in entries:
+        groups.setdefault(entry.text, []).append(entry)
+    return [
+        Caveat(first.name + (f" and {len(others):,} more" if others else ""), text, first.file, first.line)
+        for text, (first, *others) in groups.items()
+    ]
+
+
+def separate_runs_note(report: "TraceReport") -> str:
+    """Say why the files of a report were not merged."""
+    return f"Each file was checked as a separate run, since {report.apart}. Use --merge to combine them."
