@@ -199,7 +199,7 @@ def _key(setting: syntax.Setting) -> str:
 
 
 def _implicit(checked: CheckedSpec) -> tuple[syntax.Check, ...]:
-    if checked.blocks and not checked.processes:
+    if checked.blocks and not (checked.processes or checked.properties):
         return ()
     return (syntax.Check(syntax.Identifier(IMPLICIT), (), syntax.ExpectHolds(None)),)
 
