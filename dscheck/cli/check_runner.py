@@ -67,6 +67,18 @@ def _parse_overrides(_context: click.Context, _option: click.Parameter, texts: t
     return overrides
 
 
+def single_option(*names: str, **attributes: Any) -> Callable[[Any], Any]:
+    """Build an option that says what is to be checked. Unlike a limit, it is not overridden by a second value."""
+
+    def only_value(_context: click.Context, _option: click.Parameter, values: tuple[Any, ...]) -> Any:
+        first, *others = dict.fromkeys(values or [None])
+        if others:
+            raise click.BadParameter(f"it is given two values, {first} and {others[0]}; run the command once for each")
+        return first
+
+    return click.option(*names, multiple=True, callback=only_value, **attributes)
+
+
 SET_OPTION = click.option(
     "--set",
     "constants",

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from dscheck.cli.check_runner import SET_OPTION, with_options
+from dscheck.cli.check_runner import SET_OPTION, single_option, with_options
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
@@ -31,7 +31,7 @@ _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-o
         show_default=True,
         help="Cover each action, handler and timeout at least once, or cover every transition.",
     ),
-    click.option("--check", metavar="NAME", help="Use the settings of this check.  [default: as declared]"),
+    single_option("--check", metavar="NAME", help="Use the settings of this check.  [default: as declared]"),
     SET_OPTION,
     click.option(
         "--settled",

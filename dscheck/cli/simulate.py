@@ -6,7 +6,14 @@ from pathlib import Path
 import click
 
 from dscheck import pipeline
-from dscheck.cli.check_runner import FORMAT_OPTIONS, SET_OPTION, TIMEOUT_OPTION, run_and_report, with_options
+from dscheck.cli.check_runner import (
+    FORMAT_OPTIONS,
+    SET_OPTION,
+    TIMEOUT_OPTION,
+    run_and_report,
+    single_option,
+    with_options,
+)
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
@@ -48,7 +55,7 @@ _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory
         metavar="N",
         help="Take at most N steps per run.",
     ),
-    click.option(
+    single_option(
         "--check",
         metavar="NAME",
         shell_complete=check_names,

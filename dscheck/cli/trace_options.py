@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 
+from dscheck.cli.check_runner import single_option
 from dscheck.cli.console import os_error_text
 from dscheck.spelling import closest
 from dscheck.traces.events.event import ORDERS
@@ -20,7 +21,7 @@ READING_OPTIONS = (
     click.option(
         "--from", "source_format", metavar="FORMAT", help=f"Input format: {_FORMATS}.  [default: auto-detected]"
     ),
-    click.option(
+    single_option(
         "--mapping",
         metavar="FILE",
         type=click.Path(path_type=Path),
@@ -29,7 +30,7 @@ READING_OPTIONS = (
             f"{', '.join(mapping_names())}."
         ),
     ),
-    click.option(
+    single_option(
         "--pattern",
         metavar="REGEX",
         help="Regular expression for the lines of a text log; groups such as (?<node>…) are fields.",
@@ -105,12 +106,13 @@ def pairs_from(_context: click.Context, _option: click.Parameter, texts: tuple[s
     """Parse repeated `NAME=VALUE` options.
 
     Raises:
-        click.BadParameter: a value does not have that form.
+        click.BadParameter: a value does not have that form, or one name is given different values.
     """
     pairs: dict[str, str] = {}
     for text in texts:
         left, _, right = (part.strip() for part in text.partition("="))
         if not (left and right):
             raise click.BadParameter(f"'{text}' does not have the form WORD=NAME, such as n1=Node[0]")
-        pairs[left] = right
+        if pairs.setdefault(left, right) != right:
+            raise click.BadParameter(f"{left} is given two values: {pairs[left]} and {right}")
     return pairs

@@ -10,6 +10,7 @@ from dscheck.cli.check_runner import (
     SET_OPTION,
     format_options,
     run_and_report,
+    single_option,
     timeout_option,
     with_options,
 )
@@ -36,8 +37,8 @@ def _duration_option(flag: str, help_text: str) -> Callable[[Any], Any]:
 
 
 _SPEC_OPTIONS = (
-    click.option("--spec", metavar="FILE", help="Check that each trace is a behaviour of this spec."),
-    click.option("--check", "spec_check", metavar="NAME", help="Use the settings of this check of the spec."),
+    single_option("--spec", metavar="FILE", help="Check that each trace is a behaviour of this spec."),
+    single_option("--check", "spec_check", metavar="NAME", help="Use the settings of this check of the spec."),
     SET_OPTION,
     click.option(
         "--hidden", multiple=True, metavar="ACTION", help="Allow this spec action to occur without a trace event."
@@ -63,15 +64,18 @@ _SPEC_OPTIONS = (
 )
 _CHECK_OPTIONS = (
     click.option(
-        "--checks", metavar="NAME,…", help=f"Run only these checks: {', '.join(NAMES)}.  [default: all that apply]"
+        "--checks",
+        multiple=True,
+        metavar="NAME,…",
+        help=f"Run only these checks: {', '.join(NAMES)}.  [default: all that apply]",
     ),
-    click.option(
+    single_option(
         "--model",
         metavar="NAME",
         help=f"Sequential specification of a history: {', '.join(MODELS)}, FILE.dsc or FILE.py:CLASS.  "
         "[default: auto-detected]",
     ),
-    click.option(
+    single_option(
         "--isolation",
         type=click.Choice(ISOLATION_LEVELS),
         metavar="LEVEL",
@@ -99,7 +103,7 @@ _CHECK_OPTIONS = (
     _duration_option("--delay-min", "Minimum message delay."),
     _duration_option("--delay-max", "Maximum message delay."),
     _duration_option("--lease", "Time after which a lock expires."),
-    click.option(
+    single_option(
         "--could-precede",
         nargs=2,
         metavar="EVENT EVENT",
@@ -152,7 +156,7 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
 
 
 def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
-    names = (flags["checks"] or "").split(",")
+    names = ",".join(flags["checks"]).split(",")
     if flags["could_precede"]:
         names.append(could_precede.CHECK)
     return VerifyOptions(
