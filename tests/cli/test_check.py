@@ -149,7 +149,8 @@ def test_the_only_check_asked_for_shows_its_run(samples, answer, dscheck):
 
 def test_quiet(samples, answer, dscheck):
     answer(samples["green"], progress=[PROGRESS])
-    assert dscheck("check", "x.dsc", "-q") == (0, "3 checks: 3 met\n", "")
+    code, out, err = dscheck("check", "x.dsc", "-q")
+    assert (code, "MET" in out, out.splitlines()[-1], err) == (0, False, "3 checks: 3 met", "")
 
 
 class TestOutputFile:

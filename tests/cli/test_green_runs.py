@@ -209,3 +209,61 @@ def test_junit_says_that_files_were_checked_as_separate_runs(write):
 def test_an_empty_spec_name_is_an_input_error(write):
     write("a.jsonl", HISTORY)
     assert api.verify("a.jsonl", spec="").exit_code() == 2
+
+
+# --- Nothing that was asked for is dropped ---
+
+TRACES = Path(__file__).resolve().parents[2] / "traces"
+
+
+def test_properties_without_a_process_are_checked_beside_a_block(dscheck, write):
+    write("a.dsc", "protocol P\nconst N = 2\ninvariant big: N > 5\n" + WRONG_BLOCK.replace("7", "2"))
+    assert dscheck("check", "a.dsc")[0] == 1
+
+
+def test_repeated_checks_option_runs_all_named_checks(dscheck):
+    assert (
+        dscheck("verify", TRACES / "lock_by_luck.jsonl", "--checks", "mutual-exclusion", "--checks", "causality")[0]
+        == 1
+    )
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "verify t --spec a --spec b",
+        "verify t --check a --check b",
+        "verify t --model register --model set",
+        "verify t --isolation serializable --isolation read-committed",
+        "verify t --could-precede a b --could-precede b a",
+        "verify t --mapping a --mapping b",
+        "verify t --pattern a --pattern b",
+        "verify t --word a=b --word a=c",
+        "simulate a.dsc --judge --check a --check b",
+        "generate a.dsc --check a --check b",
+    ],
+)
+def test_option_that_selects_what_is_checked_refuses_a_second_value(dscheck, command):
+    code, _, err = dscheck(*command.split())
+    assert (code, "two values" in err) == (2, True)
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "check a.dsc -q",
+        *(f"check a.dsc --format {form}" for form in ("sarif", "github", "junit", "svg", "dot")),
+        "compare saved.json saved.json",
+    ],
+)
+def test_every_output_shows_the_warning_of_a_pass(dscheck, write, command):
+    dscheck("check", write("a.dsc", VACUOUS), "--format", "json", "-o", "saved.json")
+    code, out, err = dscheck(*command.split())
+    assert code == 0
+    assert re.search(r"warning: .*repair", out + err)
+
+
+@pytest.mark.parametrize("form", ["sarif", "github", "junit", "svg"])
+def test_every_output_shows_the_note_of_an_accepted_trace(dscheck, form):
+    code, out, err = dscheck("verify", TRACES / "lock_passed_on.jsonl", "--hidden", "tick", "--format", form)
+    assert (code, "--hidden" in out + err) == (0, True)

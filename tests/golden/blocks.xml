@@ -40,6 +40,7 @@
          next      dscheck schedule specs/sheet.dsc --check cristian</error><system-out>warning: param lc is never used (line 23)
 note: dmin is free</system-out></testcase>
 <testcase classname="specs/sheet.dsc" name="sweep[N=3]" time="1.234"><system-out>assumes: broadcasts are all-or-nothing (faults.torn is off)
-warning: action leave of Client never ran (line 27)</system-out></testcase>
+warning: action leave of Client never ran (line 27)
+remark: the left side of `quiet implies served` is true in every state</system-out></testcase>
 </testsuite>
 </testsuites>

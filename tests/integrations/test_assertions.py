@@ -304,3 +304,10 @@ def test_the_memoized_check_takes_directories_and_lists(tmp_path):
 def test_the_memoized_check_tells_iterators_of_names_apart():
     check = MemoizedCheck(lambda _, checks: list(checks))
     assert [check(LOCK, checks=iter([name])) for name in "aaabbb"] == [[name] for name in "aaabbb"]
+
+
+def test_assert_violates_explains_that_an_unreached_goal_has_no_counterexample(tmp_path):
+    spec = tmp_path / "a.dsc"
+    spec.write_text("protocol P\nprocess A:\n    var x: bool = false\nreachable never: A.x\n")
+    with pytest.raises(AssertionError, match=r"no single run is a counterexample; .*`expect violates never`"):
+        dscheck.assert_violates(spec, "never")

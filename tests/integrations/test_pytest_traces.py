@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 import pytest
 
 import dscheck
+from dscheck.cli import commands
 from dscheck.report.exports.junit import report_as_junit
 
 PLUGIN = "dscheck.integrations.pytest_plugin"
@@ -346,3 +347,61 @@ def test_a_broken_link_among_the_files_of_a_run_is_an_error(run, pytester):
     (pytester.path / "n2.jsonl").symlink_to("gone")
     (pytester.path / "run.trace.toml").write_text('trace = "n*.jsonl"')
     run().stdout.fnmatch_lines(["error: run.trace.toml: there is no file n2.jsonl"])
+
+
+@pytest.mark.parametrize("name", ["run.trace.jsonl.toml", "run.traces.toml", "run.toml"])
+def test_misnamed_sidecar_is_an_error(pytester, put, run, name):
+    put("lock_passed_on.jsonl", "run.trace.jsonl")
+    (pytester.path / name).write_text('expect = "rejected"\n')
+    run().stdout.fnmatch_lines([f"error: {name} *rename it to run.trace.toml"])
+    (pytester.path / name).write_text("nodes = 3\n" if name == "run.toml" else "[server]\n")
+    run().assert_outcomes(passed=1)
+
+
+def test_broken_link_as_the_sidecar_of_a_named_trace_is_an_error(pytester, put, run):
+    put("lock_passed_on.jsonl", "run.trace.jsonl")
+    try:
+        (pytester.path / "run.trace.toml").symlink_to("moved.toml")
+    except OSError:
+        pytest.skip("needs symbolic links")
+    run("run.trace.jsonl").assert_outcomes(errors=1)
+
+
+@pytest.mark.parametrize(("name", "line"), [("run.trace.jsonl", ""), ("other.jsonl", 'trace = "other.jsonl"\n')])
+def test_sidecar_overrides_only_the_header_keys_that_it_has(pytester, put, run, name, line):
+    put("lock_by_luck.jsonl", name, expect="rejected", by="causality")
+    (pytester.path / "run.trace.toml").write_text(f'{line}expect = "rejected"\n')
+    run().stdout.fnmatch_lines(["not met: rejected by mutual-exclusion, but expected rejection by causality"])
+
+
+@pytest.mark.parametrize("form", ["shiviz", "itf"])
+def test_expectation_in_a_converted_trace_is_not_ignored(pytester, put, run, form):
+    source = put("lock_passed_on.jsonl", "source.jsonl", expect="rejected")
+    assert commands.run(["convert", str(source), "--to", form, "-o", "run.log"]) == 0
+    (pytester.path / "run.trace.toml").write_text('trace = "run.log"\n')
+    run().stdout.fnmatch_lines(["not met: accepted, where rejected is expected"])
+    (pytester.path / "run.trace.toml").write_text('trace = "run.log"\nexpect = "accepted"\n')
+    run().assert_outcomes(passed=1)
+
+
+def test_expectation_in_a_mapping_file_is_not_ignored(pytester, run):
+    (pytester.path / "run.log").write_text(
+        '{"who": "a", "did": "send", "id": 1}\n{"who": "b", "did": "recv", "id": 1}\n'
+    )
+    (pytester.path / "run.map").write_text("node = who\nkind = did\nmsg = id\nheader.expect = rejected\n")
+    (pytester.path / "run.trace.toml").write_text('trace = "run.log"\nmapping = "run.map"\n')
+    run().stdout.fnmatch_lines(["not met: accepted, where rejected is expected"])
+
+
+def test_expectation_in_a_header_without_a_format_is_an_error(put, run):
+    trace = put("lock_run.jsonl", "run.trace.jsonl", expect="rejected")
+    trace.write_text(trace.read_text().replace('"format"', '"fromat"', 1))
+    run().stdout.fnmatch_lines(['error: run.trace.jsonl:1 *"format": "dscheck-trace/1"*'])
+
+
+def test_summary_lists_remarks_and_warnings_about_the_file(pytester, run):
+    spec = (
+        "protocol P\nconst UNUSED = 1\nprocess A:\n    var x: 0..2 = 0\n    action up when x < 2:\n        x = x + 1\n"
+    )
+    pytester.makefile(".dsc", a=spec + "reachable top: A.x == 2\ncheck near: expect holds within 1 steps\n")
+    run().stdout.fnmatch_lines(["dscheck: a.dsc::near: remark: top was not reached*", "dscheck: *warning: *UNUSED*"])

@@ -179,6 +179,15 @@ SARIF_RESULT = {
 RULE_TEXTS = {
     name: {"type": "object", "required": ["text"]} for name in ("shortDescription", "fullDescription", "help")
 }
+SARIF_INVOCATION = {
+    "type": "object",
+    "required": ["executionSuccessful"],
+    "properties": {
+        "executionSuccessful": {"type": "boolean"},
+        "toolExecutionNotifications": {"type": "array", "items": {"type": "object", "required": ["message"]}},
+    },
+    "additionalProperties": False,
+}
 SARIF = {
     "type": "object",
     "required": ["version", "runs"],
@@ -217,6 +226,7 @@ SARIF = {
                         },
                         "additionalProperties": False,
                     },
+                    "invocations": {"type": "array", "items": SARIF_INVOCATION},
                     "columnKind": {"enum": ["utf16CodeUnits", "unicodeCodePoints"]},
                     "results": {"type": "array", "items": SARIF_RESULT},
                 },
@@ -283,7 +293,7 @@ def test_escaped_texts_are_read_back_as_they_were(text):
 @pytest.mark.parametrize("name", NAMES)
 def test_every_line_is_a_command(name, samples):
     for line in render_report(samples[name], "github").splitlines():
-        assert re.fullmatch(r"::(error|warning) file=[^:,]+(,line=\d+)?(,col=\d+)?,title=[^:,]+::.+", line)
+        assert re.fullmatch(r"::(error|warning|notice) file=[^:,]+(,line=\d+)?(,col=\d+)?,title=[^:,]+::.+", line)
 
 
 # --- itf and shiviz: accepted by our readers ---------------------------------------------------

@@ -10,6 +10,7 @@ all files of one run: `trace = ["n1.log", "n2.log"]`, `trace = "n*.log"`.
 """
 
 import json
+import os
 import re
 import tomllib
 from collections.abc import Iterable, Iterator, Mapping
@@ -21,6 +22,7 @@ from dscheck.host.terminal import dscheck_command
 from dscheck.integrations.pytest_support.selection import SIDECAR, sidecar_of
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
+from dscheck.spelling import closest
 from dscheck.traces.checks import MODELS, NAMES
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.durations import in_unit
@@ -29,8 +31,9 @@ from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.header_fields import resolve_spec_path
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
+from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.named_mappings import mapping_names
-from dscheck.traces.formats.readers import json_lines
+from dscheck.traces.formats.readers import choose, itf, json_lines, read_source, shiviz
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.timestamps import TimeDefaults
@@ -46,6 +49,7 @@ _TABLES = ("set", "nodes", "words")
 KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
 _SETTING_VALUES = {"expect": _OUTCOMES, "by": NAMES, "model": MODELS}
 _EXPECTATION = ("expect", "by", "line")
+_SIMILARITY = 0.75  # A key that is this close to one of ours counts as misspelled.
 
 
 class WrongSidecar(Exception):
@@ -87,28 +91,73 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
         WrongSidecar: the expectation is invalid.
         OSError: a file cannot be read.
     """
-    if path.name.endswith(SIDECAR):
-        table = _sidecar(path, shown)
-        sidecar = path
+    is_sidecar = path.name.endswith(SIDECAR)
+    sidecar = path if is_sidecar else sidecar_of(path)
+    table = _sidecar(sidecar, shown.with_name(sidecar.name)) if os.path.lexists(sidecar) else {}
+    if is_sidecar:
         if "trace" not in table:
             beside = path.name.removesuffix(SIDECAR)
             raise WrongSidecar(f'{shown}: there is no {beside}.trace.jsonl, and no line `trace = "FILE"` names another')
         names = [table["trace"]] if isinstance(table["trace"], str) else table["trace"]
         traces = tuple(file for name in names for file in _files_called(name, shown))
-        if "expect" not in table:
-            table = {**_expectation_in(_header_fields(traces), shown), **table}
     else:
-        sidecar = sidecar_of(path)
+        _refuse_misnamed_sidecar(shown)
         traces = (shown,)
-        headers = _header_fields(traces)
-        table = {**_expectation_in(headers, shown), **_ignored_in(headers, shown)}
-        if sidecar.is_file():
-            table = {**table, **_sidecar(sidecar, shown.with_name(sidecar.name))}
         if table.get("trace", path.name) not in (path.name, [path.name]):
             raise WrongSidecar(
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
-    return _expected(traces, sidecar, shown, table, timeout)
+    reading = _read_options(table, shown, merge=len(traces) > 1)
+    headers = [header.other for trace in traces for header in _headers_in(str(trace), table.get("format"), reading)]
+    table = {**_expectation_in(headers, table, shown), **({} if is_sidecar else _ignored_in(headers, shown)), **table}
+    return _expected(traces, sidecar, shown, table, reading, timeout)
+
+
+def is_other_toml(path: Path) -> bool:
+    """Return whether a file is intact TOML with no key that resembles one of a sidecar."""
+    try:
+        table = tomllib.loads(path.read_text("utf-8-sig"))
+    except (OSError, ValueError):
+        return False
+    return bool(table) and not any(closest(key.lower(), KEYS, _SIMILARITY) for key in table)
+
+
+def _refuse_misnamed_sidecar(trace: Path) -> None:
+    """Refuse a file beside a trace that was meant as its sidecar, but would never be read."""
+    name = sidecar_of(trace).name
+    stem = name.removesuffix(SIDECAR)
+    near = (f"{trace.name}.toml", f"{stem}.trace.jsonl.toml", f"{stem}.traces.toml", f"{stem}.trace.tml")
+    misnamed = [file for file in map(trace.with_name, near) if file.is_file() and not is_other_toml(file)]
+    # The configuration of the recorded run may well have this name, and keys such as `nodes`.
+    with suppress(OSError, WrongSidecar):
+        plain = trace.with_name(f"{stem}.toml")
+        if plain.is_file() and _sidecar(plain, plain).keys() & {"spec", "expect"}:
+            misnamed.append(plain)
+    if misnamed:
+        raise WrongSidecar(
+            f"{misnamed[0]} looks like the sidecar of {trace.name}, but is not read; rename it to {name}"
+        )
+
+
+def _read_options(table: Mapping[str, Any], shown: Path, *, merge: bool) -> ReadOptions:
+    times = TimeDefaults(table.get("time_zone"), table.get("year"), table.get("time_unit"))
+    if problem := times.problem():
+        raise WrongSidecar(f"{shown}: {problem}")
+    mapping = _mapping_in(table, shown)
+    return ReadOptions(
+        mapping=mapping.read_text("utf-8-sig") if isinstance(mapping, Path) else mapping,
+        mapping_file=str(mapping or "mapping"),
+        merge=merge or None,
+        times=times,
+    )
+
+
+def _mapping_in(table: Mapping[str, Any], shown: Path) -> Path | str | None:
+    """Return the sidecar's mapping file, or the name of a shipped mapping."""
+    name: str | None = table.get("mapping")
+    if name is None or (name in mapping_names() and not (shown.parent / name).is_file()):
+        return name
+    return shown.parent / name
 
 
 def _files_called(name: str, shown: Path) -> Iterable[Path]:
@@ -123,7 +172,12 @@ def _files_called(name: str, shown: Path) -> Iterable[Path]:
 
 
 def _expected(
-    traces: tuple[Path, ...], sidecar: Path, shown: Path, table: Mapping[str, Any], timeout: float | None
+    traces: tuple[Path, ...],
+    sidecar: Path,
+    shown: Path,
+    table: Mapping[str, Any],
+    reading: ReadOptions,
+    timeout: float | None,
 ) -> ExpectedTrace:
     outcome = table.get("expect", TraceOutcome.ACCEPTED)
     if outcome not in _OUTCOMES:
@@ -131,23 +185,14 @@ def _expected(
     if outcome == TraceOutcome.ACCEPTED and ("by" in table or "line" in table):
         raise WrongSidecar(f'{shown}: `by` and `line` say what rejects the trace, so they need `expect = "rejected"`')
     spec = None if "spec" not in table else str(shown.parent / table["spec"])
-    mapping = None if "mapping" not in table else shown.parent / table["mapping"]
-    name = table["mapping"] if mapping and table["mapping"] in mapping_names() and not mapping.is_file() else None
+    mapping = _mapping_in(table, shown)
     if "model" in table:
         table = {**table, "model": _model_beside(shown, table["model"])}
     numbers: dict[str, Any] = {name: table.get(name) for name in _NUMBERS if name != "line"}
-    times = TimeDefaults(table.get("time_zone"), table.get("year"), table.get("time_unit"))
-    if problem := times.problem():
-        raise WrongSidecar(f"{shown}: {problem}")
     options = VerifyOptions(
         checks=tuple(table.get("checks", ())),
         format=table.get("format"),
-        reading=ReadOptions(
-            mapping=name or (None if mapping is None else mapping.read_text("utf-8-sig")),
-            mapping_file=str(mapping or "mapping"),
-            merge=len(traces) > 1 or None,
-            times=times,
-        ),
+        reading=reading,
         spec=spec,
         spec_check=table.get("check"),
         constants=setting_texts(table.get("set")),
@@ -161,7 +206,7 @@ def _expected(
         timeout=timeout,
         **numbers,
     )
-    files = tuple(path for path in (*traces, sidecar, mapping) if path is not None and path.is_file())
+    files = tuple(path for path in (*traces, sidecar, mapping) if isinstance(path, Path) and path.is_file())
     together = ["--merge"] if len(traces) > 1 else []
     return ExpectedTrace(
         traces,
@@ -170,7 +215,7 @@ def _expected(
         table.get("by", ""),
         table.get("line", 0),
         files,
-        dscheck_command("verify", traces, *together, *_options(table, spec, name or mapping)),
+        dscheck_command("verify", traces, *together, *_options(table, spec, mapping)),
     )
 
 
@@ -227,16 +272,15 @@ def _check_duration(name: str, text: str, shown: Path) -> None:
         raise WrongSidecar(f"{shown}: `{name}` is invalid: {error}") from None
 
 
-def _header_fields(traces: Iterable[Path]) -> list[Mapping[str, Any]]:
-    return [header.other for trace in traces for header in _headers_in(str(trace))]
-
-
-def _expectation_in(headers: list[Mapping[str, Any]], shown: Path) -> dict[str, Any]:
-    """Read the expectation from the first header. A later header may only repeat it."""
+def _expectation_in(headers: list[Mapping[str, Any]], sidecar: Mapping[str, Any], shown: Path) -> dict[str, Any]:
+    """Read from the first header what the sidecar leaves open of the expectation. A later header may only repeat it."""
+    names = (
+        [] if sidecar.get("expect") == TraceOutcome.ACCEPTED else [key for key in _EXPECTATION if key not in sidecar]
+    )
     for fields in headers:
-        if any(name in fields and fields[name] != headers[0].get(name) for name in _EXPECTATION):
+        if any(name in fields and fields[name] != headers[0].get(name) for name in names):
             raise WrongSidecar(f"{shown}: its executions have different expectations; put them in separate files")
-    return _checked({name: fields[name] for fields in headers[:1] for name in _EXPECTATION if name in fields}, shown)
+    return _checked({name: fields[name] for fields in headers[:1] for name in names if name in fields}, shown)
 
 
 def _ignored_in(headers: list[Mapping[str, Any]], shown: Path) -> dict[str, Any]:
@@ -248,18 +292,26 @@ def _ignored_in(headers: list[Mapping[str, Any]], shown: Path) -> dict[str, Any]
     return _checked({"ignored": headers[0]["ignored"]}, shown)
 
 
-def _headers_in(file: str) -> Iterator[TraceHeader]:
-    """Yield the headers of a trace without building its events. Damage is left for the check to report."""
+def _headers_in(file: str, form: str | None, reading: ReadOptions) -> Iterator[TraceHeader]:
+    """Yield the headers of a trace, if possible without building its events. Damage is left for the check to report."""
     with suppress(TraceError):
         source = open_source(file)
+        is_mapped = any(rule.name in _EXPECTATION for rule in mapping_of(reading).header_rules)
+        if is_mapped or choose(source, form, reading)[0].name in (itf.NAME, shiviz.NAME):
+            yield from (trace.header for trace in read_source(source, form, reading))
+            return
         records: Iterable[tuple[int, dict[str, Any] | None]]
         if starts_array_of_objects(source.head):
             records = objects_in_array(source.text(), file)
         else:
-            records = ((number, object_or_none(line)) for number, line in source.lines("replace") if "format" in line)
+            lines = source.lines("replace")
+            records = ((number, object_or_none(line)) for number, line in lines if "format" in line or number == 1)
         for number, fields in records:
             if fields and "format" in fields and (header := json_lines.header_in(fields, Place(file, number))):
                 yield header
+            elif fields and fields.get("expect") == TraceOutcome.REJECTED and "node" not in fields:
+                remedy = f'add "format": "{json_lines.FORMAT}", or move the expectation to a sidecar'
+                raise WrongSidecar(f"{file}:{number} expects a rejection, but is not a header; {remedy}")
 
 
 def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | str | None) -> Iterable[str]:

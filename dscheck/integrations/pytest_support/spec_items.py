@@ -87,6 +87,7 @@ class SpecCheck(CheckItem):
         if not report.ok or not file.questions:
             raise NotMet("\n\n".join(_failure_sections(file)))
         self.record_assumptions(text for result in file.questions for text in caveats(result))
+        self.record_assumptions(f"warning: {diagnostic.message}" for diagnostic in file.diagnostics)
         return numbers
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

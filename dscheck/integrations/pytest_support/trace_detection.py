@@ -3,21 +3,17 @@
 A damaged, empty or unreadable file is not recognisably another tool's, so it is reported instead of skipped.
 """
 
-import tomllib
 from pathlib import Path
 from typing import Any
 
-from dscheck.integrations.pytest_support.expected_trace import KEYS
+from dscheck.integrations.pytest_support.expected_trace import is_other_toml
 from dscheck.integrations.pytest_support.selection import RECORDED, SIDECAR, sidecar_of
-from dscheck.spelling import closest
 from dscheck.traces.errors import NothingRecognized, TraceError
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.readers import READERS, choose, jaeger, otlp, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.verdict import TraceReport
-
-_SIMILARITY = 0.75  # A key that is this close to one of ours counts as misspelled.
 
 
 def is_read_with_trace(path: Path) -> bool:
@@ -29,23 +25,15 @@ def is_read_with_trace(path: Path) -> bool:
 def is_another_tools(path: Path) -> bool:
     """Return whether the file is intact and has nothing that dscheck would read."""
     if path.name.endswith(SIDECAR):
-        return _is_other_toml(path)
+        return is_other_toml(path)
     sidecar = sidecar_of(path)
-    return (not sidecar.exists() or _is_other_toml(sidecar)) and _is_other_json(str(path))
+    return (not sidecar.exists() or is_other_toml(sidecar)) and _is_other_json(str(path))
 
 
 def is_plain_telemetry(path: Path, report: TraceReport) -> bool:
     """Return whether the file holds intact spans to which no check applies, and no sidecar asks for a check."""
     are_spans = all(trace.format in (otlp.NAME, jaeger.NAME) and not trace.answered for trace in report.traces)
     return are_spans and not (report.errors or path.name.endswith(SIDECAR) or sidecar_of(path).exists())
-
-
-def _is_other_toml(path: Path) -> bool:
-    try:
-        table = tomllib.loads(path.read_text("utf-8-sig"))
-    except (OSError, ValueError):
-        return False
-    return bool(table) and not any(closest(key.lower(), KEYS, _SIMILARITY) for key in table)
 
 
 def _is_other_json(path: str) -> bool:
