@@ -70,7 +70,7 @@ def _lowered(source: SourceFile, check: str, overrides: tuple[tuple[str, str], .
             text = f"{text[:at]} ordered{text[at:]}"
     try:
         checked = read_spec(SourceFile(source.path, f"{text}\nreachable {FORMULA}: {formula}\n"))
-        settings = plans_of(checked, overrides_of(dict(overrides)), check.__eq__)[0].configuration
+        settings = plans_of(checked, overrides_of(dict(overrides)), check.__eq__, scenarios=True)[0].configuration
         return lower(checked, settings if settings.only is None else replace(settings, only=settings.only | {FORMULA}))
     except SpecError as error:
         first = error.diagnostics[0]

@@ -10,6 +10,7 @@ from random import Random
 import pytest
 
 from dscheck.cli.commands import run
+from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.view import view_of
@@ -156,3 +157,8 @@ def test_a_search_for_a_refinement_finds_a_wrong_initial_state(tmp_path):
     (tmp_path / "late.dsc").write_text(counter.format(1) + 'refines same "abstract.dsc":\n    x = x\n')
     with ExplorerServer(tmp_path / "late.dsc", Limits()) as server:
         assert server.execute({"nearest": "same"}).get("status") == "the current state already matches"
+
+
+def test_expression_can_be_watched_with_the_settings_of_a_scenario():
+    text = "protocol P\nprocess A:\n    var x: bool = false\n    action up:\n        x = true\nscenario s:\n    A up\n"
+    assert values_along(Position(SourceFile("a.dsc", text), RunLink("s", ())), "A.x") == ["false"]
