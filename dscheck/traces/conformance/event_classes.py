@@ -62,9 +62,7 @@ class EventClasses:
         originals = list(map(shared.setdefault, identities, range(len(events))))
         rows = zip(*(map(column.__getitem__, shared.values()) for column in columns), strict=True)
         first: dict[Hashable, int] = {}
-        classes = dict(
-            zip(shared.values(), map(first.setdefault, map(fingerprint, rows), shared.values()), strict=True)
-        )
+        classes = {at: first.setdefault(fingerprint(row), at) for at, row in zip(shared.values(), rows, strict=True)}
         self.class_of = list(map(classes.__getitem__, originals))
         self.representatives = {index: events[index] for index in first.values()}
 

@@ -176,8 +176,8 @@ def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:
 
 def argument_names(rule: Rule) -> frozenset[str]:
     """Return the names of the parameters and choices of a rule that an event can record."""
-    choices = (effect for effect in effects_in(rule.body) if isinstance(effect, Choose))
-    return frozenset(one.name for one in (*rule.parameters, *choices) if one.shown)
+    choices = (effect.name for effect in effects_in(rule.body) if isinstance(effect, Choose) and effect.shown)
+    return frozenset((*(parameter.name for parameter in rule.parameters if parameter.shown), *choices))
 
 
 def _names_of_rule(name: str) -> tuple[str, ...]:

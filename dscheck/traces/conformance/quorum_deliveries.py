@@ -39,7 +39,7 @@ class RecordedDeliveries:
             if item.first.event.kind == "recv" and item.first.message is not None and item.actor is not None:
                 kinds = item.first.message.kinds or {rules[at].about for at in item.rules}
                 if len(kinds) == 1:
-                    self._recorded.add((item.actor[0], *kinds))
+                    self._recorded.add((item.actor[0], min(kinds)))
         self.assumed: set[str] = set()
 
     def after_delivery(self, votes: Votes, note: EvaluatedNote) -> Votes:
