@@ -9,7 +9,7 @@ LOCAL = "protocol P\nconst N = 2 in 1..3\nprocess A[N]:\n    var x: 0..1 = 0\n  
 
 def test_unused_override_is_reported() -> None:
     report = dscheck.check_text(f"{LOCAL}check a: N = 2 expect violates range\n", constants={"N": 3})
-    messages = [each.message for each in report.files[0].diagnostics]
+    messages = [diagnostic.message for diagnostic in report.files[0].diagnostics]
     assert "--set N has no effect: every check sets `N` itself" in messages
     assert report.ok
 

@@ -58,8 +58,8 @@ def _copied(declared: type) -> Any:
     return record(type(declared.__name__, (), dict(vars(declared))))
 
 
-STANDARD = {each.__name__: _standard(each) for each in (Point, Nothing, Spoken, Positive)}
-RECORDS = {each.__name__: _copied(each) for each in (Point, Nothing, Spoken, Positive)}
+STANDARD = {cls.__name__: _standard(cls) for cls in (Point, Nothing, Spoken, Positive)}
+RECORDS = {cls.__name__: _copied(cls) for cls in (Point, Nothing, Spoken, Positive)}
 Pair = record(
     type("Pair", (), {"__annotations__": {"left": int, "right": int}, "__module__": __name__, "__doc__": "-"})
 )
@@ -81,9 +81,9 @@ def test_repr_matches_the_dataclass(made: Callable[[dict[str, Any]], Any]) -> No
     ours, standard = made(RECORDS), made(STANDARD)
     assert repr(ours) == repr(standard)
     assert pformat(ours, width=5) == pformat(standard, width=5)
-    for each in fields(standard):
-        assert getattr(ours, each.name) == getattr(standard, each.name)
-    assert [each.name for each in fields(ours)] == [each.name for each in fields(standard)]
+    for expected_field in fields(standard):
+        assert getattr(ours, expected_field.name) == getattr(standard, expected_field.name)
+    assert [field.name for field in fields(ours)] == [field.name for field in fields(standard)]
     assert type(ours).__match_args__ == type(standard).__match_args__
     assert type(ours).__slots__ == type(standard).__slots__
     assert is_dataclass(ours)
@@ -180,6 +180,6 @@ def test_mutable_record_is_assignable_and_unhashable() -> None:
 def test_record_inherits_fields() -> None:
     below = record(type("Below", (), {"__annotations__": {"left": int}, "left": 1}))
     above = record(type("Above", (below,), {"__annotations__": {"right": int}, "right": 2}))
-    assert [each.name for each in fields(above(right=3))] == ["left", "right"]
+    assert [field.name for field in fields(above(right=3))] == ["left", "right"]
     assert (above(5).left, above().right) == (5, 2)
     assert above() == above(1, 2) != above(1, 3)

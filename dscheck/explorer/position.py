@@ -138,7 +138,7 @@ class Position:
             for index, step in enumerate(islice(rule_transitions(self.system, number, self.state), MAX_OFFERED)):
                 group = "without effect" if step.successor == self.state else "faults" if rule.is_fault else "steps"
                 enabled.append(EnabledStep((number, index), describe_step(self.system, self.state, step), group))
-        return sorted(enabled, key=lambda each: (each.group != "steps", each.group))
+        return sorted(enabled, key=lambda offer: (offer.group != "steps", offer.group))
 
     @property
     def notes(self) -> list[str]:
@@ -161,7 +161,7 @@ class Position:
         return (
             []
             if self.failed
-            else sorted({item.text: item for item in disabled}.values(), key=lambda each: -each.nearness)
+            else sorted({item.text: item for item in disabled}.values(), key=lambda offer: -offer.nearness)
         )
 
     @cached_property

@@ -281,7 +281,9 @@ def _reached_validator(traceback: TracebackType) -> bool:
     if code.co_flags & (CO_COROUTINE | CO_ASYNC_GENERATOR):
         return False
     has_raised = frame.f_lasti == traceback.tb_lasti or opname[code.co_code[frame.f_lasti]] == "RERAISE"
-    return has_raised and any(_VALIDATOR_METHODS.intersection(each.f_code.co_names) for each, _ in walk_stack(frame))
+    return has_raised and any(
+        _VALIDATOR_METHODS.intersection(caller.f_code.co_names) for caller, _ in walk_stack(frame)
+    )
 
 
 def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:

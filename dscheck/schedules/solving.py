@@ -160,10 +160,10 @@ def _solve(puzzle: Puzzle, claims: Sequence[Truth], *, optional: bool = False) -
     puzzle.solver.push()
     try:
         puzzle.solver.add(*claims)
-        answer = _check(puzzle, puzzle.markers, optional=optional)
-        if not isinstance(answer, bool):
-            return answer
-        if not answer:
+        status = _check(puzzle, puzzle.markers, optional=optional)
+        if not isinstance(status, bool):
+            return status
+        if not status:
             return None
         model = puzzle.solver.model()
         messages = puzzle.unknowns.messages.items()

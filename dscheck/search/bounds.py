@@ -167,7 +167,7 @@ class Rounds:
 
     def _check_new_states(self) -> None:
         """Evaluate the limit in the states that were stored since the last call."""
-        answer = self._stepper.answer
+        evaluate = self._stepper.answer
         states = self._store.states
         limits = self._limits
         item = self.query
@@ -175,7 +175,7 @@ class Rounds:
             limits.extend(limits[:1] * (len(states) - len(limits)))
         for position in range(len(limits), len(states)):
             state = states[position]
-            limits.append(answer(item.limit, state) if answer(item.condition, state) else None)
+            limits.append(evaluate(item.limit, state) if evaluate(item.condition, state) else None)
 
 
 class PendingBounds:
@@ -209,11 +209,11 @@ class PendingBounds:
             self._keep_open(rounds)
 
     def _keep_open(self, rounds: Rounds) -> None:
-        answer = rounds.answer
-        if answer is None:
+        result = rounds.answer
+        if result is None:
             self._open.append(rounds)
-        elif answer.settled:
-            self._answers.settled(rounds.query.property, answer.schedule)
+        elif result.settled:
+            self._answers.settled(rounds.query.property, result.schedule)
 
 
 def _leading_to(goals: list[bool], graph: Graph) -> list[bool]:

@@ -154,14 +154,14 @@ def message_events(system: System, state: State, transition: Transition) -> Iter
     """
     layout = layout_of(system)
 
-    def lies(who: Expression, number: Value) -> bool:
+    def is_byzantine(who: Expression, number: Value) -> bool:
         name = f"honest {getattr(who.domain, 'process', '')}"
         return name in layout.base and not state[layout.slot(name, (number,))]
 
     for evaluated in transition.notes:
-        if lies(evaluated.note.sender, evaluated.sender):
+        if is_byzantine(evaluated.note.sender, evaluated.sender):
             yield "lie", evaluated
-        elif not lies(evaluated.note.receiver, evaluated.receiver):
+        elif not is_byzantine(evaluated.note.receiver, evaluated.receiver):
             yield "received" if evaluated.note.kind == "heard" else evaluated.note.kind, evaluated
 
 

@@ -192,8 +192,8 @@ def confirmed(problem: Problem, model: Model) -> Run:
         for event in events
     }
     free = {} if problem.scope.free is None else {problem.scope.free: values[problem.scope.free]}
-    answers = problem.scope.results.items()
-    results = {name: plain_of(result) for name, result in answers if not isinstance(result, Undecided)}
+    solved = problem.scope.results.items()
+    results = {name: plain_of(result) for name, result in solved if not isinstance(result, Undecided)}
     run = run_of(times, readings, bindings_of(problem.block, problem.scope.constants, results, free))
     confirm(problem.block, run)
     return run

@@ -83,8 +83,8 @@ class TraceResult:
         """Accepted, rejected or unknown. A trace to which no check applies is unknown."""
         if any(finding.outcome is TraceOutcome.REJECTED for finding in self.findings):
             return TraceOutcome.REJECTED
-        answered = self.answered
-        if answered and all(finding.outcome is TraceOutcome.ACCEPTED for finding in answered):
+        decided = self.answered
+        if decided and all(finding.outcome is TraceOutcome.ACCEPTED for finding in decided):
             return TraceOutcome.ACCEPTED
         return TraceOutcome.UNKNOWN
 

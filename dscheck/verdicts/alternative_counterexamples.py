@@ -84,7 +84,9 @@ def _without_one_more(system: System, banned: frozenset[int], violation: Violati
 
     Fair rules of a lasso are never banned, because disabling them would make unfair runs look fair.
     """
-    for number in sorted(_rules(violation), key=lambda each: (not system.rules[each].is_fault, each)):
+    for number in sorted(
+        _rules(violation), key=lambda rule_number: (not system.rules[rule_number].is_fault, rule_number)
+    ):
         if violation.loop is None or not any(obligation.enables for obligation in system.rules[number].obligations):
             yield banned | {number}
 

@@ -89,7 +89,7 @@ def proofs_of(
     checked: CheckedSpec,
     names: Iterable[str],
     values: Mapping[str, int],
-    answered: Mapping[str, BlockResult],
+    evaluated: Mapping[str, BlockResult],
     constants: Mapping[str, int],
     options: CheckOptions,
 ) -> dict[str, BlockResult]:
@@ -111,7 +111,7 @@ def proofs_of(
         block = checked.blocks[name]
         named = {node.name for node in walk(block) if isinstance(node, syntax.Name)}
         same = all(values[item] == constants[item] for item in named & values.keys())
-        known = answered.get(name)
+        known = evaluated.get(name)
         if known is not None and same:
             results[name] = known
         elif known is None or not known.interrupted:

@@ -334,5 +334,5 @@ def _why(assumption: Assumption, block: BlockResult | None) -> str:
         return f"because {assumption.block}, which is not decided"
     if not block.met:
         return f"because {assumption.block}, which is violated"
-    answers = [f"{claim.name} = {claim.value}" for claim in block.claims if claim.kind == "query"]
-    return f"because {assumption.block}" + (f": {', '.join(answers)}" if answers else "")
+    values = [f"{claim.name} = {claim.value}" for claim in block.claims if claim.kind == "query"]
+    return f"because {assumption.block}" + (f": {', '.join(values)}" if values else "")

@@ -173,8 +173,8 @@ class StepMatcher:
         # A step that fails before it takes a message, or a quorum of none, shows only the kind.
         is_bare = not (message.fields or message.senders or message.receiver or events)
         return (is_bare or bool(agreeing)) and all(
-            any(self._denotes(sender, event.sender) and (event.kind == "lie" or not lies) for event in agreeing)
-            for sender, lies in message.senders
+            any(self._denotes(sender, event.sender) and (event.kind == "lie" or not is_byzantine) for event in agreeing)
+            for sender, is_byzantine in message.senders
         )
 
     def _has_values(self, wanted: Sequence[dict[Domain, Hashable]], made: Sequence[str]) -> bool:
@@ -339,8 +339,8 @@ class _Parser(ValueReader):
         if not self.accept("from"):
             return False
         while self.peek():
-            lies = self.accept("Byzantine")
-            message.senders.append((self.process(sets), lies))
+            is_byzantine = self.accept("Byzantine")
+            message.senders.append((self.process(sets), is_byzantine))
             if self.peek(1) not in {*sets, "Byzantine"} or not self.accept(","):
                 break
         return True

@@ -9,19 +9,19 @@ from dscheck.options import CheckOptions, Limits, NativeOptions
 
 
 @pytest.fixture
-def asked(monkeypatch, samples):
+def recorded_calls(monkeypatch, samples):
     calls = []
 
-    def answers(what, options, **rest):
+    def fake_check(what, options, **rest):
         calls.append((what, options))
         return samples["broken"]
 
-    monkeypatch.setattr("dscheck.pipeline.check_paths", answers)
-    monkeypatch.setattr("dscheck.pipeline.check_text", answers)
+    monkeypatch.setattr("dscheck.pipeline.check_paths", fake_check)
+    monkeypatch.setattr("dscheck.pipeline.check_text", fake_check)
     return calls
 
 
-def test_printed_report_matches_the_command_line(asked, golden):
+def test_printed_report_matches_the_command_line(recorded_calls, golden):
     report = dscheck.check("specs/mutex.dsc")
     golden("broken.txt", f"{report}\n")
     assert not report.ok
@@ -32,18 +32,18 @@ def test_printed_report_matches_the_command_line(asked, golden):
     ("path", "paths"),
     [("a.dsc", ["a.dsc"]), (Path("b/a.dsc"), [str(Path("b/a.dsc"))]), (["a.dsc", Path("c")], ["a.dsc", "c"])],
 )
-def test_one_path_or_several(path, paths, asked):
+def test_one_path_or_several(path, paths, recorded_calls):
     dscheck.check(path)
-    assert asked == [(paths, CheckOptions())]
+    assert recorded_calls == [(paths, CheckOptions())]
 
 
 @pytest.mark.parametrize("function", [dscheck.check, dscheck.check_text])
-def test_options(function, asked):
+def test_options(function, recorded_calls):
     function(
         "x", checks=["two", "two"], constants={"N": 3, "EARLY": True, "network.order": "fifo"}, engine="python",
         max_states=1, max_depth=2, timeout=3.0, max_memory=4, workers=5, store="plain",
     )  # fmt: skip
-    assert asked[0][1] == CheckOptions(
+    assert recorded_calls[0][1] == CheckOptions(
         checks=("two", "two"),
         constants={"N": "3", "EARLY": "true", "network.order": "fifo"},
         engine="python",
@@ -52,20 +52,20 @@ def test_options(function, asked):
     )
 
 
-def test_store_option_requires_the_native_engine(asked):
+def test_store_option_requires_the_native_engine(recorded_calls):
     dscheck.check("x", engine="native", store="tree")
-    assert asked[0][1].native == NativeOptions(store="tree")
+    assert recorded_calls[0][1].native == NativeOptions(store="tree")
     with pytest.raises(ValueError, match="not of `reference`"):
         dscheck.check("x", engine="reference", store="tree")
 
 
-def test_one_check_by_its_name(asked):
+def test_one_check_by_its_name(recorded_calls):
     dscheck.check_text("protocol X", checks="two")
-    assert asked == [("protocol X", CheckOptions(checks=("two",)))]
+    assert recorded_calls == [("protocol X", CheckOptions(checks=("two",)))]
 
 
 @pytest.mark.parametrize("function", [dscheck.check, dscheck.check_text])
-def test_an_unknown_check_is_not_a_pass(function, asked):
+def test_an_unknown_check_is_not_a_pass(function, recorded_calls):
     with pytest.raises(ValueError, match="there is no check 'tow'"):
         function("x", checks=["two", "tow"])
 

@@ -28,7 +28,7 @@ def test_paths_are_happens_before_on_all_small_schedules():
 
 
 def test_node_and_edge_attributes():
-    (sheet,) = (each for each in schedules_within(Extent(2, 2, 2, 2)) if each.messages)
+    (sheet,) = (sheet for sheet in schedules_within(Extent(2, 2, 2, 2)) if sheet.messages)
     graph = dependency_graph(diagram_of(sheet, "", {"L": "lamport"}))
     assert dict(graph.nodes(data=True)) == {
         0: {"name": "a", "lane": "P1", "kind": "send", "values": {"L": "1"}, "time": ""},

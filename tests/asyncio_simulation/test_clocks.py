@@ -71,18 +71,18 @@ def test_a_pass_names_the_line_that_reads_a_file_time(read):
 
 def test_another_thread_keeps_the_real_clock():
     def observe():
-        asked.acquire()
+        requested.acquire()
         years.append(datetime.now().year)
 
     async def main(node):
         if not years:
-            asked.release()
+            requested.release()
             while not years:
                 pass
 
     years = []
-    asked = threading.Lock()
-    asked.acquire()
+    requested = threading.Lock()
+    requested.acquire()
     year = datetime.now().year
     threading.Thread(target=observe, daemon=True).start()
     explore_node(main)

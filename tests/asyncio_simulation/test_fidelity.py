@@ -289,8 +289,10 @@ def test_every_loop_method_accepts_the_standard_arguments():
     for name, real in inspect.getmembers(asyncio.SelectorEventLoop, inspect.isfunction):
         if not name.startswith("_"):
             parameters = inspect.signature(real).parameters.values()
-            positional = [each.name for each in parameters if each.kind <= each.POSITIONAL_OR_KEYWORD]
-            keywords = {each.name: None for each in parameters if each.kind is each.KEYWORD_ONLY}
+            positional = [
+                parameter.name for parameter in parameters if parameter.kind <= parameter.POSITIONAL_OR_KEYWORD
+            ]
+            keywords = {parameter.name: None for parameter in parameters if parameter.kind is parameter.KEYWORD_ONLY}
             simulated = inspect.signature(getattr(SteppedLoop, name))
             simulated.bind(*positional, **keywords)
             simulated.bind(positional[0], **dict.fromkeys(positional[1:]), **keywords)

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.slow
 def test_aiohttp():
     aiohttp = pytest.importorskip("aiohttp")
     web = pytest.importorskip("aiohttp.web")
-    answered = set()
+    replied = set()
 
     async def echo(request):
         return web.Response(text=await request.text())
@@ -29,7 +29,7 @@ def test_aiohttp():
         with suppress(TimeoutError, aiohttp.ClientError):
             async with session.post("http://server/", data=text, timeout=aiohttp.ClientTimeout(seconds)) as reply:
                 assert await reply.text() == text
-                answered.add(text)
+                replied.add(text)
 
     async def client(node):
         await asyncio.sleep(1)
@@ -42,7 +42,7 @@ def test_aiohttp():
         world.node("client", client, finishes=True)
 
     print(dscheck.assert_explored(scenario, delay=0.5, split=1, crash=1, samples=200))
-    assert answered == set("abc")
+    assert replied == set("abc")
 
 
 def test_kademlia():

@@ -36,7 +36,9 @@ def test_a_node_that_returns_in_no_run_is_named_with_its_line(server):
     place = f"{__file__}:{inspect.getsourcelines(wait_forever)[1] + 1}"
     assert result.unfinished == ("stuck",)
     assert f"which waits at {place}" in str(result)
-    assert [(place in str(each.message), each.filename) for each in caught] == ([] if server else [(True, __file__)])
+    assert [(place in str(warning.message), warning.filename) for warning in caught] == (
+        [] if server else [(True, __file__)]
+    )
 
 
 def test_a_pass_counts_distinct_schedules_and_lists_the_faults_that_were_off():

@@ -219,7 +219,7 @@ def test_expected_and_ignored_assertions_pass():
             await program()
 
     explore_node(partial(run_all, discarded_assertions.EXPECTING))
-    library = [each for each in discarded_assertions.DISCARDING if not re.search("pytest|mock", each.__name__)]
+    library = [case for case in discarded_assertions.DISCARDING if not re.search("pytest|mock", case.__name__)]
     result = explore_node(partial(run_all, library), ignore_assertions_in=["tests.support"])
     assert "discarded assertions ignored in: tests.support" in str(result)
     with pytest.raises(SimulationFailure, match="wrong"):

@@ -48,7 +48,7 @@ def offered(folder, line):
              "COMP_CWORD": str(len(words) - 1)},
     )  # fmt: skip
     assert done.stderr == ""
-    return [each.partition(",")[2] for each in done.stdout.splitlines() if each]
+    return [line.partition(",")[2] for line in done.stdout.splitlines() if line]
 
 
 def test_commands_and_options(folder):

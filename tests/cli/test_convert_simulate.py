@@ -61,7 +61,7 @@ def test_a_run_without_one_of_its_steps_is_rejected(seed, folder, dscheck):
     assert "REJECTED  causality  gap" in out
     gappy = [json.loads(line) for line in lines]
     gappy[0]["gaps"] = True
-    Path("run.jsonl").write_text("".join(json.dumps(each) + "\n" for each in gappy), "utf-8")
+    Path("run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in gappy), "utf-8")
     assert dscheck("verify", "run.jsonl", "--checks", "causality")[0] == 0
 
 
@@ -76,26 +76,26 @@ def test_the_header_names_the_spec_and_check(folder, dscheck):
     Path("specs").mkdir()
     Path("specs/lock.dsc").write_text((SPECS / "centralized_lock.dsc").read_text("utf-8"), "utf-8")
     Path("runs").mkdir()
-    asked = ("simulate", "specs/lock.dsc", "--check", "two", "--set", "N=3", "-o", "runs/a.jsonl")
-    assert dscheck(*asked)[0] == 0
+    command = ("simulate", "specs/lock.dsc", "--check", "two", "--set", "N=3", "-o", "runs/a.jsonl")
+    assert dscheck(*command)[0] == 0
     header, *events = records("runs/a.jsonl")
     assert (header["spec"], header["check"], header["set"]) == ("../specs/lock.dsc", "two", {"N": "3"})
-    assert all("src" not in each for each in events)
+    assert all("src" not in event for event in events)
     assert {"Server", "Client[2]"} < set(header["nodes"])
     assert dscheck("verify", "runs/a.jsonl")[0] == 0
 
 
 def test_duplicates_are_allowed_where_the_network_makes_them(folder, dscheck):
     spec = SPECS / "centralized_lock.dsc"
-    asked = ("simulate", spec, "--set", "network.duplicate=1", "--check", "unfair", "-o", "a.jsonl", "--steps", 9)
+    command = ("simulate", spec, "--set", "network.duplicate=1", "--check", "unfair", "-o", "a.jsonl", "--steps", 9)
     for seed in range(6):
-        dscheck(*asked, "--seed", seed)
+        dscheck(*command, "--seed", seed)
         assert records("a.jsonl")[0]["delivery"] == ["duplicates"]
         assert "delivery  received twice" not in dscheck("verify", "a.jsonl")[1]
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["gone.dsc"], "cannot read gone.dsc: no such file or directory"),
         (["wrong.dsc"], "wrong.dsc:2"),
@@ -105,11 +105,11 @@ def test_duplicates_are_allowed_where_the_network_makes_them(folder, dscheck):
         ([SPECS / "peterson.dsc", "-o", "nowhere/x"], "cannot write to nowhere/x"),
     ],
 )
-def test_simulation_errors(arguments, said, folder, dscheck):
+def test_simulation_errors(arguments, message, folder, dscheck):
     Path("wrong.dsc").write_text("protocol P\nprocess process:\n", "utf-8")
     code, out, err = dscheck("simulate", *arguments)
     assert (code, out) == (2, "")
-    assert said in err
+    assert message in err
 
 
 # --- convert -------------------------------------------------------------------------------------
@@ -133,17 +133,17 @@ def test_a_run_in_another_format_and_folder_is_the_same(form, folder, dscheck):
 
 def test_convert_keeps_the_place_where_an_event_was_recorded(folder, dscheck):
     Path("x.log").write_text("junk\n10 a starts\n20 b stops\n", "utf-8")
-    asked = ("convert", "x.log", "--to", "native", "--pattern", r"^(?<ts>\d+) (?<node>\w+) (?<action>.*)")
-    code, _, err = dscheck(*asked)
+    command = ("convert", "x.log", "--to", "native", "--pattern", r"^(?<ts>\d+) (?<node>\w+) (?<action>.*)")
+    code, _, err = dscheck(*command)
     assert code == 2
     assert "x.log:1: the regular expression does not match" in err
-    code, out, err = dscheck(*asked, "--skip-unmatched")
+    code, out, err = dscheck(*command, "--skip-unmatched")
     assert (code, err) == (0, "note: Skipped 1 line that is not an event: x.log:1.\n")
     assert [json.loads(line).get("src") for line in out.splitlines()][1:] == [["x.log", 2], ["x.log", 3]]
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         ([], "--to"),
         (["--to", "native"], "no trace given"),
@@ -154,12 +154,12 @@ def test_convert_keeps_the_place_where_an_event_was_recorded(folder, dscheck):
         (["--to", "itf", "a.jsonl", "a.jsonl"], "ITF holds one execution, not 2"),
     ],
 )
-def test_conversion_errors(arguments, said, folder, dscheck):
+def test_conversion_errors(arguments, message, folder, dscheck):
     Path("a.jsonl").write_text('{"node": "a", "ts": 1}\n{"node": "b", "ts": 1}\n', "utf-8")
     Path("b.jsonl").write_text('{"node": "a", "seq": 0}\n', "utf-8")
     code, out, err = dscheck("convert", *arguments)
     assert (code, out) == (2, "")
-    assert said in err
+    assert message in err
 
 
 def test_one_node_needs_no_messages_for_its_clocks(folder, dscheck):

@@ -53,7 +53,7 @@ def test_the_file_records_the_generating_command(tmp_path, capsys, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("arguments", "told"),
+    ("arguments", "expected"),
     [
         (["nowhere.dsc"], "cannot read nowhere.dsc: no such file"),
         ([LOCK, "--check", "tow"], "there is no check named tow"),
@@ -63,10 +63,10 @@ def test_the_file_records_the_generating_command(tmp_path, capsys, monkeypatch):
         ([LOCK, "--cover", "everything"], "everything"),
     ],
 )
-def test_generation_errors_are_reported(capsys, arguments, told):
+def test_generation_errors_are_reported(capsys, arguments, expected):
     assert run(["generate", *arguments]) == 2
     error = capsys.readouterr().err
-    assert told in error
+    assert expected in error
     assert "Traceback" not in error
 
 

@@ -41,13 +41,13 @@ def test_a_saved_report_renders_like_the_original(form, saved, capsys):
 
 def test_single_run_format_reports_omitted_runs(saved, capsys):
     assert run(["report", str(saved), "--format", "mermaid"]) == 0
-    told = capsys.readouterr()
-    assert "for 1 other run, use" in told.err
-    assert "in_order" in told.out
+    output = capsys.readouterr()
+    assert "for 1 other run, use" in output.err
+    assert "in_order" in output.out
     assert run(["report", str(saved), "--format", "mermaid", "--run", "2"]) == 0
-    told = capsys.readouterr()
-    assert told.err == ""
-    assert "mutex is violated" in told.out
+    output = capsys.readouterr()
+    assert output.err == ""
+    assert "mutex is violated" in output.out
 
 
 def test_ascii(saved, capsys):
@@ -83,9 +83,9 @@ def test_invalid_report_file_is_rejected(text, wanted, tmp_path, capsys):
 
 def test_a_passing_check_has_no_diagram_and_no_error(capsys):
     assert run(["check", SPEC, "--check", "two", "--format", "svg"]) == 0
-    told = capsys.readouterr()
-    assert told.out == ""
-    assert "nothing to draw" in told.err
+    output = capsys.readouterr()
+    assert output.out == ""
+    assert "nothing to draw" in output.err
 
 
 def test_oversized_graph_is_refused(capsys):

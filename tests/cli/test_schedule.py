@@ -99,7 +99,7 @@ def test_suggested_schedule_is_valid(spec, dscheck):
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["--check", "shet"], "there is no block `shet`\n   = help: did you mean `sheet`?"),
         (["--check", "one"], "there is no block `one`\n   = help: the blocks are sheet, other"),
@@ -109,10 +109,10 @@ def test_suggested_schedule_is_valid(spec, dscheck):
         (["-o", "nowhere/out.txt"], "cannot write to nowhere/out.txt"),
     ],
 )
-def test_invalid_arguments_are_rejected(arguments, said, spec, dscheck):
+def test_invalid_arguments_are_rejected(arguments, message, spec, dscheck):
     code, out, err = dscheck("schedule", spec(SHEET + CHECKED.partition("\n")[2]), *arguments)
     assert (code, out) == (2, "")
-    assert said in err
+    assert message in err
 
 
 def test_missing_file_is_an_error(dscheck):

@@ -40,9 +40,9 @@ class TestNew:
         text = (here / "specs" / "sheet.dsc").read_text()
         assert "protocol Sheet" in text
         assert dscheck_package.check_text(text).ok
-        asked = text.replace("    # forall x, y: L(x) < L(y)", f"    forall x, y: {clock}(x) < {clock}(y)")
-        assert asked != text
-        assert dscheck_package.check_text(asked).ok == met
+        edited = text.replace("    # forall x, y: L(x) < L(y)", f"    forall x, y: {clock}(x) < {clock}(y)")
+        assert edited != text
+        assert dscheck_package.check_text(edited).ok == met
 
     def test_refuses_to_overwrite(self, here, dscheck):
         dscheck("new", "mutex")
@@ -89,11 +89,11 @@ class TestExplain:
     def test_lists_all(self, shelf, dscheck):
         assert dscheck("explain") == (0, "DS0101  a character\nDS0201  nothing of that name\n", "")
 
-    @pytest.mark.parametrize(("code", "said"), [("DS0202", "did you mean DS0201?"), ("xyzzy", "lists all codes")])
-    def test_unknown(self, code, said, shelf, dscheck):
+    @pytest.mark.parametrize(("code", "message"), [("DS0202", "did you mean DS0201?"), ("xyzzy", "lists all codes")])
+    def test_unknown(self, code, message, shelf, dscheck):
         exit_code, out, err = dscheck("explain", code)
         assert (exit_code, out) == (2, "")
-        assert said in err
+        assert message in err
 
     def test_real_pages_have_a_title_with_their_code(self):
         for code, text in explain_module.pages().items():
@@ -163,14 +163,14 @@ class TestShow:
         ],
     )
     def test_each_stage(self, option, function, dscheck, monkeypatch):
-        asked = []
-        monkeypatch.setattr(f"dscheck.pipeline.{function}", lambda *arguments: asked.append(arguments) or "shown")
+        calls = []
+        monkeypatch.setattr(f"dscheck.pipeline.{function}", lambda *arguments: calls.append(arguments) or "shown")
         arguments = [option] if option else []
         assert dscheck("show", "x.dsc", "--set", "N=3", "--check", "two", *arguments) == (0, "shown\n", "")
-        assert str(asked[0][0]) == "x.dsc"
+        assert str(calls[0][0]) == "x.dsc"
         if function != "show_syntax":
-            assert (asked[0][1].constants, asked[0][1].checks) == ({"N": "3"}, ("two",))
-        assert asked[0][2:] == {"--python": ("reference",), "--c": ("native",)}.get(option, ())
+            assert (calls[0][1].constants, calls[0][1].checks) == ({"N": "3"}, ("two",))
+        assert calls[0][2:] == {"--python": ("reference",), "--c": ("native",)}.get(option, ())
 
     def test_a_spec_that_cannot_be_compiled(self, dscheck, monkeypatch):
         def refuses(path, options, engine):

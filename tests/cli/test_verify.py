@@ -40,7 +40,7 @@ def trace(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
     def write(events, name="run.jsonl", **header):
-        lines = [json.dumps(each) + "\n" for each in [{**HEADER, **header}, *events]]
+        lines = [json.dumps(record) + "\n" for record in [{**HEADER, **header}, *events]]
         Path(name).write_text("".join(lines), "utf-8")
         return name
 
@@ -188,7 +188,7 @@ def test_diagnostics_of_the_spec_named_in_the_header(trace, dscheck):
 
 
 @pytest.mark.parametrize(
-    ("text", "arguments", "said"),
+    ("text", "arguments", "message"),
     [
         (None, [], "wrong.dsc: error: cannot be read: no such file or directory"),
         (SPEC.replace("turned < N", "turned << N"), [], "wrong.dsc:5: error: DS"),
@@ -196,18 +196,18 @@ def test_diagnostics_of_the_spec_named_in_the_header(trace, dscheck):
     ],
     ids=["gone", "broken", "no such check"],
 )
-def test_an_unusable_spec_is_an_error_wherever_it_is_named(text, arguments, said, trace, dscheck):
+def test_an_unusable_spec_is_an_error_wherever_it_is_named(text, arguments, message, trace, dscheck):
     if text is not None:
         Path("wrong.dsc").write_text(text, "utf-8")
     by_header, by_option = trace(CLOCKS, spec="wrong.dsc"), trace(CLOCKS, "other.jsonl")
-    answers = [
+    results = [
         dscheck("verify", by_header, by_header, *arguments),
         dscheck("verify", by_option, "--spec", "wrong.dsc", *arguments),
     ]
-    for code, out, _ in answers:
+    for code, out, _ in results:
         assert code == 2
-        assert out.count(said) == 1
-    assert "accepted  causality" in answers[0][1], "what needs no spec is answered"
+        assert out.count(message) == 1
+    assert "accepted  causality" in results[0][1], "what needs no spec is answered"
     if not arguments:
         assert dscheck("verify", by_header, "--checks", "causality")[0] == 0
 
@@ -222,16 +222,16 @@ def test_hidden_ignored_and_named(trace, dscheck):
     Path("door.dsc").write_text(SPEC, "utf-8")
     events = [{"node": "n7", "action": "wave"}, {"node": "n7", "action": "turn", "vars": {"turned": 2}}]
     name = trace(events)
-    asked = ("verify", name, "--spec", "door.dsc", "--check", "twice")
-    assert dscheck(*asked)[0] == 1
-    assert dscheck(*asked, "--ignore", "wave")[0] == 1
-    assert dscheck(*asked, "--ignore", "wave", "--hidden", "turn")[0] == 0
-    assert dscheck(*asked, "--ignore", "wave", "--hidden", "turn", "--node", "n7=Hand")[0] == 0
-    assert dscheck(*asked, "--word", "wave=turn")[0] == 0
-    code, out, _ = dscheck(*asked, "--ignore", "wave", "--node", "n7=Foot")
+    command = ("verify", name, "--spec", "door.dsc", "--check", "twice")
+    assert dscheck(*command)[0] == 1
+    assert dscheck(*command, "--ignore", "wave")[0] == 1
+    assert dscheck(*command, "--ignore", "wave", "--hidden", "turn")[0] == 0
+    assert dscheck(*command, "--ignore", "wave", "--hidden", "turn", "--node", "n7=Hand")[0] == 0
+    assert dscheck(*command, "--word", "wave=turn")[0] == 0
+    code, out, _ = dscheck(*command, "--ignore", "wave", "--node", "n7=Foot")
     assert code == 3
     assert "--node NODE=PROCESS" in " ".join(out.split())
-    code, out, _ = dscheck(*asked, "--ignore", "wave", "--hidden", "twist")
+    code, out, _ = dscheck(*command, "--ignore", "wave", "--hidden", "twist")
     assert code == 3
     assert "the spec has no step called `twist`" in out
     assert "--node" not in out
@@ -273,10 +273,10 @@ def test_json(trace, dscheck):
     validate(data, SCHEMA)
     assert code == 2
     assert data["verdict"] == "rejected"
-    assert [each["verdict"] for each in data["traces"]] == ["accepted", "rejected"]
-    wrong = next(each for each in data["checks"] if each["outcome"] == "rejected")
+    assert [trace["verdict"] for trace in data["traces"]] == ["accepted", "rejected"]
+    wrong = next(check for check in data["checks"] if check["outcome"] == "rejected")
     assert (wrong["trace"], wrong["name"], wrong["events"][0]["line"]) == (1, "causality", 3)
-    assert [each["file"] for each in data["errors"]] == ["gone"]
+    assert [error["file"] for error in data["errors"]] == ["gone"]
 
 
 @pytest.mark.parametrize("where", ["traces.checks.delivery.check", "traces.runner.verification.with_known_facts"])
@@ -284,8 +284,8 @@ def test_an_internal_error_keeps_the_other_results(where, trace, dscheck, monkey
     room, _, name = f"dscheck.{where}".rpartition(".")
     works = getattr(importlib.import_module(room), name)
 
-    def fails(judged, *more, **known):
-        return works(judged, *more, **known) if judged.name == "right.jsonl" else 1 // 0
+    def fails(checked, *more, **known):
+        return works(checked, *more, **known) if checked.name == "right.jsonl" else 1 // 0
 
     monkeypatch.setattr(f"{room}.{name}", fails)
     code, out, _ = dscheck("verify", trace(CLOCKS, "wrong.jsonl"), trace(CLOCKS, "right.jsonl"), "--format", "json")
@@ -304,7 +304,7 @@ def test_report_is_written_to_a_file(trace, dscheck):
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         ([], "no trace was given"),
         (["run.jsonl", "--checks", "causalty"], "did you mean `causality`?"),
@@ -317,15 +317,15 @@ def test_report_is_written_to_a_file(trace, dscheck):
         (["run.jsonl", "-o", "nowhere/x"], "cannot write to nowhere/x"),
     ],
 )
-def test_invalid_options(arguments, said, trace, dscheck):
+def test_invalid_options(arguments, message, trace, dscheck):
     trace(CLOCKS)
     code, out, err = dscheck("verify", *arguments)
     assert (code, out) == (2, "")
-    assert said in err
+    assert message in err
 
 
 @pytest.mark.parametrize(
-    ("text", "arguments", "said"),
+    ("text", "arguments", "message"),
     [
         ("", [], "x.log: error: the file is empty"),
         ("hello\n", [], "x.log: error: no line was recognized as an event"),
@@ -336,12 +336,12 @@ def test_invalid_options(arguments, said, trace, dscheck):
         ("a b\n", ["--pattern", "(?<x>.*)"], "the event has no `node`"),
     ],
 )
-def test_a_file_that_cannot_be_read(text, arguments, said, trace, dscheck):
+def test_a_file_that_cannot_be_read(text, arguments, message, trace, dscheck):
     trace(CLOCKS)
     Path("x.log").write_text(text, "utf-8")
     code, out, err = dscheck("verify", "run.jsonl", "x.log", *arguments)
     assert (code, err) == (2, "")
-    assert said in out
+    assert message in out
 
 
 def test_a_missing_file(trace, dscheck):
@@ -353,7 +353,7 @@ def test_a_missing_file(trace, dscheck):
 
 
 @pytest.mark.parametrize(
-    ("text", "arguments", "said"),
+    ("text", "arguments", "message"),
     [
         (None, [], "door.dsc: error: cannot be read: no such file or directory"),
         (SPEC.replace("turned + 1", "turnd + 1"), [], "door.dsc:6: error: DS"),
@@ -361,13 +361,13 @@ def test_a_missing_file(trace, dscheck):
         (SPEC, ["--set", "M=1"], "there is no setting named `M`"),
     ],
 )
-def test_an_unusable_spec(text, arguments, said, trace, dscheck):
+def test_an_unusable_spec(text, arguments, message, trace, dscheck):
     name = trace(turns(1))
     if text is not None:
         Path("door.dsc").write_text(text, "utf-8")
     code, out, _ = dscheck("verify", name, "--spec", "door.dsc", *arguments)
     assert code == 2
-    assert said in out
+    assert message in out
 
 
 def test_a_mapping_and_a_pattern(trace, dscheck):

@@ -136,7 +136,7 @@ def test_a_matrix_clock_tracks_who_knows_each_event(run):
         for of in PROCESSES:
             known_to_all = {
                 event for event in events_of(of, past[e])
-                if all(any(event in past[own] for own in events_of(each, past[e])) for each in PROCESSES)
+                if all(any(event in past[own] for own in events_of(process, past[e])) for process in PROCESSES)
             }  # fmt: skip
             assert clock.known_by_all(of, PROCESSES) == len(known_to_all)
 
@@ -154,7 +154,7 @@ def test_matrix_clock_exposes_its_rows():
     clock = MatrixClock.of("q", {"p": {"p": 2}, "q": {"p": 2, "q": 1}})
     assert clock == MatrixClock("q").receive(MatrixClock("p").tick().tick())
     assert clock.row("q") == VectorClock.of({"p": 2, "q": 1})
-    assert [clock.known_by_all(each, ("p", "q")) for each in ("p", "q")] == [2, 0]
+    assert [clock.known_by_all(process, ("p", "q")) for process in ("p", "q")] == [2, 0]
     with pytest.raises(ValueError, match="empty"):
         clock.known_by_all("p", ())
 
@@ -188,8 +188,8 @@ small_stamps = st.builds(HybridClock, st.integers(0, 2), st.integers(0, 2))
 def test_a_hybrid_clock_is_the_least_timestamp_above_all_received(own, stamp, now):
     received, ticked = own.receive(stamp, now), own.tick(now)
     above = [HybridClock(physical, counter) for physical in range(now, 4) for counter in range(4)]
-    assert received == min(each for each in above if each > own and each > stamp)
-    assert ticked == min(each for each in above if each > own)
+    assert received == min(candidate for candidate in above if candidate > own and candidate > stamp)
+    assert ticked == min(candidate for candidate in above if candidate > own)
 
 
 @given(runs(), st.lists(st.integers(1, 2), min_size=12, max_size=12), st.integers(0, 3))

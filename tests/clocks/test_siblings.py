@@ -76,7 +76,7 @@ def take_turns(store, writes):
 @pytest.mark.parametrize("writes", [2, 3, 4, 10, 50])
 def test_siblings_explode_with_one_vector_for_all_and_not_with_dots(writes):
     assert len(take_turns(LumpedSiblings(), writes)) == writes
-    assert take_turns(Siblings(), writes) == {f"{'xy'[each % 2]}{each}" for each in (writes - 2, writes - 1)}
+    assert take_turns(Siblings(), writes) == {f"{'xy'[number % 2]}{number}" for number in (writes - 2, writes - 1)}
 
 
 # --- random executions, compared with the sets of writes that a version includes ---------------
@@ -90,7 +90,7 @@ executions = st.lists(reads | puts | syncs, max_size=25)
 
 def newest(histories):
     """Of versions as (write, set of writes it includes): those that no other includes."""
-    return {each for each in histories if not any(each[1] < other[1] for other in histories)}
+    return {history for history in histories if not any(history[1] < other[1] for other in histories)}
 
 
 def execute(execution, empty, writer_of, *, own_writes):
@@ -118,7 +118,7 @@ def execute(execution, empty, writer_of, *, own_writes):
                 history = seen[one] | {number}
                 histories[number] = history
                 stores[other] = stores[other].put(writer_of(one, other), contexts[one], number)
-                kept = {each for each in truth[other] if each[0] not in seen[one]}
+                kept = {dot for dot in truth[other] if dot[0] not in seen[one]}
                 truth[other] = frozenset({*kept, (number, history)})
                 if own_writes:
                     contexts[one] = contexts[one].merge(vector_of(stores[other], number))
@@ -131,7 +131,7 @@ def execute(execution, empty, writer_of, *, own_writes):
 
 def vector_of(store, data):
     """What the version that holds `data` includes, as a plain vector."""
-    (version,) = [version for version, each in store.versions if each == data]
+    (version,) = [version for version, stored in store.versions if stored == data]
     if isinstance(version, DottedVersionVector):
         return version.context.merge(VersionVector.of({version.dot.replica: version.dot.number}))
     return version
@@ -146,7 +146,7 @@ def test_dotted_version_vectors_are_exact(execution):
     stores, truth, histories = execute(execution, Siblings(), lambda _, server: server, own_writes=False)
     for server in SERVERS:
         assert stores[server].values == values(truth[server])
-    versions = [each for server in SERVERS for each in stores[server].versions]
+    versions = [version for server in SERVERS for version in stores[server].versions]
     for one, write in versions:
         for other, more in versions:
             assert (one.compare(other) is Order.BEFORE) == (histories[write] < histories[more])

@@ -77,7 +77,7 @@ def values(domain: Domain) -> tuple[Value, ...]:
         case Message() if domain is KNOWING:
             lock, nobody = frozenset({0}), frozenset()
             pings = [("Ping", 1, locks, nodes) for locks in (nobody, lock) for nodes in (nobody, {1}, {0, 1})]
-            known = [(*each[:-1], frozenset(each[-1])) for each in pings]
+            known = [(*ping[:-1], frozenset(ping[-1])) for ping in pings]
             return (*known, ("Pong", lock, frozenset({0, 2})), ("Pong", nobody, nobody))
         case Message():
             return (("Ping", 0, 1), ("Ping", 2, 0), ("Pong",))
@@ -87,7 +87,7 @@ def values(domain: Domain) -> tuple[Value, ...]:
         case Bag(element):
             items = values(element)
             chosen = ((), items[:1], items[1:2] * 2, items)
-            return tuple(tuple(sorted(each, key=order_key(element))) for each in chosen)
+            return tuple(tuple(sorted(subset, key=order_key(element))) for subset in chosen)
         case Tuple(items):
             return tuple(product(*map(values, items)))
         case Optional(inner):
@@ -175,12 +175,12 @@ def outcome(compute) -> tuple[str, object]:
 
 def agree(expression: Expression, of: System, states: Iterator[tuple[Value, ...]]) -> None:
     stepper = GeneratedStepper(of, Formulas(queried=(expression,)))
-    asked = 0
+    evaluated = 0
     for state in states:
         defined = outcome(lambda: evaluate(expression, scope_of(of, state)))  # noqa: B023
         assert outcome(lambda: stepper.answer(0, state)) == defined, state  # noqa: B023
-        asked += 1
-    assert asked
+        evaluated += 1
+    assert evaluated
 
 
 def test_the_reference_semantics_defines_exactly_the_operators_of_the_representation() -> None:
@@ -189,7 +189,7 @@ def test_the_reference_semantics_defines_exactly_the_operators_of_the_representa
 
 @pytest.mark.parametrize(
     ("operator", "arguments", "result"),
-    [(operator, *each) for operator, all_of_it in SIGNATURES.items() for each in all_of_it],
+    [(operator, *signature) for operator, all_of_it in SIGNATURES.items() for signature in all_of_it],
 )
 def test_operators_agree(operator: str, arguments: tuple[Domain | Literal, ...], result: Domain) -> None:
     reads, of, states = variables_for(arguments)
@@ -230,7 +230,9 @@ def narrowed(number: Expression) -> Expression:
     return Apply("<", (narrow(number), Literal(2, NATURAL)), BOOL)
 
 
-@pytest.mark.parametrize(("domains", "make"), [each[1:] for each in OPERANDS], ids=[each[0] for each in OPERANDS])
+@pytest.mark.parametrize(
+    ("domains", "make"), [operand[1:] for operand in OPERANDS], ids=[operand[0] for operand in OPERANDS]
+)
 def test_special_forms_agree(domains, make) -> None:
     reads, of, states = variables_for(domains)
     agree(make(*reads), of, states)

@@ -20,7 +20,7 @@ from dscheck.source import SourceFile
 from tests.support.sweeps import one_in
 
 ALL = sorted((Path(__file__).resolve().parents[2] / "specs").glob("*.dsc"))
-SPECS = [each for each in ALL if "\nprocess " in each.read_text("utf-8")]
+SPECS = [path for path in ALL if "\nprocess " in path.read_text("utf-8")]
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ def typed(spec, monkeypatch, capsys):
 
 
 @pytest.mark.parametrize(
-    ("lines", "code", "told"),
+    ("lines", "code", "expected"),
     [
         ("1; why", 0, "Client[0] leave needs mode == inside: mode = waiting"),
         ("1; 1; back; back; forth; state", 0, "Server.holder = none, Client[0].mode = waiting"),
@@ -56,9 +56,9 @@ def typed(spec, monkeypatch, capsys):
         ("1; save a.svg; save a.svg", 2, "a.svg cannot be written"),
     ],
 )
-def test_terminal_session(typed, lines, code, told):
+def test_terminal_session(typed, lines, code, expected):
     ended, text = typed(lines)
-    assert told in text
+    assert expected in text
     assert ended == code
 
 
@@ -134,18 +134,20 @@ def test_truncated_search_is_unknown(server):
     assert server.execute({"run": "set=N=4&set=network.duplicate=3", "nearest": "false"})["error"].startswith("unknown")
 
 
-@pytest.mark.parametrize("path", one_in(8, [(each,) for each in SPECS], [each.stem for each in SPECS]))
+@pytest.mark.parametrize("path", one_in(8, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
 def test_no_action_is_both_offered_and_refused(path):
     source, random, address = SourceFile.read(path), Random(1), RunLink()
     for _ in range(12):
         position = Position(source, address)
         view = view_of(position)
         assert parse_link(view["run"]) == position.address
-        possible = {(each.step.process, position.system.rules[each.move[0]].span) for each in position.offers}
+        possible = {(offer.step.process, position.system.rules[offer.move[0]].span) for offer in position.offers}
         assert not [
-            each.text
-            for each in position.refused
-            if each.rule.kind == "action" and (each.who, each.rule.span) in possible and "only sends" not in each.text
+            refusal.text
+            for refusal in position.refused
+            if refusal.rule.kind == "action"
+            and (refusal.who, refusal.rule.span) in possible
+            and "only sends" not in refusal.text
         ]
         if position.offers:
             address = position.after(random.choice(position.offers).move)

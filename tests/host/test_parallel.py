@@ -56,9 +56,9 @@ print(told(0), told(2), sep="\\0", end="")
 """
 
 
-@pytest.mark.parametrize("copies", [0, 1, 3])
+@pytest.mark.parametrize("workers", [0, 1, 3])
 @pytest.mark.parametrize("ahead", AHEAD.values(), ids=AHEAD)
-def test_results_are_in_task_order(ahead, copies, monkeypatch):
+def test_results_are_in_task_order(ahead, workers, monkeypatch):
     monkeypatch.setattr(module, "_WORKER_CPU_SECONDS", 0.05)
     monkeypatch.setattr(module, "_WAIT_SECONDS", 0.2)
 
@@ -67,7 +67,7 @@ def test_results_are_in_task_order(ahead, copies, monkeypatch):
         time.sleep(0.01)
         return number, "here"
 
-    made = run_in_parallel(7, work, ahead, copies, Event())
+    made = run_in_parallel(7, work, ahead, workers, Event())
     assert [number for number, _ in made] == list(range(7))
     with pytest.raises(ChildProcessError):
         os.waitpid(-1, os.WNOHANG)  # nobody is left
@@ -134,7 +134,7 @@ def test_workers_agree_with_a_single_process(tmp_path):
 
 
 def test_a_worker_continues_after_a_slow_file(monkeypatch):
-    def after_an_alarm(_pieces, _work, ahead, _copies, stopped):
+    def after_an_alarm(_pieces, _work, ahead, _workers, stopped):
         stopped.set()
         return [ahead(0)]
 

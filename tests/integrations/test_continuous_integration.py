@@ -74,13 +74,13 @@ def test_format_hook_runs(folder):
 
 def test_hooks_match_spec_files_and_name_existing_commands():
     assert set(HOOKS) == {"dscheck-check", "dscheck-format"}
-    for each in HOOKS.values():
-        assert each["language"] == "python"
-        assert each["files"] == r"\.dsc$"
+    for definition in HOOKS.values():
+        assert definition["language"] == "python"
+        assert definition["files"] == r"\.dsc$"
 
 
 def step(name):
-    (found,) = [each for each in ACTION["runs"]["steps"] if each.get("id") == name]
+    (found,) = [step for step in ACTION["runs"]["steps"] if step.get("id") == name]
     return found
 
 
@@ -163,7 +163,7 @@ def test_an_invalid_option_does_not_show_the_previous_report(folder):
 
 def test_inputs_reach_the_script_as_variables_only():
     """Interpolating pull request text into the script would allow command injection."""
-    for each in ACTION["runs"]["steps"]:
-        assert "${{" not in each.get("run", "")
+    for action_step in ACTION["runs"]["steps"]:
+        assert "${{" not in action_step.get("run", "")
     assert set(step("check")["env"]) >= {"DSCHECK_PATHS", "DSCHECK_ARGUMENTS"}
     assert '"$GITHUB_ACTION_PATH"' in step("install")["run"]

@@ -37,7 +37,7 @@ def test_keyword_table_matches_the_grammar():
 
 
 def test_every_reserved_word_has_one_colour():
-    coloured = [word for each in TOKEN_CLASSES for word in each.words]
+    coloured = [word for token_class in TOKEN_CLASSES for word in token_class.words]
     assert sorted(coloured) == sorted(WORDS)
     assert NAMING_TYPES | NAMING_VALUES <= WORDS
 
@@ -56,7 +56,7 @@ def test_unreserved_words_are_names(path):
     by_place = {word for words in CONTEXTUAL_KEYWORDS.values() for word in words}
     options = {word for words in OPTIONS.values() for word in words}
     for kind, value in lex(path.read_text("utf-8"), SpecLexer()):
-        if any(kind in each for each in coloured):
+        if any(kind in span for span in coloured):
             assert value in WORDS | by_place | options | {"fifo", "unordered"}, value
 
 
@@ -100,7 +100,7 @@ def test_options_and_comments():
 
 
 def test_pygments_discovers_the_lexer():
-    if not [each for each in entry_points(group="pygments.lexers") if each.value.startswith("dscheck.")]:
+    if not [point for point in entry_points(group="pygments.lexers") if point.value.startswith("dscheck.")]:
         pytest.skip("dscheck is not installed, only imported")
     assert isinstance(get_lexer_by_name("dscheck"), SpecLexer)
     assert isinstance(get_lexer_for_filename("mutex.dsc", "protocol Mutex\n"), SpecLexer)
@@ -123,30 +123,32 @@ def test_textmate_patterns_compile_and_references_resolve():
     assert json.loads(grammar_text()) == made
 
     def patterns(of):
-        for each in of:
-            yield each
-            yield from patterns(each.get("patterns", []))
+        for rule in of:
+            yield rule
+            yield from patterns(rule.get("patterns", []))
 
     every = [*patterns(made["patterns"]), *patterns(made["repository"].values())]
-    for each in every:
+    for pattern in every:
         for key in ("match", "begin", "end"):
-            re.compile(each.get(key, ""))
-        assert each.get("include", "#signs").removeprefix("#") in made["repository"]
-    words = "|".join(each["match"] for each in every if "match" in each)
+            re.compile(pattern.get(key, ""))
+        assert pattern.get("include", "#signs").removeprefix("#") in made["repository"]
+    words = "|".join(rule["match"] for rule in every if "match" in rule)
     assert all(any(re.search(words, word + behind) for behind in ("", " x", "(", "[", ":")) for word in WORDS)
 
 
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
 def test_pygments_and_textmate_highlight_the_same_keywords(path):
     """Outside contextual constructs, TextMate and Pygments classify every word alike."""
-    scopes = {each.scope: each.token for each in TOKEN_CLASSES}
+    scopes = {token_class.scope: token_class.token for token_class in TOKEN_CLASSES}
     expression = grammar()["repository"]["expression"]["patterns"]
     for line in path.read_text("utf-8").splitlines():
         if not line.startswith("invariant"):
             continue
-        told = dict(lex(line.partition(":")[2], SpecLexer()))
-        words = {value: str(kind).removeprefix("Token.") for kind, value in told.items()}
+        tokens = dict(lex(line.partition(":")[2], SpecLexer()))
+        words = {value: str(kind).removeprefix("Token.") for kind, value in tokens.items()}
         for word, kind in words.items():
-            matching = [each["name"] for each in expression if "match" in each and re.fullmatch(each["match"], word)]
+            matching = [
+                pattern["name"] for pattern in expression if "match" in pattern and re.fullmatch(pattern["match"], word)
+            ]
             if matching and matching[0] in scopes:
                 assert scopes[matching[0]] == kind, word

@@ -71,7 +71,7 @@ def test_a_bug_is_found_by_driving(adapter, tmp_path, bug):
     assert f"next  dscheck verify {saved}" in caught.value.__notes__
     report = dscheck.verify(saved)
     assert report.outcome == "rejected"
-    assert [each.check for each in report.traces[0].findings if each.outcome == "rejected"] == ["conformance"]
+    assert [finding.check for finding in report.traces[0].findings if finding.outcome == "rejected"] == ["conformance"]
 
 
 def test_service_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
@@ -90,7 +90,7 @@ def test_a_bug_is_found_in_the_log(adapter, tmp_path, bug):
     dscheck.assert_causal(log)
     log.save(tmp_path / "lock.jsonl")
     report = dscheck.verify(tmp_path / "lock.jsonl", spec=SPEC, constants={"N": 3, "ENTRIES": 2})
-    findings = {each.check: each for each in report.traces[0].findings}
+    findings = {finding.check: finding for finding in report.traces[0].findings}
     if bug == "keeps":  # A log that ends before a send is still a valid prefix.
         assert findings["conformance"].outcome == "accepted"
         (tmp_path / "lock.jsonl").unlink()

@@ -127,7 +127,7 @@ def test_a_failure_is_shrunk_reported_and_saved_as_a_trace(ticket):
     saved = ticket.parent / ".dscheck" / "failures" / "Ticket-Tickets.jsonl"
     assert "next  dscheck verify .dscheck/failures/Ticket-Tickets.jsonl" in error.__notes__
     report = dscheck.verify(saved)
-    (found,) = [each for each in report.traces[0].findings if each.check == "conformance"]
+    (found,) = [finding for finding in report.traces[0].findings if finding.check == "conformance"]
     assert found.outcome == "rejected"
     assert found.events[0].place.line == 3
 
@@ -211,7 +211,7 @@ def test_adapters_are_stopped(ticket):
 
     fails(dscheck.machine_for(ticket, Noted), Deviation)
     assert made
-    assert all(each.stopped for each in made)
+    assert all(adapter.stopped for adapter in made)
 
 
 # --- one run ------------------------------------------------------------------------------------
@@ -297,7 +297,7 @@ def test_actions_disabled_by_constants_need_no_method():
 
 
 @pytest.mark.parametrize(
-    ("adapter", "given", "told"),
+    ("adapter", "given", "expected"),
     [
         (Restless, {}, r"Restless has no method `tell` for the step `tell` of CentralizedLock: write it, or pass"),
         (Restless, {"left_out": ["tel"]}, "CentralizedLock has no step `tel`; it has: on Request"),
@@ -306,8 +306,8 @@ def test_actions_disabled_by_constants_need_no_method():
         (lambda: Restless({}), {}, "is not a class"),
     ],
 )
-def test_an_adapter_that_does_not_fit(adapter, given, told):
-    with pytest.raises(WrongAdapter, match=told):
+def test_an_adapter_that_does_not_fit(adapter, given, expected):
+    with pytest.raises(WrongAdapter, match=expected):
         dscheck.machine_for(LOCK, adapter, **given)
 
 

@@ -28,10 +28,10 @@ def specs(pytester, samples, monkeypatch):
     """A directory with one spec, and a stub pipeline that returns sample reports and records its calls."""
     (pytester.path / "specs").mkdir()
     (pytester.path / "specs" / "mutex.dsc").write_text("# a lock\n\nprotocol Mutex\n")
-    asked = []
+    calls = []
 
     def check_paths(paths, options, **rest):
-        asked.append((list(paths), options))
+        calls.append((list(paths), options))
         (name,) = options.checks
         report = samples[CHECKS[name]]
         checks = tuple(check for check in report.checks if check.name == name)
@@ -41,7 +41,7 @@ def specs(pytester, samples, monkeypatch):
 
     monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: tuple((name, 40) for name in CHECKS))
     monkeypatch.setattr("dscheck.pipeline.check_paths", check_paths)
-    return asked
+    return calls
 
 
 @pytest.fixture

@@ -58,7 +58,7 @@ def codes(line: str) -> list[str]:
     try:
         read_spec(SourceFile("<spec>", f"{SPEC}{line}\n"))
     except SpecError as error:
-        return [each.code for each in error.diagnostics]
+        return [diagnostic.code for diagnostic in error.diagnostics]
     return []
 
 

@@ -52,7 +52,7 @@ def diagnostics(line: str = "", middle: str = "", expect: str = "worst >= 0") ->
 
 
 def codes(line: str = "", middle: str = "", expect: str = "worst >= 0") -> list[str]:
-    return [each.code for each in diagnostics(line, middle, expect)]
+    return [diagnostic.code for diagnostic in diagnostics(line, middle, expect)]
 
 
 SOUND_LINES = [
@@ -270,7 +270,7 @@ def test_an_unknown_name_is_reported_once_with_its_other_locations() -> None:
 
 def test_a_block_without_a_query_gets_a_warning() -> None:
     text = "protocol Example\n\ntiming facts:\n    at ask\n    at got after ask by [1, 2]\n"
-    assert [each.code for each in read_spec(SourceFile("<test>", text)).warnings] == ["DS0749"]
+    assert [warning.code for warning in read_spec(SourceFile("<test>", text)).warnings] == ["DS0749"]
 
 
 def test_a_constant_that_only_a_timing_block_names_is_used() -> None:

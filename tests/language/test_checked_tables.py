@@ -100,7 +100,7 @@ process C:
 """
     with pytest.raises(SpecError) as caught:
         read_spec(SourceFile("<test>", text))
-    found = [(each.code, each.span.start) for each in caught.value.diagnostics if each.span]
+    found = [(diagnostic.code, diagnostic.span.start) for diagnostic in caught.value.diagnostics if diagnostic.span]
     assert found == [("DS0401", text.index("Second to q"))]
     fixed = text.replace("        send Second to q\n", "")
     spec = read_spec(SourceFile("<test>", fixed))
@@ -133,7 +133,7 @@ def test_independent_errors_come_in_source_order_and_at_most_twenty() -> None:
     lines = "\n".join(f"number = unknown_{letter}" for letter in "abcdefghijklmnopqrstuvwxyz")
     with pytest.raises(SpecError) as caught:
         analyse_with(node=lines)
-    names = [each.message.split("`")[1] for each in caught.value.diagnostics]
+    names = [diagnostic.message.split("`")[1] for diagnostic in caught.value.diagnostics]
     assert names == [f"unknown_{letter}" for letter in "abcdefghijklmnopqrst"]
 
 

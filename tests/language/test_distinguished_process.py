@@ -53,4 +53,4 @@ invariant loyal: honest(general)
 def test_errors(right, wrong, code):
     with pytest.raises(SpecError) as refused:
         systems(NAMED.replace(right, wrong))
-    assert [each.code for each in refused.value.diagnostics] == [code]
+    assert [diagnostic.code for diagnostic in refused.value.diagnostics] == [code]

@@ -36,14 +36,17 @@ def test_an_offered_edit_leads_to_no_new_error_in_its_line(name):
     for seed in range(25):
         text = mutated(spec, seed)
         known = mistakes(text)
-        for fix in (each.fix for each in known if each.fix):
+        for fix in (diagnostic.fix for diagnostic in known if diagnostic.fix):
             offered += 1
             edited = text[: fix.span.start] + fix.replacement + text[fix.span.end :]
             line = SourceFile("x.dsc", edited).position(fix.span.start)[0]
             after = [
-                each for each in mistakes(edited) if SourceFile("x.dsc", edited).position(each.span.start)[0] == line
+                error for error in mistakes(edited) if SourceFile("x.dsc", edited).position(error.span.start)[0] == line
             ]
-            assert {each.message for each in after} <= {each.message for each in known}, (fix, after)
+            assert {diagnostic.message for diagnostic in after} <= {diagnostic.message for diagnostic in known}, (
+                fix,
+                after,
+            )
     assert offered
 
 
@@ -51,7 +54,7 @@ HEAD = "protocol P\nmessage M\nshared var s: set[Node] = {}\nprocess Node[2]:\n 
 
 
 @pytest.mark.parametrize(
-    ("text", "told"),
+    ("text", "expected"),
     [
         ("    action a:\n        broadcast M\n    on M:\n        pass\n", "write `send M to others`"),
         ("    action a:\n        send M to all\n    on M:\n        pass\n", "`Node` for all its processes"),
@@ -62,7 +65,7 @@ HEAD = "protocol P\nmessage M\nshared var s: set[Node] = {}\nprocess Node[2]:\n 
         ("const N = 2 in 1..4\ncheck c: N = 2..4 expect holds\n", "`N in 2..4`"),
     ],
 )
-def test_the_suggested_remedy_works(text, told):
+def test_the_suggested_remedy_works(text, expected):
     (first, *_) = mistakes(HEAD + text)
-    assert told in f"{first.message} {first.help}"
+    assert expected in f"{first.message} {first.help}"
     assert first.fix is None or not mistakes((HEAD + text).replace("/=", "!="))

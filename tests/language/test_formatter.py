@@ -52,7 +52,7 @@ def nested() -> Iterator[str]:
 
 
 def test_nested_expressions_keep_necessary_parentheses() -> None:
-    spec = parse_text("protocol P\n" + "".join(f"final: {each}\n" for each in nested()))
+    spec = parse_text("protocol P\n" + "".join(f"final: {expression}\n" for expression in nested()))
     assert parse_text(format_syntax(spec)) == spec
 
 

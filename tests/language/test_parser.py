@@ -151,8 +151,8 @@ def nodes(node: object) -> Iterator[object]:
             yield from nodes(item)
     elif hasattr(node, "span"):
         yield node
-        for each in fields(node):
-            yield from nodes(getattr(node, each.name))
+        for field in fields(node):
+            yield from nodes(getattr(node, field.name))
 
 
 def test_the_grammar_has_no_conflict() -> None:
@@ -198,8 +198,8 @@ def test_token_span_covers_its_text(kind: type) -> None:
 
 def test_node_span_contains_its_children() -> None:
     for node in nodes(parse_text(EVERYTHING)):
-        for each in fields(node):
-            value = getattr(node, each.name)
+        for field in fields(node):
+            value = getattr(node, field.name)
             for part in value if isinstance(value, tuple) else (value,):
                 if hasattr(part, "span"):
                     assert node.span.start <= part.span.start  # type: ignore[attr-defined]
@@ -312,7 +312,7 @@ def test_newlines_are_ignored_inside_brackets() -> None:
 
 
 @pytest.mark.parametrize(
-    ("head", "answer"),
+    ("head", "expected"),
     [
         ("protocol P", True),
         ("\n# words\n\n  # more\nprotocol\tP", True),
@@ -323,8 +323,8 @@ def test_newlines_are_ignored_inside_brackets() -> None:
         ("# protocol", False),
     ],
 )
-def test_a_spec_is_recognised_by_its_first_word(head: str, answer: bool) -> None:
-    assert is_spec(head) is answer
+def test_a_spec_is_recognised_by_its_first_word(head: str, expected: bool) -> None:
+    assert is_spec(head) is expected
 
 
 @pytest.mark.parametrize("text", [EVERYTHING, EVERYTHING.rstrip("\n"), EVERYTHING.replace("\n", "\r\n")])

@@ -14,7 +14,11 @@ def lines_of_mistakes(text: str) -> list[int]:
     with pytest.raises(SpecError) as caught:
         parse_text(text)
     error = caught.value
-    return [error.source.position(each.span.start)[0] for each in error.diagnostics if each.span is not None]
+    return [
+        error.source.position(diagnostic.span.start)[0]
+        for diagnostic in error.diagnostics
+        if diagnostic.span is not None
+    ]
 
 
 def test_each_member_reports_its_error() -> None:

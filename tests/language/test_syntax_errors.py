@@ -184,7 +184,7 @@ def test_a_form_of_another_language_suggests_an_idiom(marked: str, message: str)
     assert found.help or found.fix
     if found.fix is not None:
         parse_text(text[: found.fix.span.start] + found.fix.replacement + text[found.fix.span.end :])
-    assert (found.fix is None) == (not any(each in text for each in ("else if", "{2, 3}")))
+    assert (found.fix is None) == (not any(form in text for form in ("else if", "{2, 3}")))
 
 
 @pytest.mark.parametrize("claim", ["a -> b == true", "a || b || c", "a -> not b", "x || not c"])

@@ -75,7 +75,7 @@ def test_the_default_is_three_quarters_of_the_lowest_limit(groups, address_space
     assert default_memory_limit() == limit
 
 
-@pytest.mark.parametrize(("asked", "limit"), [(None, 12_000), (100, 100), (15_000, 15_000), (10**12, 15_000)])
-def test_the_limit_is_capped_at_available_memory(asked, limit, monkeypatch):
+@pytest.mark.parametrize(("requested", "limit"), [(None, 12_000), (100, 100), (15_000, 15_000), (10**12, 15_000)])
+def test_the_limit_is_capped_at_available_memory(requested, limit, monkeypatch):
     monkeypatch.setattr(memory, "cgroup_limits", lambda: [16_000])
-    assert memory_limit(asked) == limit
+    assert memory_limit(requested) == limit

@@ -25,7 +25,7 @@ LONG_SUM = f"sum(WHAT {' '.join(f'for {name} in {NUMBERS}' for name in 'abcde')}
 SLOW_STATE = f"{SPEC}invariant slow: {LONG_SUM} >= 0\ncheck one: expect holds\n"
 
 
-def asked(tmp_path, *texts, **given):
+def check_texts(tmp_path, *texts, **given):
     for number, text in enumerate(texts):
         (tmp_path / f"{number}.dsc").write_text(text)
     return pipeline.check_paths([tmp_path], CheckOptions(limits=Limits(**given)))
@@ -44,7 +44,7 @@ def at_once(monkeypatch):
     ids=["expanding", "in one state", "in one state of compiled code"],
 )
 def test_the_time_limit_applies_to_code_that_does_not_poll(tmp_path, text):
-    (check,) = asked(tmp_path, text, timeout=1).checks
+    (check,) = check_texts(tmp_path, text, timeout=1).checks
     assert check.reason.startswith("stopped after 1 seconds")
     assert check_exit_code(check) == EXIT_UNKNOWN
 
@@ -71,7 +71,7 @@ def test_a_lost_interrupt_is_raised_again(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.usefixtures("at_once")
 def test_the_memory_limit_holds_before_the_search(tmp_path):
-    (check,) = asked(tmp_path, ENDLESS, max_memory=1).checks
+    (check,) = check_texts(tmp_path, ENDLESS, max_memory=1).checks
     assert check.reason.startswith("stopped at the memory limit")
 
 
@@ -82,7 +82,7 @@ def test_a_timeout_while_parsing_is_reported(tmp_path, monkeypatch):
             pass
 
     monkeypatch.setattr("dscheck.pipeline.read_spec", read)
-    report = asked(tmp_path, SPEC, timeout=0.05)
+    report = check_texts(tmp_path, SPEC, timeout=0.05)
     assert report.files[0].diagnostics[0].message == "stopped after 0.05 seconds while the file was read"
     assert report.exit_code() == EXIT_INVALID_INPUT
 
@@ -100,11 +100,13 @@ def test_ctrl_c_before_the_search_keeps_finished_results(tmp_path, monkeypatch, 
         return step(*arguments)
 
     monkeypatch.setattr(pipeline, where, interrupted)
-    report = asked(tmp_path, f"{SPEC}check one: expect holds\n", f"{SPEC}check two: expect holds\n")
+    report = check_texts(tmp_path, f"{SPEC}check one: expect holds\n", f"{SPEC}check two: expect holds\n")
     assert report.checks[0].met
     assert report.exit_code() == EXIT_INTERRUPTED
-    told = [each.reason for each in report.checks[1:]] + [each.message for each in report.files[1].diagnostics]
-    assert told == [
+    messages = [check.reason for check in report.checks[1:]] + [
+        diagnostic.message for diagnostic in report.files[1].diagnostics
+    ]
+    assert messages == [
         "interrupted " + {"read_spec": "while the file was read", "lower": "before the search began"}[where]
     ]
 
@@ -119,8 +121,8 @@ def test_an_internal_error_in_one_check_keeps_the_others(tmp_path, monkeypatch):
 
     monkeypatch.setattr(pipeline, "lower", fails)
     checks = "const N = 1 in 1..2\ncheck one: expect holds\ncheck two: N = 2 expect holds\n"
-    (file,) = asked(tmp_path, SPEC + checks).files
-    assert [each.name for each in file.checks] == ["two"]
+    (file,) = check_texts(tmp_path, SPEC + checks).files
+    assert [check.name for check in file.checks] == ["two"]
     assert file.diagnostics[0].is_fault
 
 
@@ -128,7 +130,7 @@ def test_many_actions_and_variables(tmp_path):
     """Each is a statement of the start; and names in generated code are found at once."""
     variables = "".join(f"    var v{n}: bool = false\n" for n in range(1100))
     actions = "".join(f"    action a{n} when not v{n}:\n        v0 = true\n" for n in range(300))
-    (check,) = asked(
+    (check,) = check_texts(
         tmp_path, f"protocol P\nprocess A:\n{variables}{actions}final: true\ncheck c: expect holds\n"
     ).checks
     assert check.met

@@ -53,10 +53,10 @@ class Client:
         """Send a request and return its result."""
         self.number += 1
         self._send({"id": self.number, "method": method, **({} if params is None else {"params": params})})
-        answer = self.responses.get(timeout=SECONDS)
-        assert answer["id"] == self.number
-        assert "error" not in answer, answer
-        return answer["result"]
+        response = self.responses.get(timeout=SECONDS)
+        assert response["id"] == self.number
+        assert "error" not in response, response
+        return response["result"]
 
     def problems(self, uri):
         """The next diagnostics of a document."""

@@ -32,9 +32,9 @@ invariant n: A.n == 0 or B.mode == idle
 def test_references_and_rename_follow_one_binding(client):
     client.open(TEXT)
     found = client.at("references", TEXT, "A.^n", context={"includeDeclaration": False})
-    assert [each["range"]["start"]["line"] for each in found] == [5, 7, 13]
+    assert [location["range"]["start"]["line"] for location in found] == [5, 7, 13]
     (edits,) = client.at("rename", TEXT, "var ^n", newName="count")["changes"].values()
-    assert [(each["range"]["start"]["line"], each["newText"]) for each in edits] == [
+    assert [(edit["range"]["start"]["line"], edit["newText"]) for edit in edits] == [
         (at, "count") for at in (3, 5, 7, 13)
     ]
 
@@ -81,13 +81,13 @@ def test_completion_in_an_incomplete_line(client, line, typed, offered, not_offe
     text = TEXT.replace(line, typed.replace("^", ""))
     client.open(TEXT)
     client.open(text)
-    assert {each["label"] for each in client.at("completion", text, typed)} & (offered | not_offered) == offered
+    assert {item["label"] for item in client.at("completion", text, typed)} & (offered | not_offered) == offered
 
 
-@pytest.mark.parametrize("path", one_in(25, [(each,) for each in SPECS], [each.stem for each in SPECS]))
+@pytest.mark.parametrize("path", one_in(25, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
 def test_every_declared_name_can_be_renamed(path):
     document = analyse_document(SourceFile.read(path))
-    for symbol in (each for outer in document.parsed.outline for each in (outer, *outer.inner)):
+    for symbol in (symbol for outer in document.parsed.outline for symbol in (outer, *outer.inner)):
         if symbol.name.isidentifier() and symbol.name != "final":
             assert symbol.named in rename_spans(document, name_at(document.parsed, symbol.named.start), "other_name")
 

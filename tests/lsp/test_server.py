@@ -117,15 +117,15 @@ def test_only_cr_and_lf_end_a_line(client, separator, newline):
 def test_a_quick_fix_repairs_the_spec(client):
     wrong = SPEC.replace("        mode = inside", "        mode = insid")
     problem, *_ = client.open(wrong)
-    asked = {"textDocument": {"uri": "file:///spec.dsc"}, "range": problem["range"], "context": {"diagnostics": []}}
-    fix, *_ = client.request("textDocument/codeAction", asked)
+    params = {"textDocument": {"uri": "file:///spec.dsc"}, "range": problem["range"], "context": {"diagnostics": []}}
+    fix, *_ = client.request("textDocument/codeAction", params)
     assert fix["kind"] == "quickfix"
     (edit,) = fix["edit"]["changes"]["file:///spec.dsc"]
     line = wrong.split("\n")[edit["range"]["start"]["line"]]
     repaired = line[: edit["range"]["start"]["character"]] + edit["newText"] + line[edit["range"]["end"]["character"] :]
     assert repaired == "        mode = inside"
     elsewhere = {"start": {"line": 0, "character": 0}, "end": {"line": 0, "character": 1}}
-    assert client.request("textDocument/codeAction", {**asked, "range": elsewhere}) == []
+    assert client.request("textDocument/codeAction", {**params, "range": elsewhere}) == []
 
 
 def test_hover_shows_type_and_domain_size(client):
@@ -146,7 +146,7 @@ def test_hover_shows_type_and_domain_size(client):
 
 def test_definitions(client):
     client.open(SPEC)
-    for asked, declared in {
+    for used, declared in {
         "mo^de = inside": "var ^mode: idle",
         "p.mo^de == inside": "var ^mode: idle",
         "send Gr^ant to c": "), ^Grant",
@@ -159,11 +159,11 @@ def test_definitions(client):
         "== wai^ting": "idle | ^waiting |",
         "check two: ^N = 2": "const ^N",
     }.items():
-        location = client.at("definition", SPEC, asked)
-        assert location is not None, asked
+        location = client.at("definition", SPEC, used)
+        assert location is not None, used
         before = SPEC[: SPEC.index(declared.replace("^", "")) + declared.index("^")]
         start = {"line": before.count("\n"), "character": len(before.rpartition("\n")[2])}
-        assert location["range"]["start"] == start, asked
+        assert location["range"]["start"] == start, used
     assert client.at("definition", SPEC, "l^en(s)") is None
 
 
@@ -181,24 +181,24 @@ def test_names_resolve_on_an_incomplete_line(client):
 def test_the_outline(client):
     client.open(SPEC)
     outline = client.request("textDocument/documentSymbol", {"textDocument": {"uri": "file:///spec.dsc"}})
-    names = {each["name"]: each for each in outline}
+    names = {symbol["name"]: symbol for symbol in outline}
     assert list(names) == [
         "Lock", "N", "Ask", "Grant", "Server", "Client", "alone", "mutex", "waits", "two",
     ]  # fmt: skip
-    assert [each["name"] for each in names["Client"]["children"]] == ["mode", "ask", "on Grant", "enter"]
+    assert [symbol["name"] for symbol in names["Client"]["children"]] == ["mode", "ask", "on Grant", "enter"]
 
 
 def test_format(client):
     client.open(SPEC.replace("    var mode: idle | waiting | inside = idle", "  var mode:idle|waiting|inside=idle\n"))
-    asked = {
+    params = {
         "textDocument": {"uri": "file:///spec.dsc"},
         "options": {"tabSize": 4, "insertSpaces": True},
     }
-    assert client.request("textDocument/formatting", asked) == []  # it does not parse
+    assert client.request("textDocument/formatting", params) == []  # it does not parse
     client.open(SPEC.replace("mode: idle | waiting", "mode :idle|waiting"), "file:///loose.dsc")
-    (edit,) = client.request("textDocument/formatting", {**asked, "textDocument": {"uri": "file:///loose.dsc"}})
+    (edit,) = client.request("textDocument/formatting", {**params, "textDocument": {"uri": "file:///loose.dsc"}})
     client.open(edit["newText"], "file:///neat.dsc")
-    assert client.request("textDocument/formatting", {**asked, "textDocument": {"uri": "file:///neat.dsc"}}) == []
+    assert client.request("textDocument/formatting", {**params, "textDocument": {"uri": "file:///neat.dsc"}}) == []
     assert "    var mode: idle | waiting | inside = idle\n" in edit["newText"]
 
 

@@ -73,11 +73,11 @@ def test_a_case_meets_its_expectations(case, engine):
     assert report.ok, str(report)
 
 
-@pytest.mark.parametrize(("old", "new", "told"), MISTAKES)
-def test_an_error_is_reported(old, new, told):
+@pytest.mark.parametrize(("old", "new", "expected"), MISTAKES)
+def test_an_error_is_reported(old, new, expected):
     report = dscheck.check_text(VOTES.replace(old, new))
     assert not report.ok
-    assert told in " ".join(str(report).split())
+    assert expected in " ".join(str(report).split())
 
 
 @pytest.mark.parametrize("head", ["2 * (N - 1)", "(N % 2)", "(len(Voter) / 2 + 1)", "N"])
@@ -93,8 +93,8 @@ def test_a_run_shows_quorum_members_and_byzantine_senders():
     (found,) = check.counterexamples
     assert found.steps[-1].label == "Chair on Vote(true) from Voter[0], Byzantine Voter[2]"
     diagram = dscheck.diagram_of(found)
-    assert [each.name for each in diagram.events] == ["vote", "Byzantine send", "on 2 Vote"]
-    assert [(each.start, each.end, each.lie) for each in diagram.arrows] == [(0, 2, False), (1, 2, True)]
+    assert [event.name for event in diagram.events] == ["vote", "Byzantine send", "on 2 Vote"]
+    assert [(arrow.start, arrow.end, arrow.lie) for arrow in diagram.arrows] == [(0, 2, False), (1, 2, True)]
 
 
 def test_an_adapter_receives_the_members_of_a_quorum(tmp_path):
@@ -106,28 +106,30 @@ def test_an_adapter_receives_the_members_of_a_quorum(tmp_path):
     assert runs.labels(state)[-1].heard == {"Voter[0]": {"yes": True}, "Voter[1]": {"yes": True}}
 
 
-@pytest.mark.parametrize(("voters", "liars", "code"), [(2, 0, 0), (1, 1, 0), (1, 0, 1), (0, 1, 1)])
-def test_a_log_records_the_votes_one_by_one(voters, liars, code, tmp_path):
-    (tmp_path / "votes.dsc").write_text(VOTES.replace("up to 1", f"up to {liars}"))
+@pytest.mark.parametrize(("voters", "byzantine", "code"), [(2, 0, 0), (1, 1, 0), (1, 0, 1), (0, 1, 1)])
+def test_a_log_records_the_votes_one_by_one(voters, byzantine, code, tmp_path):
+    (tmp_path / "votes.dsc").write_text(VOTES.replace("up to 1", f"up to {byzantine}"))
     heard = {"node": "Chair", "kind": "recv", "action": "Vote", "args": {"yes": True}}
     events = [{"format": "dscheck-trace/1", "order": "total"}]
-    events += [{"node": f"Voter[{each}]", "kind": "internal", "action": "vote"} for each in range(voters)]
+    events += [{"node": f"Voter[{voter}]", "kind": "internal", "action": "vote"} for voter in range(voters)]
     events += [{**heard, "peer": "Voter[0]"}, {**heard, "peer": "Voter[1]", "vars": {"result": True}}]
     (tmp_path / "run.jsonl").write_text("\n".join(map(json.dumps, events)))
     assert run(["verify", str(tmp_path / "run.jsonl"), "--spec", str(tmp_path / "votes.dsc")]) == code
 
 
-@pytest.mark.parametrize(("line", "told"), CERTIFICATES)
-def test_handler_can_query_only_signatures_that_it_received(line, told):
+@pytest.mark.parametrize(("line", "expected"), CERTIFICATES)
+def test_handler_can_query_only_signatures_that_it_received(line, expected):
     text = VOTES.replace("result = yes", f"{line}\n        result = yes")
     report = dscheck.check_text(text + "def backers(v) = count(q in Voter if signed(Vote(v), q))\n")
-    assert told in str(report) if told else report.ok, str(report)
+    assert expected in str(report) if expected else report.ok, str(report)
 
 
 def test_unbounded_resending_adds_no_states_for_liveness():
     text = VOTES.replace("action vote when not voted", "fair action vote").replace(" when result == none", "")
-    asked = ("eventually decided:", "invariant decided: quiet implies")
-    one, other = (dscheck.check_text(f"{text}{each} Chair.result == true\n", reduce="none").checks[0] for each in asked)
+    claims = ("eventually decided:", "invariant decided: quiet implies")
+    one, other = (
+        dscheck.check_text(f"{text}{claim} Chair.result == true\n", reduce="none").checks[0] for claim in claims
+    )
     assert one.statistics.states == other.statistics.states
 
 
@@ -137,9 +139,9 @@ def test_unbounded_resending_adds_no_states_for_liveness():
 def test_a_node_acts_only_on_votes_that_it_has_received(senders, code, apart, order, tmp_path, capsys):
     (tmp_path / "votes.dsc").write_text(f"{VOTES}network: order {order}\n")
     events = [{"format": "dscheck-trace/1", "order": "total"}]
-    events += [{"node": f"Voter[{each}]", "kind": "internal", "action": "vote"} for each in range(3)]
-    for each in senders:
-        peer = {} if each is None else {"peer": f"Voter[{each}]"}
+    events += [{"node": f"Voter[{voter}]", "kind": "internal", "action": "vote"} for voter in range(3)]
+    for sender in senders:
+        peer = {} if sender is None else {"peer": f"Voter[{sender}]"}
         events.append({"node": "Chair", "kind": "recv", "action": "Vote", **peer})
     events += [{"node": "Chair", "kind": "internal", "action": "on Vote"}] * apart
     events[-1]["vars"] = {} if apart else {"result": True}

@@ -12,7 +12,7 @@ from tests.properties import test_consensus
 pytestmark = pytest.mark.slow
 
 ORACLE = test_consensus.test_quorums_agree_with_explicit_tallies_and_byzantine_messages
-COPIES = test_consensus.test_unbounded_duplication_matches_a_sufficient_budget
+DUPLICATION = test_consensus.test_unbounded_duplication_matches_a_sufficient_budget
 TALLIES = test_consensus.test_a_quorum_has_the_fairness_of_an_explicit_tally
 QUORUM = quorums._Quorum
 MUTANTS = [
@@ -30,14 +30,14 @@ MUTANTS = [
     (deliveries.delivery_steps, "negation(lowering.is_honest(sender))", "TRUE", ORACLE),
     (deliveries.delivery_steps, '(), "lie"', '(), ""', "in_vain"),
     (deliveries.delivery_steps, "kind), recorded)", "kind), ())", "blame"),
-    (deliveries._honest_deliveries, "if due.stored or (", "if False and (", COPIES),
-    (deliveries._honest_deliveries, '"repeat"', '""', COPIES),
-    (deliveries._honest_deliveries, "due.take(ends, message)", "()", COPIES),
+    (deliveries._honest_deliveries, "if due.stored or (", "if False and (", DUPLICATION),
+    (deliveries._honest_deliveries, '"repeat"', '""', DUPLICATION),
+    (deliveries._honest_deliveries, "due.take(ends, message)", "()", DUPLICATION),
     (deliveries._honest_deliveries, "message), *counted)", "message),)", TALLIES),
     (deliveries.if_effective, "if mark else", "if False else", "owed_once"),
     (persistent_messages.keep, "effects = mail.kept.put", "effects = mail.tally.put", "in_order"),
     (persistent_messages.keep, "if mail.held.stored", "if False", "heard"),
-    (persistent_messages._mark_due, "*status.due.put(ends, message),", "", COPIES),
+    (persistent_messages._mark_due, "*status.due.put(ends, message),", "", DUPLICATION),
     (persistent_messages.clear_mailboxes, "else tallies", "else []", "quorum_owed_once"),
     (byzantine.choose_byzantine, "range(min(maximum", "range(1, min(maximum", ORACLE),
     (byzantine.signed, 'meaning.name == "signed"', "True", "blame"),

@@ -35,7 +35,7 @@ CHAIN = [("A", "B"), ("B", "C")]
     ],
 )
 def test_event_knowledge_is_tracked_only_where_relevant(comparisons, traffic, orders, carriers) -> None:
-    tracking = tracking_of([Comparison(*each) for each in comparisons], traffic)
+    tracking = tracking_of([Comparison(*comparison) for comparison in comparisons], traffic)
     assert (tracking.orders, dict(tracking.carriers)) == (orders, carriers)
 
 

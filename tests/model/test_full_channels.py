@@ -45,8 +45,8 @@ BODIES = {
 }
 
 
-def system(full, body="pass", answer="send Pong to q", order="unordered", capacity=1, fault="loss up to 1"):
-    text = SPEC.format(full=full, body=body, answer=answer, order=order, capacity=capacity, fault=fault)
+def system(full, body="pass", reply="send Pong to q", order="unordered", capacity=1, fault="loss up to 1"):
+    text = SPEC.format(full=full, body=body, answer=reply, order=order, capacity=capacity, fault=fault)
     checked = read_spec(SourceFile("spec", text))
     return lower(checked, plans_of(checked, {})[0].configuration)
 
@@ -59,11 +59,15 @@ def test_only_steps_that_send_to_a_full_channel_block(body, order):
     waiting = initial_states(waits)[0]
     known = set(waiting)
     for state in islice(waiting, 40):
-        found = [(each.rule, each.bindings, each.successor) for each in transitions(waits, state)]
-        room = [
-            each for each in transitions(fails, state) if not each.failed or each.failed.failure.property != "capacity"
+        found = [
+            (transition.rule, transition.bindings, transition.successor) for transition in transitions(waits, state)
         ]
-        assert found == [(each.rule, each.bindings, each.successor) for each in room]
+        room = [
+            transition
+            for transition in transitions(fails, state)
+            if not transition.failed or transition.failed.failure.property != "capacity"
+        ]
+        assert found == [(transition.rule, transition.bindings, transition.successor) for transition in room]
         arrives = any(waits.rules[rule].kind == "arrival" for rule, _, _ in found)
         assert evaluate(waits.definitions["silence"].body, scope_of(waits, state)) is not arrives
         after = {normalise(layout, successor) for _, _, successor in found if successor is not None} - known
@@ -84,12 +88,12 @@ def test_only_steps_that_send_to_a_full_channel_block(body, order):
     ],
 )
 def test_only_a_channel_that_may_overflow_is_violated(full, fault, violated):
-    found = explore_system(system(full, "send Ping to others", answer="pass", fault=fault))
+    found = explore_system(system(full, "send Ping to others", reply="pass", fault=fault))
     assert next(iter(found.violations), None) == violated
 
 
 def test_initial_sends_cannot_block():
-    spec = system("block", "send Ping to others", answer="pass")
+    spec = system("block", "send Ping to others", reply="pass")
     text = spec.source.text.replace(
         "    on Pong:", "    on start:\n        send Ping to Node\n        send Ping to Node\n    on Pong:"
     )
@@ -124,7 +128,7 @@ def test_quiescence_knows_whether_a_long_loop_blocks(loop, fits):
 @pytest.mark.slow
 def test_generated_python_falls_back_for_deeply_nested_guards():
     body = "for i in 1..32:\n            if n != i:\n                n += 1\n                send Ping to friend"
-    lowered = system("block", answer=body, fault="\nfaults:\n    crash up to 1 of Node\ninvariant busy: not quiet")
+    lowered = system("block", reply=body, fault="\nfaults:\n    crash up to 1 of Node\ninvariant busy: not quiet")
     assert list(explore_system(lowered, "reference", Limits(max_depth=1)).violations) == ["busy"]
 
 

@@ -57,12 +57,12 @@ def test_only_selected_checks_are_configured():
 
 
 @pytest.mark.parametrize(
-    ("settings", "asked"),
+    ("settings", "is_checked"),
     [("", True), ("deadlock = true", True), ("deadlock = false", False), ("deadlock = false, only = {}", False)],
 )
-def test_deadlock_check_can_be_disabled(settings, asked):
+def test_deadlock_check_can_be_disabled(settings, is_checked):
     (plan,) = plans(f"check a: {settings} expect holds\n")
-    assert plan.configuration.deadlock is asked
+    assert plan.configuration.deadlock is is_checked
 
 
 def test_a_constant_may_be_called_deadlock():

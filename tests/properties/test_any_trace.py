@@ -88,25 +88,25 @@ QUESTIONS = st.builds(
 
 @settings(max_examples=80, deadline=None)
 @given(HEADERS, st.lists(EVENTS, max_size=14), QUESTIONS)
-def test_any_trace_gets_a_verdict(header, events, asked):
-    text = "".join(json.dumps(each) + "\n" for each in [header, *events])
+def test_any_trace_gets_a_verdict(header, events, options):
+    text = "".join(json.dumps(record) + "\n" for record in [header, *events])
     try:
         traces = read_source(source_of(text, "run.jsonl"))
     except TraceError:
         return
-    report = verify(traces, asked)
+    report = verify(traces, options)
     for trace in report.traces:
-        named = [each.check for each in trace.findings]
+        named = [finding.check for finding in trace.findings]
         assert len(set(named)) == len(named)
-        assert set(named) >= set(asked.checks)
+        assert set(named) >= set(options.checks)
         for finding in trace.findings:
             assert finding.reason
             assert finding.outcome != "rejected" or finding.events or finding.core
     data = json.loads(report_as_json(report))
     validate(data, SCHEMA)
     for everything in (False, True):
-        told = traces_as_text(report, TextOptions(full_runs=everything))
-        for line in told.splitlines():
+        output = traces_as_text(report, TextOptions(full_runs=everything))
+        for line in output.splitlines():
             assert line.isprintable()
             assert line == line.rstrip()
             assert display_width(line) <= WIDTH, line
@@ -115,16 +115,16 @@ def test_any_trace_gets_a_verdict(header, events, asked):
 @settings(max_examples=60, deadline=None)
 @given(HEADERS, st.lists(EVENTS, max_size=10))
 def test_a_written_trace_gets_the_same_verdicts(header, events):
-    text = "".join(json.dumps(each) + "\n" for each in [header, *events])
+    text = "".join(json.dumps(record) + "\n" for record in [header, *events])
     try:
         traces = read_source(source_of(text, "run.jsonl"))
     except TraceError:
         return
     again = read_source(source_of("".join(write(traces)), "run.jsonl"))
 
-    def answers(report):
+    def verdicts(report):
         return [replace(finding, seconds=0.0, data={}) for trace in report.traces for finding in trace.findings]
 
     with redirect_stdout(io.StringIO()) as printed:
-        assert answers(verify(traces, VerifyOptions())) == answers(verify(again, VerifyOptions()))
+        assert verdicts(verify(traces, VerifyOptions())) == verdicts(verify(again, VerifyOptions()))
     assert not printed.getvalue()

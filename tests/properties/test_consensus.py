@@ -14,8 +14,8 @@ from tests.support.reduced import compared, systems
 from tests.support.voting import by_dscheck, by_the_oracle, by_the_oracle_in_order, handlers_of, text_of, with_tallies
 
 ORDERS = ["unordered", "fifo"]
-LIAR = "faults: byzantine up to 1 of Node\n"
-ASKED = """
+BYZANTINE = "faults: byzantine up to 1 of Node\n"
+PROPERTIES = """
 invariant same: forall p, q in honest(Node): p.phase < 2 or q.phase < 2 or p.x == q.x
 invariant ends: quiet implies all(p.phase > 1 for p in honest(Node))
 final: any(p.phase > 1 for p in honest(Node))
@@ -25,7 +25,7 @@ eventually goes_on for p in honest(Node): p.phase > 1
 eventually always rests for p in honest(Node): p.phase != 2 or p.x == 1
 """
 TROUBLES = [
-    ("duplicate", LIAR),
+    ("duplicate", BYZANTINE),
     ("duplicate\n    loss up to 1", ""),
     ("duplicate\n    cut up to 1\n    heal up to 1", ""),
     ("duplicate", "faults:\n    crash up to 1\n    recover up to 1\n"),
@@ -34,27 +34,29 @@ TROUBLES = [
 
 
 def seeds(few, many):
-    return [*range(few), *(pytest.param(each, marks=pytest.mark.slow) for each in range(few, many))]
+    return [*range(few), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(few, many))]
 
 
 def ending(handlers):
     """Each runs once, so that queues stay short."""
-    return [each._replace(after=each.before + 1) for each in handlers]
+    return [handler._replace(after=handler.before + 1) for handler in handlers]
 
 
-def troubled(seed, asked):
+def troubled(seed, properties):
     network, faults = TROUBLES[seed % len(TROUBLES)]
     if seed % 3 == 2:
-        return text_of(ending(handlers_of(seed)), faults + asked, network=f"order fifo\n    {network}")
-    return text_of(handlers_of(seed), faults + asked, network=network)
+        return text_of(ending(handlers_of(seed)), faults + properties, network=f"order fifo\n    {network}")
+    return text_of(handlers_of(seed), faults + properties, network=network)
 
 
 def outcomes(text):
     """Each property is asked by itself, for a search ends at its first violation."""
     checks = "".join(
-        f"check {each}: only = {each}, deadlock = false expect holds\n" for each in ("same", "ends", "goes_on", "rests")
+        f"check {name}: only = {name}, deadlock = false expect holds\n" for name in ("same", "ends", "goes_on", "rests")
     )
-    return [explore_system(each).outcomes for each in systems(text + checks + "check stuck: only = {} expect holds\n")]
+    return [
+        explore_system(system).outcomes for system in systems(text + checks + "check stuck: only = {} expect holds\n")
+    ]
 
 
 @pytest.mark.parametrize("order", ORDERS)
@@ -62,8 +64,11 @@ def outcomes(text):
 def test_quorums_agree_with_explicit_tallies_and_byzantine_messages(seed, order):
     handlers = ending(handlers_of(seed)) if order == "fifo" else handlers_of(seed)
     wanted = (by_the_oracle_in_order if order == "fifo" else by_the_oracle)(handlers, 2, 1)
-    for asked in ("final: true", ASKED):
-        assert by_dscheck(*systems(text_of(handlers, LIAR + asked, network=f"order {order}\n    duplicate"))) == wanted
+    for properties in ("final: true", PROPERTIES):
+        assert (
+            by_dscheck(*systems(text_of(handlers, BYZANTINE + properties, network=f"order {order}\n    duplicate")))
+            == wanted
+        )
 
 
 @pytest.mark.parametrize("order", ORDERS)
@@ -71,20 +76,22 @@ def test_quorums_agree_with_explicit_tallies_and_byzantine_messages(seed, order)
 def test_unbounded_duplication_matches_a_sufficient_budget(seed, order):
     handlers = ending(handlers_of(seed, quorums=False))
     networks = [f"order {order}\n    duplicate{most}" for most in ("", " up to 4")]
-    free, counted = (by_dscheck(*systems(text_of(handlers, network=each))) for each in networks)
+    free, counted = (by_dscheck(*systems(text_of(handlers, network=network))) for network in networks)
     assert free == counted
-    sent_once = [each._replace(sends=None) if at else each for at, each in enumerate(handlers)]
-    late = (ASKED + PROGRESS).replace("phase > 1", f"phase > {1 + seed % 2}")
-    free, counted = (outcomes(text_of(sent_once, late, size=1 + seed // 2 % 2, network=each)) for each in networks)
+    sent_once = [handler._replace(sends=None) if at else handler for at, handler in enumerate(handlers)]
+    late = (PROPERTIES + PROGRESS).replace("phase > 1", f"phase > {1 + seed % 2}")
+    free, counted = (
+        outcomes(text_of(sent_once, late, size=1 + seed // 2 % 2, network=network)) for network in networks
+    )
     assert free == counted
 
 
 @pytest.mark.parametrize("order", ORDERS)
 @pytest.mark.parametrize("seed", seeds(1, 30))
 def test_a_quorum_has_the_fairness_of_an_explicit_tally(seed, order):
-    handlers = [each._replace(threshold=each.threshold or 1, each=False) for each in ending(handlers_of(seed))]
-    loss, faults = [("", ""), ("", LIAR), ("\n    loss up to 2", "")][seed % 3]
-    text = text_of(handlers, faults + ASKED + PROGRESS, network=f"order {order}\n    duplicate{loss}")
+    handlers = [handler._replace(threshold=handler.threshold or 1, each=False) for handler in ending(handlers_of(seed))]
+    loss, faults = [("", ""), ("", BYZANTINE), ("\n    loss up to 2", "")][seed % 3]
+    text = text_of(handlers, faults + PROPERTIES + PROGRESS, network=f"order {order}\n    duplicate{loss}")
     text = text.replace("begin(v in 0..1)", f"begin(v in 0..{seed % 2})")
     for ours, by_hand in zip(outcomes(text), outcomes(with_tallies(text)), strict=True):
         # A tally keeps a lie, and then owes it to the next handler too.
@@ -93,7 +100,7 @@ def test_a_quorum_has_the_fairness_of_an_explicit_tally(seed, order):
 
 @pytest.mark.parametrize("seed", seeds(5, 100))
 def test_reductions_preserve_verdicts(seed):
-    (system,) = systems(troubled(seed, ASKED))
+    (system,) = systems(troubled(seed, PROPERTIES))
     for reduce in ("auto", "all"):
         compared(system, reduce, 20_000)
 
@@ -103,16 +110,19 @@ def test_engines_agree_on_counts(seed):
     handlers = ending(handlers_of(seed))
     network, faults = TROUBLES[seed % len(TROUBLES)]
     network += "\n    order fifo" * (seed % 4 == 1)
-    (system,) = systems(text_of(handlers, faults + ASKED + PROGRESS * (seed % 5 != 3), network=network))
+    (system,) = systems(text_of(handlers, faults + PROPERTIES + PROGRESS * (seed % 5 != 3), network=network))
     found = [explore_system(system, engine, reduce="none") for engine in ("reference", "auto", "native")]
-    assert len({(each.statistics.states, each.statistics.transitions, *each.outcomes.values()) for each in found}) == 1
-    assert not found[-1].notes or any(each.each for each in handlers)  # `quiet` may go through sets of senders
+    assert (
+        len({(result.statistics.states, result.statistics.transitions, *result.outcomes.values()) for result in found})
+        == 1
+    )
+    assert not found[-1].notes or any(handler.each for handler in handlers)  # `quiet` may go through sets of senders
 
 
 @pytest.mark.parametrize("seed", seeds(4, 100))
 def test_run_once_optimisation_preserves_outcomes(seed, monkeypatch):
-    handlers = [each._replace(before=0, after=2) if at else each for at, each in enumerate(handlers_of(seed))]
-    text = text_of(handlers, LIAR + ASKED + PROGRESS) + "check all: expect holds\n"
+    handlers = [handler._replace(before=0, after=2) if at else handler for at, handler in enumerate(handlers_of(seed))]
+    text = text_of(handlers, BYZANTINE + PROPERTIES + PROGRESS) + "check all: expect holds\n"
     (fewer,) = systems(text)
     monkeypatch.setattr(persistent_messages, "runs_once", lambda *_: False)
     assert explore_system(fewer).outcomes == explore_system(*systems(text)).outcomes
@@ -120,7 +130,7 @@ def test_run_once_optimisation_preserves_outcomes(seed, monkeypatch):
 
 @pytest.mark.parametrize("seed", seeds(5, 100))
 def test_a_simulated_run_is_a_behaviour(seed):
-    (system,) = systems(troubled(seed, ASKED + PROGRESS if seed % 2 else "final: true"))
+    (system,) = systems(troubled(seed, PROPERTIES + PROGRESS if seed % 2 else "final: true"))
     steps = Steps(system, STEPPER)
     for trace in simulate(system, 4, 15, seed, of=steps):
         found = conforms(trace, system, steps=steps, invariants=False)

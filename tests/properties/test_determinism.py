@@ -15,7 +15,7 @@ CASES = sorted((ROOT / "tests" / "cases" / "semantics").glob("*.dsc"))
 SPECS = [ROOT / "specs" / "lost_update.dsc", ROOT / "specs" / "peterson.dsc"]
 
 
-def answer(paths: list[Path], hash_seed: int, engine: str) -> str:
+def report_of(paths: list[Path], hash_seed: int, engine: str) -> str:
     """The JSON answer to specs of which some are refused, without what the machine decides."""
     command = [sys.executable, "-m", "dscheck", "check", "--format", "json", "--engine", engine, "--max-states", "300"]
     done = subprocess.run(
@@ -38,7 +38,7 @@ def test_hash_seeds_change_nothing(engine: str, tmp_path: Path) -> None:
         generated.append(tmp_path / f"generated_{seed}.dsc")
         generated[-1].write_text(random_spec(seed))
     first, second = (
-        answer(CASES[:: 3 if engine == "auto" else 1] + SPECS + generated, seed, engine) for seed in (1, 2)
+        report_of(CASES[:: 3 if engine == "auto" else 1] + SPECS + generated, seed, engine) for seed in (1, 2)
     )
     assert len(first) > 10_000
     assert first == second

@@ -50,8 +50,11 @@ def drawn(dice: Random, network: str) -> Drawn:
             dice.choice([f"event {label}" for label in labels] + sends) if dice.random() < 0.8 else "pass"
             for _ in range(dice.randint(1, 4))
         ]
-        bodies[name] = [each for each in chosen if each != "pass"]
-        lines = [f"if c < {MOST_SENT}:\n        {each}\n        c += 1" if "send" in each else each for each in chosen]
+        bodies[name] = [statement for statement in chosen if statement != "pass"]
+        lines = [
+            f"if c < {MOST_SENT}:\n        {statement}\n        c += 1" if "send" in statement else statement
+            for statement in chosen
+        ]
         return "\n".join("    " * depth + line.replace("\n", "\n" + "    " * (depth - 1)) for line in lines)
 
     to_nodes, to_server = ["send M(c) to others", "send M(c) to q"], ["send M(c) to Server"]
@@ -116,9 +119,9 @@ class History:
 
     def runs(self, who: tuple[str, int], body: list[str], number: int) -> None:
         """A body of a process that has sent messages up to `number`."""
-        for each in body:
-            if each.startswith("event"):
-                self.latest[(*who, each.removeprefix("event "))] = self.happens(who)
+        for statement in body:
+            if statement.startswith("event"):
+                self.latest[(*who, statement.removeprefix("event "))] = self.happens(who)
             elif number < MOST_SENT:
                 self.sent[(*who, number)] = self.happens(who)
                 number += 1
@@ -139,8 +142,8 @@ def step(history: History, system: System, protocol: Drawn, state: State, taken:
     values = {binding.name: binding.value for binding in taken.bindings}
     who, name = (rule.process, values["self"]), f"{rule.process} {rule.name}"
     if rule.kind == "arrival":
-        (told,) = (told for told in taken.notes if told.note.kind == "received")
-        sender = told.note.sender.domain.process
+        (note,) = (received for received in taken.notes if received.note.kind == "received")
+        sender = note.note.sender.domain.process
         history.happens(who, history.sent[sender, values["sender"], values["message"][1]])
         name += f" {sender}"
     number = state[layout_of(system).slot(f"{rule.process}.c", (who[1],))]

@@ -34,11 +34,11 @@ def agree(text: str) -> dict[str, Outcome] | None:
     expected: dict[str, Outcome] = {}
     for item in system.properties:
         if item.claim is Claim.LIVENESS:
-            answers = [is_violated(system, instance, starts, known) for instance in item.instances]
-            if None in answers:
+            verdicts = [is_violated(system, instance, starts, known) for instance in item.instances]
+            if None in verdicts:
                 expected[item.name] = Outcome.UNKNOWN
             else:
-                expected[item.name] = Outcome.VIOLATED if True in answers else Outcome.HOLDS
+                expected[item.name] = Outcome.VIOLATED if True in verdicts else Outcome.HOLDS
     for engine in ENGINES:
         found = explore_system(system, engine)
         assert found.end is SearchEnd.EXHAUSTED
@@ -51,8 +51,8 @@ def agree(text: str) -> dict[str, Outcome] | None:
 
 @pytest.mark.parametrize("name", FEATURES)
 def test_engines_agree_with_brute_force(name: str) -> None:
-    answers = [agree(random_liveness_spec(seed, replace(FEATURES[name], depth=1))) for seed in range(25)]
-    outcomes = [outcome for found in answers if found is not None for outcome in found.values()]
+    verdicts = [agree(random_liveness_spec(seed, replace(FEATURES[name], depth=1))) for seed in range(25)]
+    outcomes = [outcome for found in verdicts if found is not None for outcome in found.values()]
     assert outcomes.count(Outcome.VIOLATED) > 1
     assert outcomes.count(Outcome.HOLDS) > 1
 
@@ -61,10 +61,10 @@ def test_engines_agree_with_brute_force(name: str) -> None:
 @pytest.mark.parametrize("name", FEATURES)
 @pytest.mark.parametrize("block", range(10))
 def test_engines_agree_with_brute_force_on_thousands_of_specs(name: str, block: int) -> None:
-    answers = [
+    verdicts = [
         agree(random_liveness_spec(seed, FEATURES[name])) for seed in range(1_000 + 200 * block, 1_200 + 200 * block)
     ]
-    assert sum(found is not None for found in answers) > 20
+    assert sum(found is not None for found in verdicts) > 20
 
 
 @pytest.mark.parametrize("seed", range(15))

@@ -50,7 +50,9 @@ def test_counts_and_verdicts_match_the_comments(path: Path, engine: str) -> None
     if "error" in expected[0]:
         with pytest.raises(SpecError) as refused:
             systems_of(source)
-        assert [each.code for each in refused.value.diagnostics if each.severity == "error"] == [expected[0]["error"]]
+        assert [diagnostic.code for diagnostic in refused.value.diagnostics if diagnostic.severity == "error"] == [
+            expected[0]["error"]
+        ]
         return
     found: list[dict[str, object]] = []
     for system, wanted in zip(systems_of(source), expected, strict=True):

@@ -34,7 +34,7 @@ State = tuple  # (clocks, told, last, per (sender, receiver) a sorted tuple of m
 
 def shifted(state: State) -> State:
     """The same state with the least value of each component, over all vectors, subtracted."""
-    clocks, told, last, network = state
+    clocks, reported, last, network = state
     every = [*clocks, *(v for v in last if v is not None), *(v for box in network for message in box for v in message)]
     least = [min(column) for column in zip(*every, strict=True)]
 
@@ -42,7 +42,7 @@ def shifted(state: State) -> State:
         return tuple(a - b for a, b in zip(vector, least, strict=True))
 
     boxes = tuple(tuple(sorted((low(v), low(w)) for v, w in box)) for box in network)
-    return tuple(map(low, clocks)), told, tuple(None if v is None else low(v) for v in last), boxes
+    return tuple(map(low, clocks)), reported, tuple(None if v is None else low(v) for v in last), boxes
 
 
 def enumerated(nodes: int) -> tuple[int, int, int]:
@@ -62,21 +62,21 @@ def enumerated(nodes: int) -> tuple[int, int, int]:
 
 def successors(state: State, nodes: int) -> list[State]:
     """Every step: one of telling, one per message that can arrive."""
-    clocks, told, last, network = state
+    clocks, reported, last, network = state
     found = []
     for p in range(nodes):
-        if not told[p]:
+        if not reported[p]:
             now = tuple(n + (i == p) for i, n in enumerate(clocks[p]))
             boxes = list(network)
             for q in set(range(nodes)) - {p}:
                 boxes[p * nodes + q] = (*boxes[p * nodes + q], (now, now))
-            found.append((put(clocks, p, now), put(told, p, True), last, tuple(boxes)))
+            found.append((put(clocks, p, now), put(reported, p, True), last, tuple(boxes)))
         for q in range(nodes):
             for value, stamp in network[q * nodes + p]:
                 merged = tuple(max(a, b) + (i == p) for i, (a, b) in enumerate(zip(clocks[p], stamp, strict=True)))
                 boxes = list(network)
                 boxes[q * nodes + p] = ()
-                found.append((put(clocks, p, merged), told, put(last, p, value), tuple(boxes)))
+                found.append((put(clocks, p, merged), reported, put(last, p, value), tuple(boxes)))
     return found
 
 

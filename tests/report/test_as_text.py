@@ -84,12 +84,12 @@ def test_an_interrupted_check_is_unknown(samples):
 
 
 @pytest.mark.parametrize(
-    ("seconds", "told"),
+    ("seconds", "expected"),
     [(0.0, "0.00 s"), (1.239, "1.24 s"), (59.994, "59.99 s"), (60.0, "1 min 00 s"), (3725.4, "62 min 05 s")],
 )
-def test_statistics(seconds, told):
+def test_statistics(seconds, expected):
     line = statistics_line(Statistics(1, 1_000, 0, seconds, 0, True), "python")
-    assert line == f"1 state, 1,000 transitions, depth 0, {told}, python"
+    assert line == f"1 state, 1,000 transitions, depth 0, {expected}, python"
 
 
 def test_met_block_is_drawn_only_on_request(samples):
@@ -98,8 +98,8 @@ def test_met_block_is_drawn_only_on_request(samples):
 
 
 def test_checks_and_blocks_are_counted_together(samples):
-    told = "1 check, 2 schedules and 1 timing block: 2 met, 1 not met, 1 unknown\n"
-    assert report_as_text(samples["blocks"]).endswith(f"\n{told}")
+    text = "1 check, 2 schedules and 1 timing block: 2 met, 1 not met, 1 unknown\n"
+    assert report_as_text(samples["blocks"]).endswith(f"\n{text}")
     assert report_as_text(under_strict(samples["blocks"])).endswith("1 met, 2 not met, 1 unknown\n")
 
 
@@ -109,12 +109,12 @@ def test_an_interrupted_block_is_unknown(samples):
 
 
 @pytest.mark.parametrize(
-    ("value", "told"),
+    ("value", "expected"),
     [("614/99", "614/99 ≈ 6.202"), ("-70/1111", "-70/1111 ≈ -0.063"), ("1999999/1000000", "≈ 2.000"), ("6", "= 6")],
 )
-def test_a_fraction_has_its_decimal_beside_it(value, told, samples):
+def test_a_fraction_has_its_decimal_beside_it(value, expected, samples):
     file = samples["blocks"].files[0]
-    (block,) = (each for each in file.blocks if each.name == "cristian")
+    (block,) = (block for block in file.blocks if block.name == "cristian")
     claim = dataclasses.replace(block.claims[0], value=value)
     block = dataclasses.replace(block, claims=(claim,))
-    assert told in result_as_text(file, block)
+    assert expected in result_as_text(file, block)

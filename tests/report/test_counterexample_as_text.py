@@ -10,7 +10,7 @@ from dscheck.results.counterexample import Change, Counterexample, MessageEvent,
 from dscheck.source import SourceFile
 
 
-def told(*steps, initial=None, why=(), **options):
+def render(*steps, initial=None, why=(), **options):
     run = Counterexample("safe", initial or {}, {}, steps, why, line=2)
     return counterexample_as_text(run, **options)
 
@@ -18,14 +18,14 @@ def told(*steps, initial=None, why=(), **options):
 def test_initial_values_are_reported_once_for_equal_neighbours():
     initial = {"N[0].x": "1", "N[0].y": "a", "N[1].x": "1", "N[2].x": "2", "up(N[0])": "true", "up(N[1])": "true"}
     initial["k"] = "0"
-    text = " ".join(told(initial=initial).split())
+    text = " ".join(render(initial=initial).split())
     assert "start N[0..1].x = 1, N[2].x = 2, N[0].y = a, up(N[0..1]) = true, all other values are 0" in text
 
 
 def test_multicast_messages_share_a_line():
     out = tuple(MessageEvent("M(1)", "N[0]", f"N[{other}]", "sent") for other in (1, 2))
     out += (MessageEvent("M(2)", "N[0]", "N[1]", "sent"), MessageEvent("M(2)", "N[0]", "N[2]", "dropped"))
-    lines = [line.strip() for line in told(Step("N[0]", "action", "go", "N[0] go", {}, sent=out)).splitlines()]
+    lines = [line.strip() for line in render(Step("N[0]", "action", "go", "N[0] go", {}, sent=out)).splitlines()]
     assert [line for line in lines if "M(" in line] == [
         "1  N[0] go  sends M(1) to N[1], N[2]",
         "sends M(2) to N[1]",
@@ -36,22 +36,22 @@ def test_multicast_messages_share_a_line():
 
 def test_a_message_that_the_label_reports_is_not_reported_twice():
     event = MessageEvent("M", "N[0]", "N[1]", "received")
-    assert "receives" not in told(Step("N[1]", "arrival", "M", "N[1] on M from N[0]", {}, received=(event,)))
-    assert "receives M from N[0]" in told(Step("N[1]", "arrival", "M", "N[1] acts", {}, received=(event,)))
+    assert "receives" not in render(Step("N[1]", "arrival", "M", "N[1] on M from N[0]", {}, received=(event,)))
+    assert "receives M from N[0]" in render(Step("N[1]", "arrival", "M", "N[1] acts", {}, received=(event,)))
 
 
 def test_bindings_that_the_label_does_not_report():
-    assert "go (v = 3)" in told(Step("N", "action", "go", "N[0] go", {"v": "3"}))
-    assert "v = 3" not in told(Step("N", "action", "go", "N[0] go(3)", {"v": "3"}))
+    assert "go (v = 3)" in render(Step("N", "action", "go", "N[0] go", {"v": "3"}))
+    assert "v = 3" not in render(Step("N", "action", "go", "N[0] go(3)", {"v": "3"}))
 
 
 def test_a_step_that_changes_nothing_says_so():
-    assert "nothing changes" in told(Step("N", "action", "go", "N[0] go", {}))
+    assert "nothing changes" in render(Step("N", "action", "go", "N[0] go", {}))
 
 
 def test_failing_step_shows_its_source_line():
     source = SourceFile("x.dsc", "protocol X\n    assert a == b\n")
-    text = told(Step("N", "action", "go", "N[0] go", {}, failure="assertion failed"), source=source, path="x.dsc")
+    text = render(Step("N", "action", "go", "N[0] go", {}, failure="assertion failed"), source=source, path="x.dsc")
     assert "fails: assertion failed" in text
     assert "at    assert a == b" in text
     assert text.splitlines()[0].endswith("x.dsc:2")
@@ -59,7 +59,7 @@ def test_failing_step_shows_its_source_line():
 
 def test_explanation_is_a_tree_with_values():
     why = (Reason("a <= 1", "false", (Reason("a", "2", (Reason("N[0].b", "1"), Reason("N[1].b", "1"))),)),)
-    rows = told(why=why).splitlines()[-4:]
+    rows = render(why=why).splitlines()[-4:]
     assert rows == [
         "    why   a <= 1      is false",
         "            a         = 2",
@@ -70,13 +70,15 @@ def test_explanation_is_a_tree_with_values():
 
 def test_the_replay_command_comes_last():
     assert (
-        told(replay="dscheck check x.dsc --check two").splitlines()[-1] == "    next  dscheck check x.dsc --check two"
+        render(replay="dscheck check x.dsc --check two").splitlines()[-1] == "    next  dscheck check x.dsc --check two"
     )
 
 
 def test_long_labels_do_not_push_the_column():
     change = (Change("x", "0", "1"),)
-    text = told(Step("", "a", "a", "label " * 12, {}, changes=change), Step("", "a", "a", "short", {}, changes=change))
+    text = render(
+        Step("", "a", "a", "label " * 12, {}, changes=change), Step("", "a", "a", "short", {}, changes=change)
+    )
     columns = {line.index("x = 1") for line in text.splitlines() if "x = 1" in line}
     assert len(columns) == 1
 

@@ -27,9 +27,11 @@ FRAMES = tuple(Frame(step.label, number) for number, step in enumerate(STEPS))
 def test_stuttering_is_noted_below_the_lanes():
     root = ElementTree.fromstring(svg_document([Figure("", "", STOPPED, {}, ())]))
     loops = [
-        each for each in root.iter() if "loop" in each.get("class", "").split() and each.tag.endswith(("text", "path"))
+        element
+        for element in root.iter()
+        if "loop" in element.get("class", "").split() and element.tag.endswith(("text", "path"))
     ]
-    assert [each.text for each in loops] == ["may stop here forever"]
+    assert [loop.text for loop in loops] == ["may stop here forever"]
     assert layout_of(STOPPED).bottom > layout_of(replace(STOPPED, stops=False)).bottom
 
 
@@ -52,13 +54,13 @@ def page_of(run):
 
 
 def test_viewer_shows_the_cycle_start_and_fairness_obligations():
-    owed = (
+    fairness = (
         Reason("A down", "taken in step 2"),
         Reason("B go", "never enabled here"),
         Reason("C go", "never enabled here"),
     )
-    text = page_of(replace(RUN, loop_from=1, fairness=owed))
-    first, turn, second = (text.index(each) for each in (">A up<", REPEATS, ">A down<"))
+    text = page_of(replace(RUN, loop_from=1, fairness=fairness))
+    first, turn, second = (text.index(label) for label in (">A up<", REPEATS, ">A down<"))
     assert first < turn < second
     assert CYCLE_IS_FAIR in text
     assert "<li>taken in step 2: A down</li>" in text

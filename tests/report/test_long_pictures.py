@@ -55,15 +55,15 @@ def test_vector_clocks_alone_give_arrows(tmp_path, capsys):
 
 
 @pytest.mark.parametrize(
-    ("read", "said"),
+    ("read", "message"),
     [(9998, "10,000 operations on the object"), pytest.param(5, "could have returned 9998", marks=pytest.mark.slow)],
 )
-def test_ten_thousand_operations_are_a_small_page(read, said, tmp_path, capsys):
+def test_ten_thousand_operations_are_a_small_page(read, message, tmp_path, capsys):
     events = calls(*((f"p{number % 5}", "write", number) for number in range(9999)), ("p0", "read", read))
     run(["verify", written(tmp_path, events), "--checks", "linearizability", "--draw-from", "900", "--format", "html"])
     page = capsys.readouterr().out
     assert len(page.encode()) < 1_000_000
-    assert said in page
+    assert message in page
 
 
 def test_sixty_steps_fit_a_page_at_six_points():

@@ -46,7 +46,7 @@ def tree(diagram: Diagram) -> ElementTree.Element:
 
 
 def with_class(root: ElementTree.Element, name: str) -> list[ElementTree.Element]:
-    return [each for each in root.iter() if name in each.get("class", "").split()]
+    return [element for element in root.iter() if name in element.get("class", "").split()]
 
 
 @pytest.mark.parametrize("diagram", DRAWN, ids=lambda diagram: f"{diagram.title}-{len(diagram.events)}")
@@ -85,18 +85,20 @@ def test_golden_svg_of_a_run(samples, golden):
 
 def test_every_fault_is_drawn():
     root = tree(FAULTS)
-    messages = [each for each in with_class(root, "message") if each.get("data-message")]
-    assert [each.get("class") for each in messages] == [
+    messages = [element for element in with_class(root, "message") if element.get("data-message")]
+    assert [message.get("class") for message in messages] == [
         "message arrives", "message arrives copied", "message refused", "message lost", "message lost",
         "message under-way",
     ]  # fmt: skip
     assert len(with_class(root, "double")) == 1
     assert len(with_class(root, "lost-end")) == 3
-    assert [each.get("id") for each in with_class(root, "crash") if each.tag == f"{SVG}g"] == ["picture-0-event-4"]
-    assert [each.get("id") for each in with_class(root, "guilty")] == ["picture-0-event-6"]
+    assert [element.get("id") for element in with_class(root, "crash") if element.tag == f"{SVG}g"] == [
+        "picture-0-event-4"
+    ]
+    assert [element.get("id") for element in with_class(root, "guilty")] == ["picture-0-event-6"]
     assert len(with_class(root, "down")) == 1
-    assert [each.text for each in with_class(root, "loop") if each.tag == f"{SVG}text"] == ["forever"]
-    texts = [each.text for each in root.iter(f"{SVG}text")]
+    assert [element.text for element in with_class(root, "loop") if element.tag == f"{SVG}text"] == ["forever"]
+    texts = [element.text for element in root.iter(f"{SVG}text")]
     assert {"link cut", "link healed", "M(1) is duplicated", "inside = true", "Late → Alice"} <= {*texts}
 
 
@@ -139,11 +141,13 @@ def named_diagrams(draw):
 def test_labels_are_escaped_in_svg(diagram):
     """Safe for any name: the elements are those of the same diagram with harmless names."""
     root = tree(diagram)
-    assert {each.tag for each in root.iter()} <= {
+    assert {element.tag for element in root.iter()} <= {
         f"{SVG}{tag}" for tag in ("svg", "title", "style", "rect", "g", "line", "text", "path", "polygon", "circle")
     }
-    assert not [name for each in root.iter() for name in each.attrib if name.startswith("on")]
-    assert len([each for each in with_class(root, "message") if each.get("data-message")]) == len(diagram.arrows)
+    assert not [name for element in root.iter() for name in element.attrib if name.startswith("on")]
+    assert len([element for element in with_class(root, "message") if element.get("data-message")]) == len(
+        diagram.arrows
+    )
     html = page([picture(diagram)], "1")
     assert html.count("<script") == 2
     assert html.count("</script>") == 2

@@ -19,7 +19,8 @@ def names(run: Counterexample) -> list[tuple[str, str, str | None]]:
     diagram = dscheck.diagram_of(run)
     events = [event.name for event in diagram.events]
     return [
-        (each.message, events[each.start], None if each.end is None else events[each.end]) for each in diagram.arrows
+        (arrow.message, events[arrow.start], None if arrow.end is None else events[arrow.end])
+        for arrow in diagram.arrows
     ]
 
 

@@ -20,14 +20,14 @@ from tests.support.schemas import validate
 from tests.support.trace_samples import REPORTS
 
 ROOT = Path(__file__).parents[2]
-ANSWERS = SAMPLES | REPORTS
+ALL_REPORTS = SAMPLES | REPORTS
 PROGRAMS_READ = sorted((ROOT / "tests" / "golden").glob("*.json"))  # written when format 1 was released
 
 
 def closed(schema: Any) -> Any:
     """Return the schema with additional properties forbidden."""
     if isinstance(schema, list):
-        return [closed(each) for each in schema]
+        return [closed(part) for part in schema]
     if not isinstance(schema, dict):
         return schema
     result = {key: closed(value) for key, value in schema.items()}
@@ -44,14 +44,14 @@ SCHEMAS = {
 
 @pytest.mark.parametrize("file", PROGRAMS_READ, ids=lambda file: file.stem)
 def test_format_1_is_unchanged(file):
-    assert json.loads(report_as_json(ANSWERS[file.stem])) == json.loads(file.read_text("utf-8"))
+    assert json.loads(report_as_json(ALL_REPORTS[file.stem])) == json.loads(file.read_text("utf-8"))
 
 
-@pytest.mark.parametrize("name", ANSWERS)
+@pytest.mark.parametrize("name", ALL_REPORTS)
 def test_report_round_trips_and_matches_its_schema(name):
-    text = report_as_json(ANSWERS[name])
+    text = report_as_json(ALL_REPORTS[name])
     again = report_from_json(text, "saved.json")
-    assert again == ANSWERS[name]
+    assert again == ALL_REPORTS[name]
     assert report_as_json(again) == text  # Also covers the timings, which equality ignores.
     validate(json.loads(text), SCHEMAS["verify" if name in REPORTS else "check"])
 
@@ -118,14 +118,14 @@ def test_invalid_report_is_rejected_with_its_location(text, wanted):
 def places(value, path=()):
     yield path
     items = value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
-    for key, each in items:
-        yield from places(each, (*path, key))
+    for key, item in items:
+        yield from places(item, (*path, key))
 
 
 @given(st.data())
 def test_corrupted_report_never_crashes_the_loader(data):
     """After any single mutation, the report either loads or gives a user-facing error."""
-    whole = to_json(ANSWERS[data.draw(st.sampled_from(["blocks", "broken", "wrong", "trace-rejected"]))])
+    whole = to_json(ALL_REPORTS[data.draw(st.sampled_from(["blocks", "broken", "wrong", "trace-rejected"]))])
     document = copy.deepcopy(whole)
     *way, last = data.draw(st.sampled_from([path for path in places(whole) if path]))
     at = document
@@ -133,9 +133,9 @@ def test_corrupted_report_never_crashes_the_loader(data):
         at = at[key]
     at[last] = data.draw(st.sampled_from([None, -1, 10**9, 1.5, "", "x", [], {}, [[]], True]))
     try:
-        answer = report_from_json(json.dumps(document), "saved.json")
+        loaded = report_from_json(json.dumps(document), "saved.json")
     except SavedError as error:
-        told_of = str(error)
+        message = str(error)
     else:
-        told_of = f"saved.json is read: {len(report_as_json(answer))}"
-    assert told_of.startswith("saved.json")
+        message = f"saved.json is read: {len(report_as_json(loaded))}"
+    assert message.startswith("saved.json")

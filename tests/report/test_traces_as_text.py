@@ -42,8 +42,8 @@ def test_styling_adds_only_escape_codes(name):
 
 
 def test_rejection_has_at_most_twenty_lines_unless_verbose():
-    told = traces_as_text(report(trace(LONG))).split("\n\n")[0].splitlines()
-    rejection = told[next(at for at, line in enumerate(told) if line.startswith("REJECTED")) :]
+    text = traces_as_text(report(trace(LONG))).split("\n\n")[0].splitlines()
+    rejection = text[next(at for at, line in enumerate(text) if line.startswith("REJECTED")) :]
     assert len(rejection) <= 20
     assert any("sends m11" in line for line in rejection), "the last of the core is told"
     assert "sends m7" not in traces_as_text(report(trace(LONG)))
@@ -52,10 +52,10 @@ def test_rejection_has_at_most_twenty_lines_unless_verbose():
 
 
 def test_locations_in_the_same_file_are_abbreviated():
-    told = traces_as_text(report(trace(OVERLAP)))
-    assert "n1 acquires L (:12)" in told
-    assert "run.jsonl:17\n" in told, "the guilty event has its whole place"
-    assert ":40  n1 releases L" in told
+    text = traces_as_text(report(trace(OVERLAP)))
+    assert "n1 acquires L (:12)" in text
+    assert "run.jsonl:17\n" in text, "the guilty event has its whole place"
+    assert ":40  n1 releases L" in text
 
 
 def test_summary_counts_outcomes():

@@ -37,7 +37,7 @@ def check_reports(draw):
     checks = checks or [replace(samples.GREEN, warnings=())]
     is_strict = draw(st.booleans())
     fails = any(
-        result.met is False or (is_strict and result.met and "vacuity" in [each.kind for each in result.warnings])
+        result.met is False or (is_strict and result.met and "vacuity" in [warning.kind for warning in result.warnings])
         for result in (*checks, *blocks)
     )
     is_undecided = any(result.met is None for result in (*checks, *blocks))
@@ -58,11 +58,11 @@ def trace_reports(draw):
     fails = any(trace_samples.OVERLAP in found for found, _ in runs)
     is_undecided = any(
         trace_samples.UNDECIDED in found
-        or (asked and trace_samples.NO_LOCKS in found)
+        or (requested and trace_samples.NO_LOCKS in found)
         or all(finding.outcome is TraceOutcome.NOT_ASKED for finding in found)
-        for found, asked in runs
+        for found, requested in runs
     )
-    traces = (trace_samples.trace(*found, asked=asked) for found, asked in runs)
+    traces = (trace_samples.trace(*found, asked=requested) for found, requested in runs)
     report = trace_samples.report(*traces, errors=errors, interrupted=interrupted)
     return report, fails, is_undecided or bool(errors) or interrupted or not runs
 

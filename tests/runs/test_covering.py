@@ -50,7 +50,7 @@ def test_every_transition_is_covered(spec, check):
     taken = {edge for case in found.cases for edge in replayed(runs, case.steps)}
     assert wanted <= taken
     texts = {(start, label.text, label.successor) for start, _, _ in wanted for label in runs.labels(start)}
-    assert found.edges == len({each for each in texts if each[2] is not None})
+    assert found.edges == len({text for text in texts if text[2] is not None})
     assert len({case.name for case in found.cases}) == len(found.cases)
 
 

@@ -39,14 +39,14 @@ def test_labels_are_the_transitions_of_the_reference_semantics(name):
 
 def test_label_formatting():
     runs = SpecRuns.of(str(SPECS / "centralized_lock.dsc"), "two")
-    (asked, *_) = runs.labels(runs.initial()[0])
-    assert (asked.text, asked.node, asked.process, asked.sender) == (
+    (label, *_) = runs.labels(runs.initial()[0])
+    assert (label.text, label.node, label.process, label.sender) == (
         "Client[0] request",
         "Client[0]",
         ("Client", 0),
         "",
     )
-    labels = {label.text: label for label in runs.labels(asked.successor)}
+    labels = {label.text: label for label in runs.labels(label.successor)}
     arrival = labels["Server on Request from Client[0]"]
     assert (arrival.rule, arrival.sender, arrival.message, arrival.node) == (
         "on Request",
@@ -56,9 +56,9 @@ def test_label_formatting():
     )
     assert labels["Client[0] tell (q = Client[1])"].arguments == {"q": "Client[1]"}
     assert runs.nodes == ("Server", "Client[0]", "Client[1]")
-    assert runs.values(asked.successor)["Client[0].mode"] == "waiting"
-    different = runs.differences(runs.observed({"Client[0].mode": "idle"}), asked.successor)
-    assert [(each.what, each.spec) for each in different] == [("Client[0].mode", "waiting")]
+    assert runs.values(label.successor)["Client[0].mode"] == "waiting"
+    different = runs.differences(runs.observed({"Client[0].mode": "idle"}), label.successor)
+    assert [(difference.what, difference.spec) for difference in different] == [("Client[0].mode", "waiting")]
 
 
 def test_broken_properties():

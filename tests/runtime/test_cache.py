@@ -290,18 +290,18 @@ class TestThePackage:
         assert names(cache_folder) == ["small.so"]
 
 
-def answer_when_all_are_here(barrier, answers) -> None:
+def load_after_barrier(barrier, results) -> None:
     barrier.wait()
-    answers.put([library.answer() for library in map(load_library, [recipe(), small(3)])])
+    results.put([library.answer() for library in map(load_library, [recipe(), small(3)])])
 
 
 def test_processes_share_a_cold_cache(cache_folder):
     context = multiprocessing.get_context("fork")
-    barrier, answers = context.Barrier(4), context.Queue()
-    processes = [context.Process(target=answer_when_all_are_here, args=(barrier, answers)) for _ in range(4)]
+    barrier, results = context.Barrier(4), context.Queue()
+    processes = [context.Process(target=load_after_barrier, args=(barrier, results)) for _ in range(4)]
     for process in processes:
         process.start()
-    assert [answers.get(timeout=60) for _ in processes] == [[70, 3]] * 4
+    assert [results.get(timeout=60) for _ in processes] == [[70, 3]] * 4
     for process in processes:
         process.join()
     assert names(cache_folder) == ["sample.so", "small.so"]

@@ -60,13 +60,13 @@ def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, t
     assert found.startswith(f"{tmp_path}/site/dscheck/runtime/c/runtime-")
     check = ("-m", "dscheck", "check", str(ROOT / "specs" / "centralized_lock.dsc"), "--check", "two")
     assert "361 states" in python(tmp_path, *check, PYTHONPATH=str(tmp_path / "site"), **nothing)
-    assert not [each for each in (tmp_path / "cache").rglob("*") if each.suffix in {".so", ".json"}]
+    assert not [path for path in (tmp_path / "cache").rglob("*") if path.suffix in {".so", ".json"}]
 
 
 @WITHOUT_ZIG
 def test_without_a_compiler_the_wheel_is_pure_and_warns(sources: Path, tmp_path: Path) -> None:
-    said = python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path), CC="no-such-cc")
-    assert "The native runtime will be compiled on first use instead: $CC is `no-such-cc`, but no" in said
+    output = python(sources, "-m", "hatchling", "build", "-t", "wheel", "-d", str(tmp_path), CC="no-such-cc")
+    assert "The native runtime will be compiled on first use instead: $CC is `no-such-cc`, but no" in output
     assert [path.name.partition("-py3")[2] for path in tmp_path.iterdir()] == ["-none-any.whl"]
 
 

@@ -53,10 +53,10 @@ def classes(graphs):
         key = tuple(
             sorted((graph.nodes[node]["lost"], graph.in_degree(node), graph.out_degree(node)) for node in graph)
         )
-        alike = found.setdefault(key, [])
-        if not any(same(graph, other) for other in alike):
-            alike.append(graph)
-    return [graph for alike in found.values() for graph in alike]
+        bucket = found.setdefault(key, [])
+        if not any(same(graph, other) for other in bucket):
+            bucket.append(graph)
+    return [graph for bucket in found.values() for graph in bucket]
 
 
 def same(one, two):
@@ -80,7 +80,7 @@ def graph_of_sheet(sheet):
     [(1, 3), (2, 2), (2, 3), (2, 4), (2, 5), (3, 3), (3, 4), pytest.param(3, 5, marks=pytest.mark.slow), (4, 4)],
 )
 def test_every_schedule_is_enumerated_once(processes, count, lost):
-    given = [graph_of_sheet(each) for each in schedules_within(Extent(processes, processes, count, count), lost=lost)]
+    given = [graph_of_sheet(sheet) for sheet in schedules_within(Extent(processes, processes, count, count), lost=lost)]
     expected = classes(every_schedule(count, processes, lost=lost))
     assert len(given) == len(expected) == len(classes(given))
     assert all(any(same(graph, other) for other in expected) for graph in given)
@@ -103,7 +103,7 @@ def test_schedule_counts(processes):
 def test_the_extent_of_the_worksheet():
     sheets = list(schedules_within(Extent(2, 3, 1, 5)))
     assert len(sheets) == 156
-    sizes = [(len(sheet.events), sum(len(each.ends) for each in sheet.messages)) for sheet in sheets]
+    sizes = [(len(sheet.events), sum(len(message.ends) for message in sheet.messages)) for sheet in sheets]
     assert sizes == sorted(sizes)
     assert len(list(schedules_within(Extent(2, 3, 1, 5), lost=True))) == 696
 

@@ -113,21 +113,21 @@ def entries(sheet, counts):
 def test_clock_values_agree_with_the_clock_library(sheet):
     causes = causality(sheet)
     lamport = replayed(sheet, lambda _: LamportClock(), lambda c, *_: c.tick(), lambda c, stamp, _: c.receive(stamp))
-    assert clock_values("lamport", sheet, causes) == [each.time for each in lamport]
+    assert clock_values("lamport", sheet, causes) == [clock.time for clock in lamport]
     vectors = replayed(
         sheet, lambda _: VectorClock(), lambda c, lane, _: c.tick(lane), lambda c, stamp, lane: c.receive(stamp, lane)
     )
-    assert clock_values("vector", sheet, causes) == [entries(sheet, each) for each in vectors]
+    assert clock_values("vector", sheet, causes) == [entries(sheet, vector) for vector in vectors]
     versions = replayed(
         sheet,
         lambda _: VersionVector(),
         lambda c, lane, kind: c.update(lane) if kind == "local" else c,
         lambda c, stamp, _: c.merge(stamp),
     )
-    assert clock_values("version", sheet, causes) == [entries(sheet, each) for each in versions]
+    assert clock_values("version", sheet, causes) == [entries(sheet, version) for version in versions]
     matrices = replayed(sheet, MatrixClock, lambda c, *_: c.tick(), lambda c, stamp, _: c.receive(stamp))
     assert clock_values("matrix", sheet, causes) == [
-        tuple(entries(sheet, each.row(lane)) for lane in sheet.lanes) for each in matrices
+        tuple(entries(sheet, matrix.row(lane)) for lane in sheet.lanes) for matrix in matrices
     ]
 
 
@@ -149,4 +149,4 @@ def test_causes_come_first_in_the_order(sheet):
     assert sorted(causes.order) == list(range(len(sheet.events)))
     place = {event: at for at, event in enumerate(causes.order)}
     for event, past in enumerate(pasts(causes)):
-        assert all(place[each] < place[event] for each in range(len(place)) if past >> each & 1)
+        assert all(place[cause] < place[event] for cause in range(len(place)) if past >> cause & 1)

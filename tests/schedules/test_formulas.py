@@ -146,7 +146,7 @@ def test_two_events_have_one_of_four_relations():
 
 
 def test_values_are_written_as_in_a_spec():
-    assert [value_text(each) for each in (3, (2, 1, 0), ((1, 0), (0, 0)))] == ["3", "[2, 1, 0]", "[[1, 0], [0, 0]]"]
+    assert [value_text(value) for value in (3, (2, 1, 0), ((1, 0), (0, 0)))] == ["3", "[2, 1, 0]", "[[1, 0], [0, 0]]"]
 
 
 def test_a_formula_may_be_as_deep_as_the_parser_allows():

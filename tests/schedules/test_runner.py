@@ -141,7 +141,7 @@ def test_the_diagram_has_causes_first_and_the_values_of_the_clocks():
 def test_multicast_is_drawn_as_two_arrows_and_a_lost_message_has_no_end():
     diagram = answer("P1: a sends m, b sends lost\nP2: receives m as c\nP3: receives m as d\nexpect a -> d").diagram
     assert diagram is not None
-    arrows = sorted(diagram.arrows, key=lambda each: (each.start, each.end or 0))
+    arrows = sorted(diagram.arrows, key=lambda arrow: (arrow.start, arrow.end or 0))
     assert arrows == [Arrow("m", 0, 2), Arrow("m", 0, 3), Arrow("lost", 1, None)]
     assert [event.name for event in diagram.events] == ["a", "b", "c", "d"]
 

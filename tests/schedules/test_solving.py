@@ -62,7 +62,7 @@ def schedules_in(text):
     return [block for block in parse_text(text).declarations if isinstance(block, syntax.Schedule)]
 
 
-def answer(*lines, head=LANES, **limits):
+def solve_lines(*lines, head=LANES, **limits):
     text = "\n".join(f"    {line}" for line in lines)
     source = SourceFile("<text>", f"protocol Test\n{head}{text}\n")
     (block,) = schedules_in(source.text)
@@ -70,7 +70,7 @@ def answer(*lines, head=LANES, **limits):
 
 
 def test_the_vectors_of_the_worksheet_have_one_explanation():
-    result = answer(*VECTORS, "solve messages", "expect a -> f", "expect e || d", "expect L(f) == ?")
+    result = solve_lines(*VECTORS, "solve messages", "expect a -> f", "expect e || d", "expect L(f) == ?")
     solved, *claims = result.claims
     assert (solved.value, solved.value_json) == ("b → c, d → f", [["b", "c"], ["d", "f"]])
     assert solved.note == "the only explanation"
@@ -84,7 +84,7 @@ def test_the_vectors_of_the_worksheet_have_one_explanation():
 
 
 def test_lamport_times_allow_several_explanations():
-    result = answer(
+    result = solve_lines(
         "given L(c) == 3",
         "given L(f) == 5",
         "solve messages",
@@ -95,15 +95,15 @@ def test_lamport_times_allow_several_explanations():
         "forall x, y: x -> y iff V(x) < V(y)",
         "find x, y: L(x) == 6",
     )
-    solved, a_f, d, c_asked, d_asked, exact, six = result.claims
+    solved, a_f, d, c_query, d_query, exact, six = result.claims
     assert solved.note.startswith("not the only explanation; another: ")
     assert (a_f.met, a_f.note) == (True, "in every explanation")
     assert d.met is False
     assert d.note.startswith("in another explanation, ")
     assert d.diagrams
-    assert (c_asked.value, c_asked.note) == ("3", "in every explanation")
-    assert (d_asked.met, d_asked.value) == (True, "4")
-    assert "in another explanation" in d_asked.note
+    assert (c_query.value, c_query.note) == ("3", "in every explanation")
+    assert (d_query.met, d_query.value) == (True, "4")
+    assert "in another explanation" in d_query.note
     assert (exact.met, exact.note) == (True, "in every explanation")
     assert six.met is False
     assert result.outcome is Outcome.VIOLATED
@@ -116,7 +116,7 @@ def test_inconsistent_values_get_a_minimal_core():
         "given V(b) == [2, 1, 0]",
         "given L(e) == 1",
     ]
-    result = answer(*impossible, "solve messages expect none")
+    result = solve_lines(*impossible, "solve messages expect none")
     (solved,) = result.claims
     assert (solved.met, solved.note) == (True, "no messages explain these 2 values together")
     assert [(line.name, line.line, line.text) for line in solved.reasons] == [
@@ -125,14 +125,14 @@ def test_inconsistent_values_get_a_minimal_core():
     ]
     assert result.met
 
-    wanted = answer(*impossible, "solve messages", "expect a -> b")
+    wanted = solve_lines(*impossible, "solve messages", "expect a -> b")
     assert [claim.met for claim in wanted.claims] == [False, False]
     assert wanted.reason.startswith("`solve messages`")
     assert wanted.claims[1].note == "no explanation exists"
 
 
 def test_unexpected_solution_fails_the_block():
-    result = answer("given L(c) == 3", "solve messages expect none")
+    result = solve_lines("given L(c) == 3", "solve messages expect none")
     assert (result.met, result.claims[0].met) == (False, False)
     assert result.claims[0].note == "there is an explanation: b → c"
     assert result.claims[0].diagrams
@@ -140,14 +140,14 @@ def test_unexpected_solution_fails_the_block():
 
 def test_explicit_messages_are_kept():
     head = LANES.replace("a, b, g", "a, b sends m1, g").replace("c, d", "receives m1 as c, d")
-    result = answer("given V(f) == [2, 2, 2]", "given L(e) == 1", "solve messages", head=head)
+    result = solve_lines("given V(f) == [2, 2, 2]", "given L(e) == 1", "solve messages", head=head)
     assert result.claims[0].value == "d → f"
     assert [arrow.message for arrow in result.diagram.arrows] == ["m1", "m2"]
-    assert answer("given V(c)[P1] == 1", "solve messages", head=head).met is False
+    assert solve_lines("given V(c)[P1] == 1", "solve messages", head=head).met is False
 
 
 def test_a_zero_timeout_gives_unknown():
-    result = answer(*VECTORS, "solve messages", "expect a -> f", timeout=0)
+    result = solve_lines(*VECTORS, "solve messages", "expect a -> f", timeout=0)
     assert (result.outcome, result.met) == (Outcome.UNKNOWN, None)
     assert result.claims[0].note == "timed out after 0 s: which messages explain the given values?"
     assert [claim.met for claim in result.claims] == [None, None]
@@ -156,8 +156,8 @@ def test_a_zero_timeout_gives_unknown():
 def test_a_later_timeout_leaves_the_rest_unknown(monkeypatch):
     monkeypatch.setattr(puzzle, "another_explanation", lambda *_: Undecided(TIMED_OUT))
     real = puzzle.explain
-    monkeypatch.setattr(puzzle, "explain", lambda asked, *more: Undecided(TIMED_OUT) if more else real(asked))
-    result = answer("given L(c) == 3", "solve messages", "expect L(c) == 3", "expect L(c) == ?", timeout=600)
+    monkeypatch.setattr(puzzle, "explain", lambda problem, *more: Undecided(TIMED_OUT) if more else real(problem))
+    result = solve_lines("given L(c) == 3", "solve messages", "expect L(c) == 3", "expect L(c) == ?", timeout=600)
     assert [claim.met for claim in result.claims] == [True, None, True]
     assert [claim.note for claim in result.claims] == [
         "timed out after 600 s: is it the only explanation?",
@@ -169,7 +169,7 @@ def test_a_later_timeout_leaves_the_rest_unknown(monkeypatch):
 def test_an_invalid_solver_model_is_an_internal_error(monkeypatch):
     monkeypatch.setattr(puzzle, "explain", lambda *_: Explanation(((0, 3),)))
     with pytest.raises(NotConfirmed, match=r"V\(b\)|V\(c\)"):
-        answer(*VECTORS, "solve messages")
+        solve_lines(*VECTORS, "solve messages")
 
 
 class GivesUp:
@@ -197,7 +197,7 @@ class GivesUp:
 
 def test_the_reason_for_unknown_comes_from_z3(monkeypatch):
     monkeypatch.setattr("z3.Solver", lambda *_: GivesUp("max. memory exceeded"))
-    result = answer("given L(c) == 3", "solve messages")
+    result = solve_lines("given L(c) == 3", "solve messages")
     assert result.claims[0].note == "z3 gave up (max. memory exceeded): which messages explain the given values?"
 
 
@@ -205,7 +205,7 @@ def test_a_puzzle_that_is_too_hard_is_unknown():
     """40 events, and a product that z3 has to search for."""
     lanes = "".join(f"    P{lane}: {', '.join(f'e{lane}{at}' for at in range(8))}\n" for lane in range(1, 6))
     hard = "given L(e17) * L(e27) * L(e37) * L(e47) * L(e57) == 30030 * 17"
-    result = answer(hard, "solve messages", head=f"schedule hard:\n{lanes}    clock lamport as L\n", timeout=0.05)
+    result = solve_lines(hard, "solve messages", head=f"schedule hard:\n{lanes}    clock lamport as L\n", timeout=0.05)
     assert result.claims[0].note == "timed out after 0.05 s: which messages explain the given values?"
     assert (result.outcome, result.met) == (Outcome.UNKNOWN, None)
 
@@ -242,7 +242,7 @@ def sheets(draw):
 
 
 def entries(value):
-    return [each for part in value for each in entries(part)] if isinstance(value, tuple) else [value]
+    return [entry for part in value for entry in entries(part)] if isinstance(value, tuple) else [value]
 
 
 def equal(terms, values):
@@ -263,13 +263,13 @@ def test_inferred_messages_reproduce_the_given_clock_values(case, clock):
         z3.And(equal(unknowns.interpretation.clocks[list(KINDS).index(clock)][at], value), thread_context())
         for at, value in enumerate(values)
     ]
-    asked = puzzle_of(unknowns, givens)
-    found = explain(asked)
+    problem = puzzle_of(unknowns, givens)
+    found = explain(problem)
     assert isinstance(found, Explanation)
     assert len(found.messages) <= len(hidden)
     solved = with_messages(known, found)
     assert clock_values(KINDS[clock], solved, causality(solved)) == values
-    other = another_explanation(asked, found)
+    other = another_explanation(problem, found)
     if other is None:
         assert set(found.messages) == set(hidden)
     else:
@@ -368,11 +368,11 @@ def test_inferred_messages_get_fresh_names():
 
 def test_minimising_messages_has_a_time_limit(monkeypatch):
     monkeypatch.setattr(solving, "_SIMPLIFICATION_CPU_SECONDS", 0.0)
-    assert answer("given L(c) == 3", "solve messages").met
+    assert solve_lines("given L(c) == 3", "solve messages").met
 
 
 @pytest.mark.parametrize(("time", "warnings"), [(5, []), (9, ["the antecedent `L(x) == 9` is never true"])])
 def test_a_claim_is_vacuous_if_it_is_so_in_every_explanation(time, warnings):
-    result = answer("solve messages", f"forall x: L(x) == {time} implies L(x) > 1")
+    result = solve_lines("solve messages", f"forall x: L(x) == {time} implies L(x) > 1")
     assert result.met
     assert [warning.text for warning in result.warnings] == warnings

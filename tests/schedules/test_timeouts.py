@@ -16,7 +16,7 @@ TWELVE = "P1: a, b, c, d\nP2: e, f, g, h\nP3: i, j, k, l\nclock lamport as L\n"
 MANY = "p, q, r, s, t, u, v, w"  # 20 million choices among 12 events
 
 
-def answer(lines, timeout):
+def evaluate_lines(lines, timeout):
     return check_schedule(source_of(TWELVE + lines), schedule_of(TWELVE + lines), Limits(timeout=timeout))
 
 
@@ -31,13 +31,15 @@ def answer(lines, timeout):
     ],
 )
 def test_formula_with_many_bound_names_times_out(line, kind):
-    (claim,) = answer(line, 0.02).claims
+    (claim,) = evaluate_lines(line, 0.02).claims
     assert (claim.kind, claim.outcome, claim.met) == (kind, Outcome.UNKNOWN, None)
     assert claim.note == "timed out after 0.02 s"
 
 
 def test_a_claim_decided_by_the_first_choice_survives_a_timeout():
-    broken, found = answer(f"forall {MANY}: L(p) < 1", 0.1).claims + answer(f"find {MANY}: L(p) == 1", 0.1).claims
+    broken, found = (
+        evaluate_lines(f"forall {MANY}: L(p) < 1", 0.1).claims + evaluate_lines(f"find {MANY}: L(p) == 1", 0.1).claims
+    )
     assert (broken.met, found.met) == (False, True)
     assert "(and for at least " in broken.note
     assert found.note.startswith("at least ")
@@ -47,21 +49,21 @@ def test_vacuity_may_stay_unknown():
     lines = TWELVE + "forall x, y: L(x) > 5 implies x -> y"
     block = schedule_of(lines)
     sheet, clocks = execution_of(block), clocks_of(block.lines)
-    told = ClaimContext(source_of(lines), vocabulary_of(sheet, clocks), interpret(sheet, clocks, Deadline(0)))
-    (remark,) = block_result(block, told, [], diagram_of(sheet, "", clocks), {}).warnings
+    context = ClaimContext(source_of(lines), vocabulary_of(sheet, clocks), interpret(sheet, clocks, Deadline(0)))
+    (remark,) = block_result(block, context, [], diagram_of(sheet, "", clocks), {}).warnings
     assert (remark.kind, remark.text) == ("remark", "the vacuity check of `L(x) > 5` timed out after 0 s")
 
 
 @pytest.mark.parametrize("lines", [f"given forall {MANY}: L(p) > 0\nsolve messages", "solve messages\nexpect a -> b"])
 def test_a_timeout_while_encoding_a_puzzle_gives_unknown(lines):
-    result = answer(lines, 0.005)
+    result = evaluate_lines(lines, 0.005)
     assert (result.outcome, result.interrupted) == (Outcome.UNKNOWN, False)
     assert result.claims[0].note == "timed out after 0.005 s: which messages explain the given values?"
 
 
 @pytest.mark.slow
 def test_a_timeout_while_encoding_a_claim_gives_unknown():
-    solved, claim = answer(f"solve messages\nexpect forall {MANY}: true or L(p) > 0", 3).claims
+    solved, claim = evaluate_lines(f"solve messages\nexpect forall {MANY}: true or L(p) > 0", 3).claims
     assert solved.met
     assert claim.met is None
 

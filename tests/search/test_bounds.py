@@ -45,9 +45,9 @@ def test_bounds_report_the_earliest_violation(seed: int) -> None:
         (chance.randrange(nodes), chance.randrange(nodes), chance.choice((0, 0, 0, 1, 2)))
         for _ in range(chance.randrange(10))
     ]
-    judged = {node for node in range(nodes) if chance.random() < 0.5}
+    checked = {node for node in range(nodes) if chance.random() < 0.5}
     allowed = [chance.randrange(-1, 5) for _ in range(nodes)]
-    graph = weighed(*steps, condition=lambda node: node in judged, limit=lambda node: allowed[node])
+    graph = weighed(*steps, condition=lambda node: node in checked, limit=lambda node: allowed[node])
     exploration = decide(graph, coefficients=(factor,))
     broken = first_break(graph, factor, most=200)
     assert exploration.outcomes["bound"] is (Outcome.HOLDS if broken is None else Outcome.VIOLATED)

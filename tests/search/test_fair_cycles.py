@@ -15,12 +15,12 @@ def graph_of(random: Random) -> tuple[StepGraph, list[Step]]:
     size, obligations = random.randint(1, 4), random.randint(0, 3)
 
     def some(times: int) -> frozenset[int]:
-        return frozenset(owed for owed in range(obligations) if random.randrange(times) == 0)
+        return frozenset(obligation for obligation in range(obligations) if random.randrange(times) == 0)
 
     def step() -> Step:
         return random.randrange(size), random.randrange(size), some(4), random.choice([0, 0, 0, 0, 1, 2])
 
-    steps = sorted((step() for _ in range(random.randint(size, 2 * size))), key=lambda each: each[:2])
+    steps = sorted((step() for _ in range(random.randint(size, 2 * size))), key=lambda edge: edge[:2])
     enabled = [some(4) for _ in range(size)]  # by labels that fail
     for start, _, taken, _ in steps:
         if random.randrange(6):
@@ -31,8 +31,8 @@ def graph_of(random: Random) -> tuple[StepGraph, list[Step]]:
         targets=[step[1] for step in steps],
         takes=[sets.index(step[2]) for step in steps],
         moves=[step[3] for step in steps],
-        enabled=[sets.index(each) for each in enabled],
-        sets=[tuple(sorted(each)) for each in sets],
+        enabled=[sets.index(obligations) for obligations in enabled],
+        sets=[tuple(sorted(obligations)) for obligations in sets],
         strong=[random.random() < 0.5 for _ in range(obligations)],
         clocks=[random.choice([0, 0, 0, 1, 2, 3]) for _ in range(obligations)],
     )
@@ -41,11 +41,11 @@ def graph_of(random: Random) -> tuple[StepGraph, list[Step]]:
 
 def is_fair(graph: StepGraph, states: set[int], steps: list[Step]) -> bool:
     """Is a run fair that visits exactly these states and takes exactly these steps for ever?"""
-    for owed, strong in enumerate(graph.strong):
-        where = [owed in graph.sets[graph.enabled[state]] for state in states]
-        if any(owed in step[2] for step in steps):
+    for obligation, strong in enumerate(graph.strong):
+        where = [obligation in graph.sets[graph.enabled[state]] for state in states]
+        if any(obligation in step[2] for step in steps):
             continue
-        if any(step[3] & graph.clocks[owed] for step in steps):
+        if any(step[3] & graph.clocks[obligation] for step in steps):
             continue  # its key is lost after some rounds
         if strong and any(where):
             return False

@@ -85,10 +85,13 @@ def test_run_may_stutter_in_a_terminal_state_at_the_depth_limit() -> None:
 
 
 def test_liveness_properties_do_not_change_state_counts() -> None:
-    asked, plain = explored(COUNTER), explored("\n".join(COUNTER.splitlines()[:7] + COUNTER.splitlines()[-2:]) + "\n")
+    with_liveness, plain = (
+        explored(COUNTER),
+        explored("\n".join(COUNTER.splitlines()[:7] + COUNTER.splitlines()[-2:]) + "\n"),
+    )
     same = {"seconds": 0.0, "peak_memory_bytes": 0}
-    assert replace(asked.statistics, **same) == replace(plain.statistics, **same)
-    assert asked.fired == plain.fired
+    assert replace(with_liveness.statistics, **same) == replace(plain.statistics, **same)
+    assert with_liveness.fired == plain.fired
 
 
 def test_an_undefined_formula_is_reported_and_not_checked() -> None:
@@ -116,8 +119,8 @@ def test_only_fair_runs_that_close_are_confirmed(loop: Loop) -> None:
 
 def test_the_counterexample_explains_each_fairness_obligation() -> None:
     system = system_of(TURNS)
-    told = counterexample_of(system, explore_system(system, "reference").violations["left"])
-    assert {reason.text: reason.value for reason in told.fairness} == {
+    counterexample = counterexample_of(system, explore_system(system, "reference").violations["left"])
+    assert {reason.text: reason.value for reason in counterexample.fairness} == {
         "A one": "taken in step 1",
         "A two": "taken in step 2",
         "A out": "disabled at the start",

@@ -46,7 +46,7 @@ def test_counts_and_distances_of_random_graphs(seed: int) -> None:
         states = [schedule.initial, *(step.successor for step in schedule.steps)]
         assert states[0][0] in starts
         assert states[-1] == (target,)
-        assert all(after[0] in {each for _, each, _ in steps[before[0]]} for before, after in pairwise(states))
+        assert all(after[0] in {target for _, target, _ in steps[before[0]]} for before, after in pairwise(states))
 
 
 def test_a_search_that_waits_for_a_violation_finishes_its_level() -> None:
@@ -56,12 +56,12 @@ def test_a_search_that_waits_for_a_violation_finishes_its_level() -> None:
         {0: [(0, 1, ()), (1, 2, ())], 1: [(0, 3, ())]},
         always_true=[lambda n: n != 1, lambda n: n != 2, lambda n: n != 3],
     )
-    asked = questions(invariants=("one", "two", "three"))
-    exploration = explore(graph, asked, stop_at=lambda name: name == "one")
+    queries = questions(invariants=("one", "two", "three"))
+    exploration = explore(graph, queries, stop_at=lambda name: name == "one")
     assert exploration.end is SearchEnd.FOUND
     assert set(exploration.violations) == {"one", "two"}
     assert exploration.outcomes["three"] is Outcome.UNKNOWN
-    assert set(explore(graph, asked, stop_at=lambda name: name == "nothing").violations) == {"one", "two", "three"}
+    assert set(explore(graph, queries, stop_at=lambda name: name == "nothing").violations) == {"one", "two", "three"}
 
 
 def test_a_violation_in_the_last_level_leaves_the_search_complete() -> None:
@@ -112,8 +112,8 @@ def test_steps_to_visited_states_are_checked() -> None:
 
 def test_reachable_and_antecedent_queries_are_evaluated() -> None:
     graph = Written([0], chain(3), asked=[lambda n: n == 2, lambda n: n == 9])
-    asked = questions(reachable={"two": 0, "nine": 1}, antecedents={("p", "two"): 0, ("p", "nine"): 1})
-    exploration = explore(graph, asked)
+    queries = questions(reachable={"two": 0, "nine": 1}, antecedents={("p", "two"): 0, ("p", "nine"): 1})
+    exploration = explore(graph, queries)
     assert exploration.outcomes["two"] is Outcome.HOLDS
     assert len(exploration.witnesses["two"].steps) == 2
     assert exploration.outcomes["nine"] is Outcome.VIOLATED
@@ -182,18 +182,18 @@ def test_an_interrupt_ends_the_search_without_losing_what_was_found() -> None:
 
 
 def test_the_observer_is_notified_at_most_five_times_a_second() -> None:
-    told: list[Progress] = []
+    updates: list[Progress] = []
 
     def observe(progress):
-        told.append(progress)
-        if len(told) == 3:
+        updates.append(progress)
+        if len(updates) == 3:
             raise KeyboardInterrupt
 
     exploration = explore(Endless([0], {}), questions(), Limits(), observer=observe)
-    assert told[2].seconds - told[0].seconds > 0.3
-    assert 0 < told[0].states <= exploration.statistics.states
-    assert told[0].memory_bytes > 1_000_000
-    assert all(before.states < after.states for before, after in pairwise(told))
+    assert updates[2].seconds - updates[0].seconds > 0.3
+    assert 0 < updates[0].states <= exploration.statistics.states
+    assert updates[0].memory_bytes > 1_000_000
+    assert all(before.states < after.states for before, after in pairwise(updates))
 
 
 def test_an_undefined_final_condition_precedes_an_earlier_failing_step() -> None:

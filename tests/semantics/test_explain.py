@@ -37,8 +37,8 @@ def explained(formula: str) -> tuple[Reason, ...]:
     (plan,) = plans_of(checked, {})
     system = lower(checked, plan.configuration)
     (state,), _ = initial_states(system)
-    (asked,) = [each for each in system.properties if each.name == "asked"]
-    return explain_formula(system, asked.condition, state, state)
+    (declared,) = [prop for prop in system.properties if prop.name == "asked"]
+    return explain_formula(system, declared.condition, state, state)
 
 
 def lines(reasons: tuple[Reason, ...], depth: int = 0) -> list[str]:
@@ -114,9 +114,9 @@ def test_explanations(formula: str) -> None:
 
 
 def test_explanation_expands_definitions() -> None:
-    told = "\n".join(lines(explained("forall p in Node: low(p)")))
-    assert "for p = Node[0] = false" in told
-    assert "Node[0].level = 2" in told
+    text = "\n".join(lines(explained("forall p in Node: low(p)")))
+    assert "for p = Node[0] = false" in text
+    assert "Node[0].level = 2" in text
 
 
 def test_state_entries_use_source_names() -> None:

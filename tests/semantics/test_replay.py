@@ -30,7 +30,7 @@ def test_a_run_has_raw_states_whose_clocks_only_grow(schedule: Schedule) -> None
     for before, after in pairwise(run.states):
         assert before[0] <= after[0]
         assert before[1] <= after[1]
-    mutex = next(each for each in BROKEN.properties if each.name == "mutex")
+    mutex = next(prop for prop in BROKEN.properties if prop.name == "mutex")
     assert [evaluate(mutex.condition, scope_of(BROKEN, state)) for state in run.states] == [True] * 8 + [False]
 
 
@@ -46,15 +46,15 @@ FAILED = Failed(Failure("division", "by zero"), "0")
 @pytest.mark.parametrize("number", [0, 3, 7])
 def test_a_wrong_step_is_not_confirmed(schedule: Schedule, number: int) -> None:
     step = schedule.steps[number]
-    lies = (
+    forgeries = (
         {"rule": (step.rule + 1) % 5},
         {"successor": schedule.initial},
         {"counts": (7, 7)},
         {"successor": None, "failed": FAILED},
     )
-    for lie in lies:
+    for forgery in forgeries:
         with pytest.raises(NotConfirmed):
-            replay(BROKEN, changed(schedule, number, **lie))
+            replay(BROKEN, changed(schedule, number, **forgery))
 
 
 def test_a_wrong_initial_state_is_not_confirmed(schedule: Schedule) -> None:
@@ -80,7 +80,7 @@ def test_a_step_that_should_fail_otherwise_is_not_confirmed() -> None:
 
 def test_the_last_step_is_one_that_breaks_the_step_property() -> None:
     of = ZOO["loops in branches"]
-    steady = next(each for each in of.properties if each.name == "steady")
+    steady = next(prop for prop in of.properties if prop.name == "steady")
     found = explore_system(of).violations["steady"].schedule
 
     def breaks(before: tuple, after: tuple) -> bool:

@@ -93,5 +93,5 @@ def test_a_loop_iterates_over_a_snapshot() -> None:
 def test_a_message_is_recorded_with_sender_and_receiver() -> None:
     of = ricart_agrawala(2)
     first = next(transitions(of, initial_states(of)[0][0]))
-    (told,) = first.notes
-    assert (told.note.kind, told.message, told.sender, told.receiver) == ("sent", ("Request", 1, 1), 0, 1)
+    (note,) = first.notes
+    assert (note.note.kind, note.message, note.sender, note.receiver) == ("sent", ("Request", 1, 1), 0, 1)

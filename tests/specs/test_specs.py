@@ -49,7 +49,7 @@ MESSAGE_COSTS = [
 
 
 @cache
-def answer(name: str, check: str, engine: str = "auto") -> CheckResult:
+def run_check(name: str, check: str, engine: str = "auto") -> CheckResult:
     """Run one check of one spec."""
     report = dscheck.check(SPECS / f"{name}.dsc", checks=check, engine=engine)
     assert len(report.checks) == 1, str(report)
@@ -63,7 +63,9 @@ def row(result: CheckResult) -> dict[str, Any]:
         "states": result.statistics.states,
         "transitions": result.statistics.transitions,
         "depth": result.statistics.depth,
-        "counterexamples": {each.property: each.length for each in result.counterexamples},
+        "counterexamples": {
+            counterexample.property: counterexample.length for counterexample in result.counterexamples
+        },
     }
 
 
@@ -88,12 +90,12 @@ def write_rows(name: str, table: Mapping[str, Any]) -> None:
 @pytest.mark.parametrize(
     ("name", "check"),
     [
-        pytest.param(*each, marks=(pytest.mark.slow,) if LARGE <= states_on_record(*each) < math.inf else ())
-        for each in CHECKS
+        pytest.param(*check, marks=(pytest.mark.slow,) if LARGE <= states_on_record(*check) < math.inf else ())
+        for check in CHECKS
     ],
 )
 def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: pytest.FixtureRequest) -> None:
-    result = answer(name, check)
+    result = run_check(name, check)
     assert result.met, result.reason
     assert [caution.text for caution in result.warnings if caution.kind == "vacuity"] == []
     if request.config.getoption("--update-golden"):
@@ -116,12 +118,12 @@ def test_recorded_counts_have_no_stale_row() -> None:
 
 
 # A parameterized proof explores larger instances than the one whose counts it reports.
-SMALL_CHECKS = [each for each in CHECKS if states_on_record(*each) <= SMALL and not each[1].startswith("all")]
+SMALL_CHECKS = [check for check in CHECKS if states_on_record(*check) <= SMALL and not check[1].startswith("all")]
 
 
 @pytest.mark.parametrize(("name", "check"), one_in(3, SMALL_CHECKS, map("-".join, SMALL_CHECKS)))
 def test_the_reference_semantics_gives_the_same_counts(name: str, check: str) -> None:
-    assert row(answer(name, check, "definition")) == rows(name)[check]
+    assert row(run_check(name, check, "definition")) == rows(name)[check]
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -146,6 +148,6 @@ def test_a_spec_has_passing_and_failing_checks(name: str) -> None:
 
 @pytest.mark.parametrize(("name", "check", "bound"), MESSAGE_COSTS)
 def test_a_message_cost_holds_and_is_tight(name: str, check: str, bound: str) -> None:
-    found = {each.name: each.outcome for each in answer(name, check).properties}
+    found = {prop.name: prop.outcome for prop in run_check(name, check).properties}
     assert found[bound] is Outcome.HOLDS
     assert found[f"tight {bound}"] is Outcome.HOLDS

@@ -153,10 +153,10 @@ def quorum(bug, world):
         await asyncio.sleep(1)
 
         async def ask(value):
-            rounds.append(answers := asyncio.Queue())
+            rounds.append(replies := asyncio.Queue())
             for host in IP[:3]:
                 send(host, f"{len(rounds) - 1} {value}")
-            return max(await answers.get(), await answers.get())
+            return max(await replies.get(), await replies.get())
 
         async def read():
             value = await ask(0)

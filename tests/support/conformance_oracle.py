@@ -279,7 +279,7 @@ class _Oracle:
         wanted = self.message_of(note)
         positions = [at for at, message in enumerate(flight) if message[:2] == wanted[:2]]
         if self.is_fifo:
-            positions = [positions[next((each.value for each in step.bindings if each.name == "place"), 0)]]
+            positions = [positions[next((binding.value for binding in step.bindings if binding.name == "place"), 0)]]
         stays = rule.fault_variant == "repeat" or (not self.is_fifo and wanted.content[0] in self.persistent)
         copies = 2 if note.note.kind == "duplicated" else int(stays)
         for at in positions:

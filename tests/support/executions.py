@@ -46,8 +46,8 @@ def executions(draw: st.DrawFn, most: int = 12, *, lossy: bool = True) -> list[E
         msg = peer = None
         if kind == "recv":
             msg, node, clock, stamp = flying.pop(draw(st.integers(0, len(flying) - 1)))
-            for each, count in clock.items():
-                clocks[node][each] = max(clocks[node].get(each, 0), count)
+            for counter, count in clock.items():
+                clocks[node][counter] = max(clocks[node].get(counter, 0), count)
             lamport[node] = max(lamport[node], stamp)
         else:
             node = draw(st.sampled_from(NODES))

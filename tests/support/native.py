@@ -72,8 +72,8 @@ def peer(name: str) -> System:
 def without_graph(system: System) -> System:
     """Remove bounds and liveness properties, which would keep the search in the plain store."""
     questions = queries_of(system)
-    names = {each.property.name for each in (*questions.runs, *questions.progress)}
-    return replace(system, properties=tuple(each for each in system.properties if each.name not in names))
+    names = {query.property.name for query in (*questions.runs, *questions.progress)}
+    return replace(system, properties=tuple(prop for prop in system.properties if prop.name not in names))
 
 
 @cache
@@ -98,7 +98,7 @@ def as_plainly(system: System, found: Exploration, **more) -> None:
 
 
 def confirm_runs(system: System, found: Exploration) -> None:
-    for schedule in (*(each.schedule for each in found.violations.values()), *found.witnesses.values()):
+    for schedule in (*(violation.schedule for violation in found.violations.values()), *found.witnesses.values()):
         assert len(replay(system, schedule).steps) == len(schedule.steps)
 
 
@@ -119,8 +119,8 @@ def summary(exploration: Exploration) -> dict[str, object]:
 def same(native: Exploration, reference: Exploration) -> None:
     """Compare two results. Only the kind of a failure is compared, since its state depends on the engine."""
     ours, theirs = summary(native), summary(reference)
-    for each in (ours, theirs):
-        each["unjudged"] = {name: failed.failure for name, failed in each["unjudged"].items()}
+    for exploration in (ours, theirs):
+        exploration["unjudged"] = {name: failed.failure for name, failed in exploration["unjudged"].items()}
     assert ours == theirs
 
 

@@ -57,7 +57,7 @@ def racing_protocol(seed):
     other = pick("PQ")
     processes = process("P", 2, "others") if other == "P" else process("P", pick([1, 1, 2]), "Q") + process("Q", 1, "P")
     both = f"exists p in P, q in {other}: {of('p')} and {of('q')} and {pick(['p.x > 0', 'p.y > 0', 'q.begun'])}"
-    asked = [
+    claims = [
         "",
         f"invariant never: not ({both})",
         f"invariant never: not ({both} and not p.begun)",
@@ -75,5 +75,5 @@ message M(t: 0..1), K
 network:
     order {pick(["fifo", "unordered"])}
 {pick(FAULTS) if random.random() < 0.25 else ""}
-{pick([f"{each}{chr(10)}final: true" for each in asked] + [f"final: not ({both})"] * 3)}
+{pick([f"{claim}{chr(10)}final: true" for claim in claims] + [f"final: not ({both})"] * 3)}
 """

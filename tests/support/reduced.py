@@ -88,7 +88,7 @@ def random_protocol(seed):
                 yield from body(1)
 
     handlers = [f"    on {kind}(t) from q:\n        " + "\n        ".join(body()) for kind in ("M", "K")]
-    asked = random.choice(["", "step grows: forall p in P: p.v >= old(p.v)\n"])
+    claim = random.choice(["", "step grows: forall p in P: p.v >= old(p.v)\n"])
     return f"""protocol Made
 message M(t: 0..2), K(t: 0..2)
 process P[{random.choice([2, 2, 3])}]:
@@ -103,7 +103,7 @@ network:
 {random.choice(FAULTS)}
 invariant low: forall p in P: p.v < 2 or p.mode != c
 reachable met: exists p in P: p.known != none and p.mode == b
-{asked}{random.choice(["final: true"] * 4 + ["final: forall p in P: p.mode != b"])}
+{claim}{random.choice(["final: true"] * 4 + ["final: forall p in P: p.mode != b"])}
 """
 
 

@@ -172,9 +172,9 @@ class Runtime:
 class Search:
     """A search of the grid of `runtime` as it is set."""
 
-    def __init__(self, runtime: Runtime, asked: Asked) -> None:
-        self.runtime, self.c, self.asked = runtime, runtime.c, asked
-        questions, options = asked.structures()
+    def __init__(self, runtime: Runtime, request: Asked) -> None:
+        self.runtime, self.c, self.asked = runtime, runtime.c, request
+        questions, options = request.structures()
         model = ctypes.byref(ctypes.c_uint8.in_dll(self.c, "grid_model"))
         self.handle = ctypes.c_void_p(self.c.search_new(model, ctypes.byref(questions), ctypes.byref(options)))
         assert self.handle
@@ -214,7 +214,7 @@ class Search:
         """Return the findings by index."""
         count = self.c.search_findings_count(self.handle)
         all_of_them = (Finding * count).from_address(self.c.search_findings(self.handle))
-        return {number: each for number, each in enumerate(all_of_them) if each.found}
+        return {number: finding for number, finding in enumerate(all_of_them) if finding.found}
 
     @property
     def fired(self) -> list[int]:
@@ -285,7 +285,7 @@ class Copy:
 def levels(dimensions: int, side: int) -> list[int]:
     """Return the sizes of the levels of a grid whose coordinates are below `side`."""
     sums = Counter(map(sum, itertools.product(range(side), repeat=dimensions)))
-    return [sums[each] for each in range(dimensions * (side - 1) + 1)]
+    return [sums[total] for total in range(dimensions * (side - 1) + 1)]
 
 
 def neighbours(state: tuple[int, ...], side: int, wraps: bool) -> Iterator[tuple[int, ...]]:

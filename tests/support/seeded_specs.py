@@ -78,10 +78,10 @@ def told(spec, check, line, wrong):
     assert f" {line}\n" in text
     (found,) = dscheck.check_text(text.replace(f" {line}\n", f" {wrong}\n"), checks=check, engine="reference").checks
     return (
-        counterexample_as_text(min(found.counterexamples, key=lambda each: (each.loop_from is not None, each.length)))
+        counterexample_as_text(min(found.counterexamples, key=lambda run: (run.loop_from is not None, run.length)))
         + "\n"
     )
 
 
 if __name__ == "__main__":
-    print("\n".join(told(*each) for each in BUGS))
+    print("\n".join(told(*bug) for bug in BUGS))

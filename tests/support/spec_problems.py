@@ -16,7 +16,7 @@ def problems(text: str) -> list[str]:
 
 def warnings(text: str) -> list[tuple[str, str]]:
     """Code and first quoted name of each warning."""
-    return [(each.code, each.message.split("`")[1]) for each in read_spec(SourceFile("<test>", text)).warnings]
+    return [(warning.code, warning.message.split("`")[1]) for warning in read_spec(SourceFile("<test>", text)).warnings]
 
 
 def indented(text: str, depth: int) -> str:

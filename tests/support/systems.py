@@ -262,7 +262,7 @@ def ricart_agrawala(size: int, entries: int = 1, *, tie_break: bool = True, stam
     p, q = Bound("p", node), Bound("q", node)
     inside = equal(Read("Node.mode", (p,), mode), literal("inside"))
     count = Collected("count", "p", ids(node), inside, None, Int(0, size))
-    wanting = [equal(Read("Node.mode", (each,), mode), literal("wanting")) for each in (p, q)]
+    wanting = [equal(Read("Node.mode", (process,), mode), literal("wanting")) for process in (p, q)]
     distinct = apply("!=", BOOL, p, q)
     contention = Quantified(
         "exists", "p", ids(node), Quantified("exists", "q", ids(node), both(distinct, *wanting), BOOL), BOOL

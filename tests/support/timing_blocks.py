@@ -14,7 +14,7 @@ def block_of(lines: str) -> tuple[SourceFile, syntax.Timing]:
     """The block with these lines, which begins on line 3 of its file."""
     body = "".join(f"    {line.strip()}\n" for line in lines.strip().splitlines() if line.strip())
     text = f"protocol Test\n\ntiming block:\n{body}"
-    block = next(each for each in parse_text(text).declarations if isinstance(each, syntax.Timing))
+    block = next(declaration for declaration in parse_text(text).declarations if isinstance(declaration, syntax.Timing))
     return SourceFile("<text>", text), block
 
 
@@ -26,9 +26,9 @@ def answered(lines: str, *, timeout: float | None = None, constants: Mapping[str
 
 def claim(result: BlockResult, name: str) -> ClaimResult:
     """The claim of the query `name`."""
-    return next(each for each in result.claims if each.name == name)
+    return next(claim for claim in result.claims if claim.name == name)
 
 
 def values(result: BlockResult) -> dict[str, str]:
     """Return the values of the queries, by name."""
-    return {each.name: each.value for each in result.claims if each.kind == "query"}
+    return {claim.name: claim.value for claim in result.claims if claim.kind == "query"}

@@ -36,11 +36,11 @@ def handlers_of(seed, *, quorums=True):
 
 def text_of(handlers, rest="final: true", size=2, network="duplicate"):
     lines = []
-    for each in handlers:
-        field, value = ("each v", "sum(v[q] for q in v) % 2") if each.each else ("v", "v")
-        lines += [f"on {each.threshold or ''} {each.kind}({field}) when phase == {each.before}:"]
-        lines += [f"    phase = {each.after}, x = {value}"]
-        lines += [f"    send {each.sends}(x) to Node"] if each.sends else []
+    for handler in handlers:
+        field, value = ("each v", "sum(v[q] for q in v) % 2") if handler.each else ("v", "v")
+        lines += [f"on {handler.threshold or ''} {handler.kind}({field}) when phase == {handler.before}:"]
+        lines += [f"    phase = {handler.after}, x = {value}"]
+        lines += [f"    send {handler.sends}(x) to Node"] if handler.sends else []
     body = "\n    ".join(lines)
     return f"""protocol Voting
 message A(v: 0..1), B(v: 0..1)
@@ -72,12 +72,12 @@ def with_tallies(text):
     return text.replace("var x", tallies + "var x").replace("duplicate", "duplicate up to 0")
 
 
-def by_the_oracle(handlers, size, most_liars):
+def by_the_oracle(handlers, size, max_byzantine):
     """Return the reachable combinations of each node's phase and x, with None for a Byzantine node."""
     found = set()
-    for liars in (each for count in range(most_liars + 1) for each in combinations(range(size), count)):
-        nodes = tuple(None if each in liars else (0, 0, frozenset()) for each in range(size))
-        waiting = [(nodes, frozenset(product(liars, "AB", (0, 1))))]
+    for byzantine in (member for count in range(max_byzantine + 1) for member in combinations(range(size), count)):
+        nodes = tuple(None if node in byzantine else (0, 0, frozenset()) for node in range(size))
+        waiting = [(nodes, frozenset(product(byzantine, "AB", (0, 1))))]
         seen = set(waiting)
         for nodes, sent in waiting:
             found.add(tuple(node and node[:2] for node in nodes))
@@ -90,17 +90,17 @@ def by_the_oracle(handlers, size, most_liars):
     return found
 
 
-def by_the_oracle_in_order(handlers, size, most_liars):
+def by_the_oracle_in_order(handlers, size, max_byzantine):
     """Like `by_the_oracle`, for FIFO channels. Each node has a position in each sender's list of messages."""
     found = set()
-    for liars in (each for count in range(most_liars + 1) for each in combinations(range(size), count)):
-        lies = frozenset(product(liars, "AB", (0, 1)))
-        waiting = [tuple(None if each in liars else ((0, 0, lies), (), (0,) * size) for each in range(size))]
+    for byzantine in (member for count in range(max_byzantine + 1) for member in combinations(range(size), count)):
+        forged = frozenset(product(byzantine, "AB", (0, 1)))
+        waiting = [tuple(None if node in byzantine else ((0, 0, forged), (), (0,) * size) for node in range(size))]
         seen = set(waiting)
         for nodes in waiting:
             found.add(tuple(node and node[0][:2] for node in nodes))
             for at, node in enumerate(nodes):
-                for after, kind, places in _moves_in_order(handlers, node, nodes, lies) if node else ():
+                for after, kind, places in _moves_in_order(handlers, node, nodes, forged) if node else ():
                     sent = (*node[1], (at, kind, after[1])) if kind else node[1]
                     state = (*nodes[:at], (after, sent, places), *nodes[at + 1 :])
                     if state not in seen:
@@ -109,12 +109,14 @@ def by_the_oracle_in_order(handlers, size, most_liars):
     return found
 
 
-def _moves_in_order(handlers, node, nodes, lies):
+def _moves_in_order(handlers, node, nodes, forged):
     (phase, x, heard), _, places = node
-    yield from ((*move, places) for move in _moves(handlers, node[0], lies))
-    for sender, kind, value in (each[1][at] for each, at in zip(nodes, places, strict=True) if each and each[1][at:]):
-        single = [each for each in handlers if each.kind == kind and not each.threshold]
-        ways = [(each.after, value, each.sends) for each in single if each.before == phase]
+    yield from ((*move, places) for move in _moves(handlers, node[0], forged))
+    for sender, kind, value in (
+        node_state[1][at] for node_state, at in zip(nodes, places, strict=True) if node_state and node_state[1][at:]
+    ):
+        single = [handler for handler in handlers if handler.kind == kind and not handler.threshold]
+        ways = [(handler.after, value, handler.sends) for handler in single if handler.before == phase]
         for after, new, sends in ways if single else [(phase, x, None)]:
             for moved in (places, tuple(at + (who == sender) for who, at in enumerate(places))):
                 yield (after, new, heard | {(sender, kind, value)}), sends, moved
@@ -124,14 +126,16 @@ def _moves(handlers, node, sent):
     phase, x, heard = node
     if phase == 0:
         yield from (((1, value, heard), "A") for value in (0, 1))
-    counted = {each.kind for each in handlers if each.threshold}
+    counted = {other.kind for other in handlers if other.threshold}
     yield from (((phase, x, heard | {message}), None) for message in sent if message[1] in counted)
-    for each in (each for each in handlers if each.before == phase):
-        votes = [(sender, value) for sender, kind, value in (heard if each.threshold else sent) if kind == each.kind]
-        for count in range(each.threshold or 1, len(votes) + 1):
+    for handler in (other for other in handlers if other.before == phase):
+        votes = [
+            (sender, value) for sender, kind, value in (heard if handler.threshold else sent) if kind == handler.kind
+        ]
+        for count in range(handler.threshold or 1, len(votes) + 1):
             for senders, values in (zip(*some, strict=True) for some in combinations(votes, count)):
-                if len(set(senders)) == count and (each.each or len(set(values)) == 1):
-                    yield (each.after, sum(values) % 2 if each.each else values[0], heard), each.sends
+                if len(set(senders)) == count and (handler.each or len(set(values)) == 1):
+                    yield (handler.after, sum(values) % 2 if handler.each else values[0], heard), handler.sends
 
 
 def by_dscheck(system, most=2_000_000):
@@ -147,7 +151,7 @@ def by_dscheck(system, most=2_000_000):
             return None
 
     def node(state, at):
-        lies = "honest Node" in layout.base and not state[layout.slot("honest Node", (at,))]
-        return None if lies else (state[layout.slot("Node.phase", (at,))], state[layout.slot("Node.x", (at,))])
+        is_byzantine = "honest Node" in layout.base and not state[layout.slot("honest Node", (at,))]
+        return None if is_byzantine else (state[layout.slot("Node.phase", (at,))], state[layout.slot("Node.x", (at,))])
 
     return {tuple(node(state, at) for at in range(system.processes["Node"])) for state in seen}

@@ -38,12 +38,12 @@ def block_with(events: int, after: Sequence[Delay]) -> str:
     """These events."""
     lines = []
     for late in range(events):
-        told = [
+        facts = [
             f"e{early} by [{least}, {'inf' if most is None else most}]"
             for early, event, least, most in after
             if event == late
         ]
-        lines.append(f"at e{late}" + (f" after {', '.join(told)}" if told else ""))
+        lines.append(f"at e{late}" + (f" after {', '.join(facts)}" if facts else ""))
     return "\n".join(lines) + "\n"
 
 
@@ -97,11 +97,11 @@ def check_core(text: str, result: BlockResult) -> None:
     lines = text.splitlines()
 
     def contradict(kept: set[int]) -> bool:
-        said = [
+        facts = [
             line if number in kept else line.partition(" after")[0] if line.startswith("at") else ""
             for number, line in enumerate(lines, start=4)
         ]
-        return answered("\n".join(said)).met is False
+        return answered("\n".join(facts)).met is False
 
     assert contradict(core)
     assert not any(contradict(core - {line}) for line in core)
@@ -120,9 +120,9 @@ def row(constant: Fraction | int = 0, **factors: Fraction | int) -> Row:
 
 def without(rows: list[Row], name: str) -> list[Row]:
     """What `rows` say about the other unknowns: each lower bound of `name` is at most each upper bound."""
-    above = [each for each in rows if each.get(name, 0) > 0]
-    below = [each for each in rows if each.get(name, 0) < 0]
-    left = [each for each in rows if not each.get(name, 0)]
+    above = [row for row in rows if row.get(name, 0) > 0]
+    below = [row for row in rows if row.get(name, 0) < 0]
+    left = [row for row in rows if not row.get(name, 0)]
     for one in above:
         for other in below:
             both = {
@@ -131,9 +131,9 @@ def without(rows: list[Row], name: str) -> list[Row]:
             }
             left.append({key: value for key, value in both.items() if value or not key})
     tightest: dict[tuple[tuple[str, Fraction], ...], Row] = {}
-    for each in left:
-        size = max((abs(value) for key, value in each.items() if key), default=Fraction(1))
-        scaled = {key: value / size for key, value in each.items()}
+    for remaining in left:
+        size = max((abs(value) for key, value in remaining.items() if key), default=Fraction(1))
+        scaled = {key: value / size for key, value in remaining.items()}
         key = tuple(sorted((name, value) for name, value in scaled.items() if name))
         if key not in tightest or tightest[key][""] < scaled[""]:
             tightest[key] = scaled
@@ -144,13 +144,13 @@ def greatest(rows: list[Row], goal: str) -> tuple[bool, Fraction | None]:
     """Is there a solution, and what is the greatest `goal` of one (None: as great as one likes)?"""
 
     def products(name: str) -> int:
-        signs = [each.get(name, 0) for each in rows]
+        signs = [row.get(name, 0) for row in rows]
         return sum(sign > 0 for sign in signs) * sum(sign < 0 for sign in signs)
 
-    while names := {name for each in rows for name, factor in each.items() if factor} - {"", goal}:
+    while names := {name for row in rows for name, factor in row.items() if factor} - {"", goal}:
         rows = without(rows, min(sorted(names), key=products))
-    uppers = [-each[""] / each[goal] for each in rows if each.get(goal, 0) > 0]
-    if any(each[""] > 0 for each in without(rows, goal)):
+    uppers = [-row[""] / row[goal] for row in rows if row.get(goal, 0) > 0]
+    if any(row[""] > 0 for row in without(rows, goal)):
         return False, None
     return True, min(uppers, default=None)
 
@@ -198,7 +198,7 @@ def test_drift_optima_agree_with_enumerating_event_orders(data: st.DataObject) -
             rows.append(row(**{f"T{y}": low, f"T{x}": -low, f"C{y}": -1, f"C{x}": 1}))
             rows.append(row(**{f"T{y}": -high, f"T{x}": high, f"C{y}": 1, f"C{x}": -1}))
         # Both count from the event `one`: where they begin says nothing here, and what is asked is an unknown then.
-        possible, value = greatest([without_start(each, one) for each in rows], f"{kind}{other}")
+        possible, value = greatest([without_start(row, one) for row in rows], f"{kind}{other}")
         if possible:
             best.append(value)
     text = f"clock C drift [{low - 1}, {high - 1}]\n" + block_with(events, after)

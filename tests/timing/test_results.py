@@ -198,12 +198,12 @@ def test_expectation_applies_to_query_results_and_all_schedules(expect: str, met
         constants={"N": 4},
     )
     assert result.met is met
-    asked = result.claims[-1]
-    assert asked.met is met
-    assert asked.outcome is (Outcome.HOLDS if met else Outcome.VIOLATED)
+    expectation = result.claims[-1]
+    assert expectation.met is met
+    assert expectation.outcome is (Outcome.HOLDS if met else Outcome.VIOLATED)
     assert (expect in result.reason) is not met
     if expect == "T(b) > T(a)":
-        (drawn,) = asked.diagrams
+        (drawn,) = expectation.diagrams
         assert [event.time for event in drawn.events] == ["0", "0"]
 
 
@@ -230,7 +230,7 @@ def test_query_without_an_exact_result_is_unknown_with_a_reason(query: str, why:
     found = claim(result, "q")
     assert (found.outcome, found.met, found.value) == (Outcome.UNKNOWN, None, "")
     assert why in found.note
-    assert [each.met for each in result.claims[-2:]] == [None, True]
+    assert [claim.met for claim in result.claims[-2:]] == [None, True]
     assert "`q` is unknown" in result.claims[-2].note
     assert (result.met, result.outcome) == (None, Outcome.UNKNOWN)
 
@@ -240,7 +240,7 @@ def test_a_query_that_times_out_is_unknown_and_named() -> None:
     assert (result.met, result.outcome) == (None, Outcome.UNKNOWN)
     assert "after 0 s" in result.claims[0].note
     assert "contradict" in result.claims[0].note
-    assert all(each.met is None for each in result.claims)
+    assert all(claim.met is None for claim in result.claims)
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ SPECS = Path(__file__).parents[2] / "specs"
 NAMES = ["berkeley", "clock_averaging", "clock_skew", "cristian", "marzullo", "ntp_offset"]
 
 # Each row: a spec, its block, the query, and what it gives.
-ANSWERS = [
+PUBLISHED_VALUES = [
     ("cristian", "cristian", "ahead", "6"),
     ("cristian", "cristian", "behind", "6"),
     ("cristian", "cristian", "beyond", "impossible"),
@@ -57,7 +57,7 @@ def test_every_block_meets_its_expectations(name: str) -> None:
     assert {block: result.met for block, result in blocks(name).items()} == dict.fromkeys(blocks(name), True)
 
 
-@pytest.mark.parametrize(("name", "block", "query", "answer"), ANSWERS)
-def test_query_gives_the_published_value(name: str, block: str, query: str, answer: str) -> None:
+@pytest.mark.parametrize(("name", "block", "query", "expected"), PUBLISHED_VALUES)
+def test_query_gives_the_published_value(name: str, block: str, query: str, expected: str) -> None:
     values = {claim.name: claim.value for claim in blocks(name)[block].claims if claim.kind == "query"}
-    assert values[query] == answer
+    assert values[query] == expected

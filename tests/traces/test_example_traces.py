@@ -33,15 +33,15 @@ def test_readme_lists_every_trace_and_check():
 
 @pytest.mark.parametrize(("command", "verdict", "check"), ROWS, ids=[command for command, _, _ in ROWS])
 def test_verdict(command, verdict, check, capsys, monkeypatch):
-    told = []
-    monkeypatch.setattr(reports, "report_as_json", lambda report: told.append(report) or report_as_json(report))
+    reasons = []
+    monkeypatch.setattr(reports, "report_as_json", lambda report: reasons.append(report) or report_as_json(report))
     code = run([*command.split(), "--format", "json"])
     text = capsys.readouterr().out
     data = json.loads(text)
-    assert [reports.report_from_json(text, "saved.json")] == told, "what is saved comes back whole"
+    assert [reports.report_from_json(text, "saved.json")] == reasons, "what is saved comes back whole"
     assert (code, data["verdict"]) == (EXIT_CODES[verdict], verdict)
-    assert [each["outcome"] for each in data["checks"] if each["name"] == check] == [verdict]
-    others = {each["outcome"] for each in data["checks"] if each["name"] != check}
+    assert [entry["outcome"] for entry in data["checks"] if entry["name"] == check] == [verdict]
+    others = {entry["outcome"] for entry in data["checks"] if entry["name"] != check}
     assert others <= {"accepted", "not_asked"}, "one thing is wrong with each"
 
 
@@ -57,5 +57,5 @@ def test_simulated_runs_are_reproducible(path, command, tmp_path):
     assert run([*command.split(), "-o", str(copy)]) == 0
     before, after = Path(path).read_text("utf-8").splitlines(), copy.read_text("utf-8").splitlines()
     assert before[1:] == after[1:]
-    headers = [json.loads(each[0]) for each in (before, after)]
+    headers = [json.loads(lines[0]) for lines in (before, after)]
     assert {**headers[0], "spec": ""} == {**headers[1], "spec": ""}

@@ -114,10 +114,10 @@ def test_message_mutations_are_detected_exactly(
         to_it = send.peer == receipt.node or send.peer not in nodes
         return send.msg == receipt.msg and to_it and (receipt.peer == send.node or receipt.peer not in nodes)
 
-    wrong |= not gaps and any(not any(to_receipt(send, each) for send in sends) for each in receipts)
+    wrong |= not gaps and any(not any(to_receipt(send, delivery) for send in sends) for delivery in receipts)
     wrong |= once and len({(e.msg, e.node, e.peer) for e in sends}) < len(sends)
     wrong |= once and len({(e.msg, e.node, e.peer) for e in receipts}) < len(receipts)
-    lost = lossless and any(not any(to_receipt(send, each) for each in receipts) for send in sends)
+    lost = lossless and any(not any(to_receipt(send, delivery) for delivery in receipts) for send in sends)
     wrong |= lost and not gaps
     unknown = lost or any(to_receipt(s, r) and not {s.peer, r.peer} <= {None, *nodes} for s in sends for r in receipts)
     finding = delivery.check(trace_of(events, order, gaps=gaps), once=once, lossless=lossless)
@@ -133,8 +133,8 @@ def test_hybrid_clock_mutations_are_detected_exactly(events: list[Event], data: 
     graph = causes(events)
     for i, now in enumerate(times):  # the rules of Kulkarni et al.
         known = [clocks[j] for j in graph.predecessors(i)]
-        most = max([now, *(each[0] for each in known)])
-        clocks.append((most, max([-1, *(each[1] for each in known if each[0] == most)]) + 1))
+        most = max([now, *(entry[0] for entry in known)])
+        clocks.append((most, max([-1, *(entry[1] for entry in known if entry[0] == most)]) + 1))
     at = data.draw(st.integers(0, len(events) - 1))
     moved = (data.draw(st.integers(-1, 1)), data.draw(st.integers(-1, 1)))
     clocks[at] = (clocks[at][0] + moved[0], clocks[at][1] + moved[1])
@@ -171,7 +171,7 @@ def test_vector_clocks_and_the_order_of_the_file(events: list[Event], data: st.D
         assert (finding.outcome is ACCEPTED) == ordered, finding.reason
         assert finding.kind == ("" if ordered else "effect before cause")
         if not ordered:
-            effect, cause = (next(e for e in kept if e.place == each.place) for each in finding.core)
+            effect, cause = (next(e for e in kept if e.place == event.place) for event in finding.core)
             assert closure.has_edge(events.index(cause), events.index(effect))
             assert place[id(effect)] < place[id(cause)]
 
@@ -182,14 +182,14 @@ def test_leader_and_term_mutations_are_detected_exactly(steps: list[tuple[str, A
     events = renumbered([Event(node, 1, role=role, term=term if role else None) for node, role, term in steps])
     led = [event for event in events if event.role == "leader"]
     two = any(one.term == other.term and one.node != other.node for one in led for other in led)
-    said = [event for event in events if event.role]
+    with_role = [event for event in events if event.role]
     falls = any(
         one.node == other.node and one.seq < other.seq and (one.term or 0) > (other.term or 0)
-        for one in said
-        for other in said
+        for one in with_role
+        for other in with_role
     )
     finding = single_leader.check(trace_of(events))
-    assert finding.outcome is (NOT_ASKED if not said else REJECTED if two or falls else ACCEPTED)
+    assert finding.outcome is (NOT_ASKED if not with_role else REJECTED if two or falls else ACCEPTED)
     if two and not falls:
         assert finding.kind == "two leaders of a term"
 
@@ -215,7 +215,7 @@ def test_section_time_mutations_are_detected_exactly(
         if event.holds:
             sections.append((event.node, span, (float("inf"), float("inf"))))
         else:
-            at = max(i for i, each in enumerate(sections) if each[0] == event.node)
+            at = max(i for i, section in enumerate(sections) if section[0] == event.node)
             sections[at] = (event.node, sections[at][1], span)
     pairs = [(one, two) for one in sections for two in sections if one[0] < two[0]]
     seen = any(one[1][1] < two[2][0] and two[1][1] < one[2][0] for one, two in pairs)

@@ -15,12 +15,12 @@ ROWS = re.findall(
 )
 
 
-def lasting(answer: dict[str, Any]) -> Any:
+def lasting(report: dict[str, Any]) -> Any:
     """What must be equal in two runs: all but times, memory and the version."""
-    for file in answer["files"]:
+    for file in report["files"]:
         for check in file["checks"]:
             del check["seconds"], check["peak_memory_bytes"]
-    return answer["files"]
+    return report["files"]
 
 
 def test_every_recorded_run_has_its_row() -> None:

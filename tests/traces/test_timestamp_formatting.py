@@ -8,7 +8,7 @@ from dscheck.traces.time_formatting import format_timestamp
 
 
 @pytest.mark.parametrize(
-    ("value", "unit", "told"),
+    ("value", "unit", "expected"),
     [
         (0, "ns", "0 ns"),
         (Fraction(-1, 3), "us", "-0.333 us"),
@@ -20,5 +20,5 @@ from dscheck.traces.time_formatting import format_timestamp
         (1_711_360_801_000_000_007, "ns", "10:00:01.000000007"),
     ],
 )
-def test_timestamp_is_formatted(value, unit, told):
-    assert format_timestamp(value, unit) == told
+def test_timestamp_is_formatted(value, unit, expected):
+    assert format_timestamp(value, unit) == expected

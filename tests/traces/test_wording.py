@@ -34,17 +34,20 @@ TRACES: dict[str, list[dict[str, Any]]] = {
     "a message without receipt": [MESSAGE[0]],
     "a term": [{"node": "a", "role": "leader", "term": 1}],
     "a section": [{"node": "a", "lock": "L", "hold": True}, {"node": "a", "lock": "L", "hold": False}],
-    "a bound": [{"format": FORMAT, "delay": {"min": 1}}, *({**each, "ts": 5 * at} for at, each in enumerate(MESSAGE))],
+    "a bound": [
+        {"format": FORMAT, "delay": {"min": 1}},
+        *({**record, "ts": 5 * at} for at, record in enumerate(MESSAGE)),
+    ],
 }
 
 
 @pytest.mark.parametrize("name", TRACES)
 def test_no_message_uses_a_plural_for_one(name: str, tmp_path: Path) -> None:
     file = tmp_path / "one.jsonl"
-    file.write_text("".join(json.dumps(each) + "\n" for each in TRACES[name]), "utf-8")
+    file.write_text("".join(json.dumps(record) + "\n" for record in TRACES[name]), "utf-8")
     report = verify([str(file)], VerifyOptions(format="native"))
     assert not report.errors
-    asked = [each for each in report.traces[0].findings if str(each.outcome) != "not_asked"]
-    assert asked
-    for finding in asked:
+    findings = [finding for finding in report.traces[0].findings if str(finding.outcome) != "not_asked"]
+    assert findings
+    for finding in findings:
         assert WRONG.search(finding.reason) is None, finding.reason

@@ -65,19 +65,19 @@ def spec(condition: str, checks: str, *, kind: str = "", claim: str = "", lock: 
     )  # fmt: skip
 
 
-def answers(text: str, **options: Any) -> dict[str, CheckResult]:
+def results_of(text: str, **options: Any) -> dict[str, CheckResult]:
     report = dscheck.check_text(text, **options)
     assert report.checks, str(report)
     return {check.name: check for check in report.checks}
 
 
-def answered(text: str, **options: Any) -> CheckResult:
-    (check,) = answers(text, **options).values()
+def result_of(text: str, **options: Any) -> CheckResult:
+    (check,) = results_of(text, **options).values()
     return check
 
 
 def of_assumption(check: CheckResult) -> tuple[Outcome, str]:
-    (found,) = [each for each in check.properties if each.kind == "assumption"]
+    (found,) = [prop for prop in check.properties if prop.kind == "assumption"]
     return found.outcome, found.note
 
 
@@ -117,26 +117,28 @@ CASES = {
 @pytest.mark.parametrize("engine", ENGINES)
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_assumption_does_not_hide_violations(case: Case, engine: str) -> None:
-    check = answered(spec(case.condition, ALL.format(case.settings), kind=case.kind), engine=engine)
+    check = result_of(spec(case.condition, ALL.format(case.settings), kind=case.kind), engine=engine)
     outcome, note = of_assumption(check)
     assert check.met is case.met, check.reason
     assert outcome is (Outcome.HOLDS if case.met else Outcome.VIOLATED)
     assert note == case.note
     assert not note or check.reason == f"lease is violated: {note}"
-    assert [each.length for each in check.counterexamples] == ([] if case.length is None else [case.length])
+    assert [counterexample.length for counterexample in check.counterexamples] == (
+        [] if case.length is None else [case.length]
+    )
     assert check.assuming == ("lease",)
 
 
 def test_engines_agree_on_counts() -> None:
     for case in CASES.values():
         text = spec(case.condition, ALL.format(case.settings), kind=case.kind)
-        found = [answered(text, engine=engine) for engine in ENGINES]
+        found = [result_of(text, engine=engine) for engine in ENGINES]
         rows = {(c.outcome, c.reason, c.statistics.states, c.statistics.transitions, c.statistics.depth) for c in found}
         assert len(rows) == 1
 
 
 def test_assumption_only_removes_runs() -> None:
-    checks = answers(spec(NOBODY, "check delayed expect holds\ncheck free: assumptions = false expect holds"))
+    checks = results_of(spec(NOBODY, "check delayed expect holds\ncheck free: assumptions = false expect holds"))
     assert checks["delayed"].statistics.transitions < checks["free"].statistics.transitions
     assert checks["free"].assuming == ()
     assert "assumptions" not in checks["delayed"].settings
@@ -181,7 +183,7 @@ check alive: faults.crash = 0 expect holds
 check waived expect violates while_at_it in 3 steps
 check no_more: only = while_up expect holds
 """
-    for check in answers(text, engine=engine).values():
+    for check in results_of(text, engine=engine).values():
         assert check.met, f"{check.name}: {check.reason}"
 
 
@@ -194,13 +196,13 @@ def test_absent_process_is_not_checked_for_a_crash(engine: str) -> None:
     )
     lock += "\n    action forget when holder != none:\n        holder = none\n"
     checks = "check all: faults.crash.Client = 2 expect holds"
-    check = answered(spec("holder == none or not holder.using", checks, lock=lock), engine=engine)
+    check = result_of(spec("holder == none or not holder.using", checks, lock=lock), engine=engine)
     assert check.met, check.reason
 
 
 def test_assumption_violation_can_be_expected() -> None:
     text = spec("free", "check all expect violates lease in 3 steps")
-    check = answered(text)
+    check = result_of(text)
     assert check.met, check.reason
     why = " ".join(reason.text for reason in check.counterexamples[0].why)
     assert "assume lease waits until free" in why
@@ -219,8 +221,8 @@ def test_without_its_proof_a_check_is_never_met(expect: str) -> None:
     right, wrong = (
         spec(NOBODY, NEVER + expect if expect == FAILS else expect, claim=claim) for claim in ("11", "12")
     )  # fmt: skip
-    assert answered(right).met
-    check = answered(wrong)
+    assert result_of(right).met
+    check = result_of(wrong)
     line = next(number for number, text in enumerate(wrong.splitlines(), 1) if "expect soonest" in text)
     assert check.met is False
     assert check.reason.startswith(f"lease_math (line {line}) is violated, and lease depends on it")
@@ -233,7 +235,7 @@ def test_a_proof_that_is_not_finished_decides_nothing(expect: str, monkeypatch: 
         return BlockResult("lease_math", "timing", Outcome.UNKNOWN, None, "z3 gave up", (), line=4)
 
     monkeypatch.setattr("dscheck.timing.runner.check_timing", unknown)
-    check = answered(spec(NOBODY, NEVER + expect if expect == FAILS else expect, claim="11"))
+    check = result_of(spec(NOBODY, NEVER + expect if expect == FAILS else expect, claim="11"))
     assert check.met is None
     assert check.outcome is Outcome.UNKNOWN
     assert "is not decided, and lease depends on it" in check.reason
@@ -241,7 +243,7 @@ def test_a_proof_that_is_not_finished_decides_nothing(expect: str, monkeypatch: 
 
 
 def test_disabled_assumption_needs_no_proof() -> None:
-    check = answered(spec(NOBODY, "check all: assumptions = false expect holds", claim="12"))
+    check = result_of(spec(NOBODY, "check all: assumptions = false expect holds", claim="12"))
     assert check.met
     assert check.assumptions == ()
 
@@ -251,7 +253,7 @@ def test_a_proof_is_checked_for_the_constants_of_the_check() -> None:
     text = spec(
         NOBODY, "const LEAST = 11 in 0..20\ncheck good expect holds\ncheck bad: LEAST = 13 expect holds", claim="LEAST"
     )
-    checks = answers(text)
+    checks = results_of(text)
     assert checks["good"].met
     assert checks["bad"].met is False
     assert "lease_math" in checks["bad"].reason
@@ -265,24 +267,24 @@ def test_verdict_lists_the_assumption_in_text_and_json() -> None:
     (check,) = report.checks
     assert check.reason.startswith("holds assuming lease: ")
     assert "expect holds: holds assuming lease" in str(report)
-    told = f"lease waits until {NOBODY}, because lease_math: soonest = 1200/101"
-    assert told in check.assumptions
+    expected = f"lease waits until {NOBODY}, because lease_math: soonest = 1200/101"
+    assert expected in check.assumptions
     data = json.loads(report_as_json(report))["files"][0]["checks"][0]
     assert data["assuming"] == ["lease"]
-    assert told in data["assumptions"]
+    assert expected in data["assumptions"]
 
 
 def test_unproved_assumption_is_listed_as_trusted() -> None:
-    check = answered(spec(NOBODY, HOLDS))
+    check = result_of(spec(NOBODY, HOLDS))
     assert check.assumptions == (f"lease waits until {NOBODY}, not proved: taken on trust",)
 
 
 def test_truncated_search_does_not_establish_the_assumption() -> None:
-    within = answered(spec("not free or free", "check all expect holds within 2 steps"))
+    within = result_of(spec("not free or free", "check all expect holds within 2 steps"))
     assert within.met
     assert within.reason.startswith("holds assuming lease: no violation within 2 steps")
     assert of_assumption(within)[0] is Outcome.HOLDS_WITHIN
-    cut = answered(spec("not free or free", HOLDS), max_states=3)
+    cut = result_of(spec("not free or free", HOLDS), max_states=3)
     assert cut.met is None
     assert of_assumption(cut)[0] is Outcome.UNKNOWN
 
@@ -297,9 +299,9 @@ def test_truncated_search_does_not_establish_the_assumption() -> None:
 @pytest.mark.parametrize("outside", [True, False])
 def test_assumptions_can_be_enabled_and_disabled(value: str, assuming: tuple[str, ...], outside: bool) -> None:
     if outside:
-        check = answered(spec(NOBODY, HOLDS), constants={"assumptions": value})
+        check = result_of(spec(NOBODY, HOLDS), constants={"assumptions": value})
     else:
-        check = answered(spec(NOBODY, f"check all: assumptions = {value} expect holds"))
+        check = result_of(spec(NOBODY, f"check all: assumptions = {value} expect holds"))
     assert check.assuming == assuming
     assert check.settings.get("assumptions") == (None if assuming else "false")
 
@@ -309,7 +311,7 @@ def test_assumptions_are_disabled_independently() -> None:
     text = spec(
         NOBODY, "assume Other.lease waits until " + NOBODY + "\ncheck all: assumptions = {Other.lease} expect holds"
     )
-    check = answered(text.replace("assume lease", "assume Lock.lease").replace("\nconst", second + "\nconst"))
+    check = result_of(text.replace("assume lease", "assume Lock.lease").replace("\nconst", second + "\nconst"))
     assert check.assuming == ("Other.lease",)
     assert check.settings["assumptions"] == "{Other.lease}"
 
@@ -317,7 +319,7 @@ def test_assumptions_are_disabled_independently() -> None:
 @pytest.mark.parametrize(("value", "code"), [("{leese}", "DS0501"), ("7", "DS0502")])
 def test_setting_for_an_unknown_assumption_is_rejected(value: str, code: str) -> None:
     report = dscheck.check_text(spec(NOBODY, HOLDS), constants={"assumptions": value})
-    assert [each.code for each in report.files[0].diagnostics] == [code]
+    assert [diagnostic.code for diagnostic in report.files[0].diagnostics] == [code]
 
 
 def test_reply_may_stop_the_timer_that_waits_for_it():
@@ -341,13 +343,13 @@ assume patience waits until answered
 check with_it expect holds
 check without: assumptions = false expect violates assertion
 """
-    found = answers(spec)
+    found = results_of(spec)
     assert [check.met for check in found.values()] == [True, True]
     assert not found["with_it"].warnings
 
 
 def test_a_check_is_not_searched_if_its_block_is_violated() -> None:
-    check = answered(spec(NOBODY, "check all expect holds", claim="100"))
+    check = result_of(spec(NOBODY, "check all expect holds", claim="100"))
     assert (check.met, check.statistics.states) == (False, 0)
     assert of_assumption(check)[0] is Outcome.VIOLATED
 
@@ -410,18 +412,18 @@ def test_recurring_delay_violates_the_assumption(engine, interruption):
 
 def test_guard_that_can_stay_false_ends_the_delay():
     text = watcher("check c: network.loss = 1 expect holds", guard="not busy", retires="not retired")
-    assert answered(text).met
+    assert result_of(text).met
 
 
 def test_a_bounded_check_lists_the_cycles_that_it_has_not_checked():
-    check = answered(watcher("check c: network.loss = 1 expect holds within 2 steps"))
+    check = result_of(watcher("check c: network.loss = 1 expect holds within 2 steps"))
     assert check.met
     assert any("patience is not suppressed" in text for text in check.assumptions)
 
 
 @pytest.mark.parametrize(("limit", "count"), [(2, 0), (9, 1)])
 def test_a_check_warns_if_its_constants_make_the_proof_vacuous(limit, count):
-    check = answered(watcher(f"check c: LIMIT = {limit} expect holds"))
+    check = result_of(watcher(f"check c: LIMIT = {limit} expect holds"))
     assert sum(warning.text.startswith("math: the antecedent") for warning in check.warnings) == count
 
 
@@ -480,7 +482,7 @@ check c expect holds
 )
 def test_a_delay_may_be_released_while_it_pauses_but_not_after_the_timer_has_stopped(engine, changes, met):
     parts = {"after": " after silence", "then": "pass", "impatient": "false", "condition": "heard"}
-    check = answered(LATE_REPLY.format(**parts | changes), engine=engine)
+    check = result_of(LATE_REPLY.format(**parts | changes), engine=engine)
     assert check.met is met, check.reason
     assert met or "never released" in check.reason
 

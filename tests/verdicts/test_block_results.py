@@ -39,7 +39,7 @@ CHECKS = "\ncheck one: expect deadlock\n\ncheck two: expect violates range\n"
 
 
 def names(report):
-    return [each.name for file in report.files for each in file.questions]
+    return [question.name for file in report.files for question in file.questions]
 
 
 def test_a_file_of_blocks_alone_has_no_check():
@@ -56,9 +56,9 @@ def test_blocks_come_before_the_checks():
     assert names(dscheck.check_text(BLOCKS + PROCESS)) == ["sheet", "lease", "all", "everything"]
 
 
-@pytest.mark.parametrize("asked", [["all"], ["two"], ["sheet", "one"]])
-def test_only_selected_blocks_are_evaluated(asked):
-    assert names(dscheck.check_text(BLOCKS + PROCESS + CHECKS, checks=asked)) == asked
+@pytest.mark.parametrize("selected", [["all"], ["two"], ["sheet", "one"]])
+def test_only_selected_blocks_are_evaluated(selected):
+    assert names(dscheck.check_text(BLOCKS + PROCESS + CHECKS, checks=selected)) == selected
 
 
 def test_names_list_blocks_and_checks_in_file_order(tmp_path):
@@ -82,18 +82,19 @@ def test_block_constant_has_a_default_and_can_be_overridden():
 def test_override_used_by_a_timing_block_is_not_reported_as_unused():
     spec = BLOCKS + PROCESS + "\ncheck one: N = 2 expect deadlock\n"
     assert not any(
-        "no effect" in each.message for each in dscheck.check_text(spec, constants={"N": 3}).files[0].diagnostics
+        "no effect" in diagnostic.message
+        for diagnostic in dscheck.check_text(spec, constants={"N": 3}).files[0].diagnostics
     )
     start, end = spec.index("timing lease"), spec.index("schedules all")
     report = dscheck.check_text(spec[:start] + spec[end:], constants={"N": 3})
-    assert any("no effect" in each.message for each in report.files[0].diagnostics)
+    assert any("no effect" in diagnostic.message for diagnostic in report.files[0].diagnostics)
 
 
 def test_replay_command_gives_the_same_block_result(tmp_path, monkeypatch):
     (tmp_path / "p.dsc").write_text(BLOCKS.replace("least == N", "least == 7"))
     monkeypatch.chdir(tmp_path)
     options = CheckOptions(constants={"N": "3"})
-    (block,) = (each for each in pipeline.evaluate_blocks_in(["p.dsc"], options).blocks if each.met is False)
+    (block,) = (block for block in pipeline.evaluate_blocks_in(["p.dsc"], options).blocks if block.met is False)
     assert shlex.split(block.replay) == ["dscheck", "schedule", "p.dsc", "--check", "lease", "--set", "N=3"]
 
 
@@ -144,6 +145,6 @@ class TestInterrupt:
 def test_observer_is_notified_of_each_block():
     heard = []
     pipeline.check_text(BLOCKS, CheckOptions(limits=Limits(timeout=60)), path="p.dsc", observer=heard.append)
-    assert [(each.file, each.check, each.states) for each in heard] == [
+    assert [(progress.file, progress.check, progress.states) for progress in heard] == [
         ("p.dsc", "sheet", 0), ("p.dsc", "lease", 0), ("p.dsc", "all", 0),
     ]  # fmt: skip

@@ -61,9 +61,9 @@ def run_of(body):
     return check.counterexamples[0]
 
 
-def told(reasons):
+def texts_of(reasons):
     """Every line of a reason, `text = value`."""
-    return [line for each in reasons for line in (f"{each.text} = {each.value}", *told(each.because))]
+    return [line for reason in reasons for line in (f"{reason.text} = {reason.value}", *texts_of(reason.because))]
 
 
 @pytest.mark.parametrize(
@@ -77,7 +77,7 @@ def told(reasons):
     ],
 )
 def test_function_arguments_are_reported_once(body, lines):
-    story = told(run_of(body).why)
+    story = texts_of(run_of(body).why)
     assert [line for line in story if line in lines] == lines
     assert len(story) == len(set(story)) or body is CHOSEN
 
@@ -96,7 +96,7 @@ def test_only_changed_map_entries_are_reported():
 
 def test_a_full_channel_is_reported_where_steps_wait_for_it():
     (check,) = dscheck.check_text(f"protocol P\n{FULL}").checks
-    assert "A tell(0) needs room to send M to B = " in told(check.counterexamples[0].why)
+    assert "A tell(0) needs room to send M to B = " in texts_of(check.counterexamples[0].why)
 
 
 def test_a_deadlock_that_is_never_found_points_to_final():

@@ -27,7 +27,7 @@ def test_a_path_to_a_broken_state_is_as_short_as_the_counterexample():
     broken = [node for node, data in graph.nodes(data=True) if "mutex" in data["broken"]]
     lengths = nx.multi_source_dijkstra_path_length(nx.DiGraph(graph), start)
     (check,) = dscheck.check("specs/lamport_mutex.dsc", checks="tied").checks
-    run = next(each for each in check.counterexamples if each.property == "mutex")
+    run = next(counterexample for counterexample in check.counterexamples if counterexample.property == "mutex")
     assert min(lengths[node] for node in broken) == run.length
 
 

@@ -307,9 +307,9 @@ class NativeSearch:
 
     def evaluate(self, formula: int, positions: range) -> bytes:
         """Return an `Answer`, as a signed byte, for a queried formula in each state. There must be only one worker."""
-        answers = ctypes.create_string_buffer(len(positions))
-        self._c.search_evaluate(self._open(), formula, positions.start, len(positions), answers)
-        return answers.raw
+        values = ctypes.create_string_buffer(len(positions))
+        self._c.search_evaluate(self._open(), formula, positions.start, len(positions), values)
+        return values.raw
 
     def lasso(self, fairness: FairnessStruct, query: LivenessQueryStruct) -> tuple[Status, LassoStruct]:
         """Search for a fair cycle, which can take long. The status is `RUNNING` if the result is complete."""

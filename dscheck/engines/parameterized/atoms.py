@@ -104,9 +104,9 @@ def renamed(clause: Sequence[str]) -> tuple[str, ...]:
     """Renumber the variables of each process set from 1, preserving their order."""
     used = sorted({*_NAME.findall(" ".join(clause))})
     new = {
-        each: each[:-1] + _INDICES[at + 1]
-        for _, some in groupby(used, lambda each: each[:-1])
-        for at, each in enumerate(some)
+        name: name[:-1] + _INDICES[at + 1]
+        for _, some in groupby(used, lambda name: name[:-1])
+        for at, name in enumerate(some)
     }
     return tuple(_NAME.sub(lambda name: new[name[0]], literal) for literal in clause)
 
@@ -158,12 +158,12 @@ def _simple(vocabulary: Vocabulary, names: Sequence[Term]) -> Iterator[Phrase]:
             and (sort == STAMP or source in {None, other_source})
         ):
             yield _compared("==", sort, other, one)
-            is_asked = (
+            is_queried = (
                 any(other_source.text in symbol_text for symbol_text in vocabulary.compared)
                 if other_source
                 else other.names
             )
-            if sort == STAMP or (sort in vocabulary.ordered and source is None and one.names and is_asked):
+            if sort == STAMP or (sort in vocabulary.ordered and source is None and one.names and is_queried):
                 signs = ("<",) if one.defined == other.defined == "true" else ("<", "<=")
                 yield from (_compared(sign, sort, *pair) for sign in signs for pair in permutations((one, other)))
 

@@ -323,8 +323,8 @@ class ExpressionTranslator(Integers):
                 up = self.is_up(role(), *given())
                 return Term(up if name == "up" else not_(up), BOOL)
             case checked.BuiltinMeaning("running", (process, timer)):
-                (asked,) = node.arguments
-                owner = self.value(asked.base, env) if isinstance(asked, syntax.Attribute) else env.local["self"]
+                (argument,) = node.arguments
+                owner = self.value(argument.base, env) if isinstance(argument, syntax.Attribute) else env.local["self"]
                 return self.variable(f"{process}.{timer}", self.scalar(owner))
             case checked.BuiltinMeaning("signed", _, kind) if (
                 name := f"signed {kind} {role()}"
@@ -333,9 +333,9 @@ class ExpressionTranslator(Integers):
                     raise Untranslatable(
                         node.span, "`signed` cannot be combined with `torn`; set `faults.torn = false`"
                     )
-                said = self.listed([given(getattr(node.arguments[0], "arguments", ()))])
+                messages = self.listed([given(getattr(node.arguments[0], "arguments", ()))])
                 known = self.variable(name, self.scalar(self.value(node.arguments[1], env)))
-                return Term(self.precedes(self.fitted(said, self.vocabulary.variables[name]), known, "true"), BOOL)
+                return Term(self.precedes(self.fitted(messages, self.vocabulary.variables[name]), known, "true"), BOOL)
         raise Untranslatable(node.span, _CALL_REWRITES.get(node.function.name, _SETS_INSTEAD))
 
     def _length(self, node: syntax.Expression, env: Environment) -> Size:

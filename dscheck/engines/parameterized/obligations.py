@@ -64,11 +64,11 @@ class Obligations:
         self.vocabulary = vocabulary
         self.invariants = _invariants(before)
         self._safe = (list(self.invariants.values()), list(_invariants(after).values()))
-        asked = " ".join(vocabulary.counted)
+        counted_names = " ".join(vocabulary.counted)
         self.steps = [initialization(vocabulary, down_limits), *steps_of(vocabulary, written, down_limits)]
         self.lines: list[Line] = [*_heads(before), within_down_limits(before, down_limits), *before.lines, *after.lines]
         self.counted = {
-            symbol.text: self._deciding(symbol) if symbol.text in asked else []
+            symbol.text: self._deciding(symbol) if symbol.text in counted_names else []
             for symbol in vocabulary.symbols.values()
             if any(self._reads(text, symbol) for text in vocabulary.counted) or self._is_tallied(symbol)
         }
@@ -140,8 +140,8 @@ class Obligations:
 
         def decided(text: str, ways: Sequence[Attempt], by: Prover = prover) -> bool | None:
             text = with_named_sets(text, self.vocabulary)
-            answers = (by.is_unsatisfiable(known[attempt.ranked] + text, attempt) for attempt in ways)
-            return next((result for result in answers if result is not None), None)
+            results = (by.is_unsatisfiable(known[attempt.ranked] + text, attempt) for attempt in ways)
+            return next((result for result in results if result is not None), None)
 
         for (script, assumed, goals), hint in zip(self._queries(clauses), chain(hints, repeat(None)), strict=False):
             whole = script + as_text(and_(assumed, or_(*goals)))

@@ -298,23 +298,25 @@ def _quorum(step: SymbolicStep, handler: syntax.Handler, channel: str, wanted: V
         assert isinstance(fields, tuple)
         return and_(*(step.equal(fields[at], value) for at, value in shared.items()))
 
-    def has_said(who: Value) -> str:
+    def has_sent(who: Value) -> str:
         sent = network.in_flight(before, kind, channel, who, step.own)
         return step.some(sent, agrees) if handler.varying else sent.has(tuple(shared.values()))
 
     voter = step.vocabulary.fresh(everybody.sort)
     given = [voter] * (voter.sort != INT)
-    said = None
-    heard = filtered(everybody, has_said)
+    sent_message = None
+    heard = filtered(everybody, has_sent)
     if handler.varying or handler.sender is not None:
         voter = voter if given else number(0)
-        step.vocabulary.counted.append(has_said(voter))
-        is_heard = step.unknown(BOOL, given, lambda yes: or_(not_(yes.text), has_said(voter)))
-        is_sent, said = step.picked(filtered(network.in_flight(before, kind, channel, voter, step.own), agrees), given)
+        step.vocabulary.counted.append(has_sent(voter))
+        is_heard = step.unknown(BOOL, given, lambda yes: or_(not_(yes.text), has_sent(voter)))
+        is_sent, sent_message = step.picked(
+            filtered(network.in_flight(before, kind, channel, voter, step.own), agrees), given
+        )
         step.require(forall(given, or_(not_(is_heard.text), is_sent)))
         heard = filtered(everybody, lambda who: step.scalar(_of(is_heard, given, step.scalar(who))).text)
     step.require(step.compared(">=", Size("c", heard), wanted))
-    each = said if isinstance(said, tuple) else ()
+    each = sent_message if isinstance(sent_message, tuple) else ()
     return heard, tuple(
         shared.get(at) or SymbolicMap(heard, partial(_of, each[at], given)) for at in range(len(ranges))
     )

@@ -63,8 +63,10 @@ class _Stages:
         self.labels: dict[Label, int] = {}
 
     def of(self, edge: EdgeLabel) -> Iterator[_Stage]:
-        takes = tuple(self.obligations.of(owed) for owed in edge.obligations)
-        enables = tuple(self.obligations.of(owed) for owed in edge.obligations if self._declared[owed[0]].enables)
+        takes = tuple(self.obligations.of(obligation) for obligation in edge.obligations)
+        enables = tuple(
+            self.obligations.of(obligation) for obligation in edge.obligations if self._declared[obligation[0]].enables
+        )
         cost = sum(factor * count for factor, count in zip(self._factors, edge.counts, strict=True))
         for position, (weight, _) in enumerate(edge.log, start=1):
             if not weight:

@@ -85,16 +85,16 @@ class NativeRecording:
         states = range(self.search.report().states)
         blocks = (states[first : first + _STATES_PER_CALL] for first in states[::_STATES_PER_CALL])
         formula = self._goal_formulas[prop.name]
-        answers = np.frombuffer(b"".join(self.search.evaluate(formula, block) for block in blocks), np.int8)
-        if (answers == Answer.OVERFLOW).any():
+        values = np.frombuffer(b"".join(self.search.evaluate(formula, block) for block in blocks), np.int8)
+        if (values == Answer.OVERFLOW).any():
             raise InterpreterLimit(f"the condition of {prop.name} exceeds a limit of the interpreter")
         graph = self.search.graph()
         degrees = _view(graph.degree, len(states), np.uint32)
         first = offsets(degrees)
         assert np.array_equal(_view(graph.first, len(states), np.int64), first[:-1]), "the edges are in order"
         edges = _view(graph.edges, 2 * int(first[-1]), np.uint32)
-        goals = answers == Answer.TRUE
-        undefined = answers == Answer.FAILED
+        goals = values == Answer.TRUE
+        undefined = values == Answer.FAILED
         return RecordedGraph(
             len(self._model.initial), degrees, edges[::2], edges[1::2], self._labels, goals, undefined, self._state
         )

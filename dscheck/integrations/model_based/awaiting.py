@@ -93,7 +93,9 @@ class AdapterLoop:
         """Wait briefly for the threads that are new or are attributes of the adapter. Return whether all have ended."""
         attributes = {id(value) for value in getattr(self.adapter, "__dict__", {}).values()}
         threads = [
-            each for each in threading.enumerate() if each not in self._earlier_threads or id(each) in attributes
+            thread
+            for thread in threading.enumerate()
+            if thread not in self._earlier_threads or id(thread) in attributes
         ]
         deadline = monotonic() + _THREAD_GRACE_SECONDS
         for thread in threads:

@@ -39,9 +39,9 @@ class Deviation(AssertionError):
     The message is computed lazily, because Hypothesis raises hundreds of these while shrinking and prints one.
     """
 
-    def __init__(self, tell: Callable[[], str]) -> None:
-        super().__init__(tell)
-        self._explain = tell
+    def __init__(self, describe: Callable[[], str]) -> None:
+        super().__init__(describe)
+        self._explain = describe
         self._message: str | None = None
 
     def __str__(self) -> str:

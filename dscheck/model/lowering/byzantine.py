@@ -89,9 +89,9 @@ def remaining_total_budget(lowering: Lowering, total: int) -> Expression:
     left: Expression = Literal(total, Int(0, total))
     for process in lowering.configuration.byzantine:
         who = Bound("who", lowering.id_domain(process))
-        lies = negation(lowering.is_honest(who))
+        is_byzantine = negation(lowering.is_honest(who))
         size = lowering.sizes[process]
-        count = Collected("count", who.name, lowering.all_ids(process), lies, None, Int(0, size))
+        count = Collected("count", who.name, lowering.all_ids(process), is_byzantine, None, Int(0, size))
         left = Apply("-", (left, count), Int(total - sum(lowering.sizes.values()), total))
     return left
 

@@ -170,23 +170,23 @@ class _Quorum:
         agrees = conjunction(*fits)
         # A placeholder for senders outside the quorum. It is never read.
         blank = (self.kind, *(next(members(field_domain), 0) for field_domain in self.fields))
-        said: Expression = Literal(blank, self.of)
+        vote: Expression = Literal(blank, self.of)
         for sender in self.everybody:
             sent = self.mail.tally.at((sender, self.own))
             if self.may_lie:
-                lies = every_message(self.lowering, self.kind)
-                sent = Conditional(self.lowering.is_honest(sender), sent, lies, messages)
+                forgeable = every_message(self.lowering, self.kind)
+                sent = Conditional(self.lowering.is_honest(sender), sent, forgeable, messages)
             fitting = Collected("set", one.name, sent, agrees, one, messages)
             is_heard = Apply("in", (sender, self.named), BOOL)
             over = Conditional(is_heard, fitting, Literal(frozenset({blank}), messages), messages)
             its = self._parameter(f"said·{sender.value}", over, shown=False)
-            said = Conditional(Apply("==", (self.voter, sender), BOOL), its, said, self.of)
+            vote = Conditional(Apply("==", (self.voter, sender), BOOL), its, vote, self.of)
         for at, (name, of) in enumerate(zip(self.handler.parameters, self.fields, strict=True)):
             if at not in self.shared:
-                pair = Apply("tuple", (self.voter, payload(said, at, of)), Tuple((self.voter.domain, of)))
+                pair = Apply("tuple", (self.voter, payload(vote, at, of)), Tuple((self.voter.domain, of)))
                 by_sender = Collected("map", self.voter.name, self.named, None, pair, Map(self.voter.domain, of))
                 self.scope = self.scope.with_local(name.name, by_sender)
-        return said
+        return vote
 
     def _enough(self, counts: Expression) -> Expression:
         """Return the formula that a quorum of voters satisfies `counts`."""
@@ -226,11 +226,11 @@ class _Quorum:
 
     def _hearing(self, counts: Expression) -> Effects:
         """Use the votes that satisfy `counts`."""
-        ends, said = self.ends, self.said
-        counted = self.mail.counted.put(ends, said)
+        ends, vote = self.ends, self.said
+        counted = self.mail.counted.put(ends, vote)
         if counted and self.may_lie:
             counted = (If(self._has_sent(), counted, ()),)
-        return self._for_voters(counts, (Note("heard", said, *ends), *self.receipts.due.take(ends, said), *counted))
+        return self._for_voters(counts, (Note("heard", vote, *ends), *self.receipts.due.take(ends, vote), *counted))
 
     def _can_repeat(self) -> Expression:
         """Return the formula that honest votes form a quorum, and that the network can redeliver one of them."""
@@ -289,27 +289,27 @@ class _Quorum:
 
     def _byzantine_steps(self, steps: list[ProcessStep]) -> Iterator[ProcessStep]:
         lowering = self.lowering
-        lies = negation(lowering.is_honest(self.voter))
+        is_byzantine = negation(lowering.is_honest(self.voter))
         recorded = record_byzantine_message(lowering, self.kind, self.said, self.voter)
         # A Byzantine process that is not needed may stay silent, and `said` is then false for it.
         if recorded and self.named is None:
             sizes = range(1, lowering.configuration.byzantine[self.role] + 1)
             speaking = self._parameter("liars·", self._sets(sizes), shown=False)
-            all_lie = Quantified("forall", self.voter.name, speaking, lies, BOOL)
+            all_byzantine = Quantified("forall", self.voter.name, speaking, is_byzantine, BOOL)
             steps = [
-                replace(step, rule=replace(step.rule, parameters=tuple(self.parameters))).varied(all_lie, (), "")
+                replace(step, rule=replace(step.rule, parameters=tuple(self.parameters))).varied(all_byzantine, (), "")
                 for step in steps
             ]
-            lies = Apply("in", (self.voter, speaking), BOOL)
-        is_willing = disjunction(self._has_sent(), lies)
+            is_byzantine = Apply("in", (self.voter, speaking), BOOL)
+        is_willing = disjunction(self._has_sent(), is_byzantine)
         # The step is redundant while honest messages suffice and can still arrive, unless `said` records the liars.
         matters = TRUE if recorded else negation(self._can_repeat())
         if recorded or self.receipts.spent.stored:
-            matters = conjunction(matters, self._some(lies))
-        uses_a_lie = conjunction(self._enough(is_willing), matters)
+            matters = conjunction(matters, self._some(is_byzantine))
+        uses_forged_vote = conjunction(self._enough(is_willing), matters)
         for step in steps:
-            yield step.varied(uses_a_lie, self._hearing(is_willing), "lie").followed_by(
-                self._for_voters(lies, recorded)
+            yield step.varied(uses_forged_vote, self._hearing(is_willing), "lie").followed_by(
+                self._for_voters(is_byzantine, recorded)
             )
 
     def _handler_steps(self) -> Iterator[ProcessStep]:

@@ -106,7 +106,7 @@ class _DiagramBuilder:
 
     def diagram(self) -> Diagram:
         undelivered = [replace(arrow, under_way=True) for waiting in self._in_flight.values() for arrow in waiting]
-        arrows = sorted((*self._arrows, *undelivered), key=lambda each: each.start)
+        arrows = sorted((*self._arrows, *undelivered), key=lambda arrow: arrow.start)
         return Diagram(
             _title(self._run),
             self._lanes,

@@ -16,7 +16,7 @@ from dscheck.traces.verdict import TraceReport
 def report_as_junit(report: Report | TraceReport) -> str:
     """Return the XML document. Unmet expectations are failures; unknown results and invalid files are errors."""
     findings = [finding for finding in findings_of(report) if finding.kind != "warning"]
-    suites = "".join(_suite(file, list(group)) for file, group in groupby(findings, key=lambda each: each.file))
+    suites = "".join(_suite(file, list(group)) for file, group in groupby(findings, key=lambda finding: finding.file))
     root = element("testsuites", _counts("dscheck", findings), f"\n{suites}")
     return f'<?xml version="1.0" encoding="utf-8"?>\n{root}\n'
 

@@ -375,8 +375,8 @@ def _last_at_or_before(columns: Columns, chosen: Numbers) -> Numbers:
     count = len(columns.index)
     last = np.cumsum(np.bincount(chosen, minlength=count)) - 1
     first = np.searchsorted(chosen, columns.starts[columns.node])
-    answer: Numbers = np.where(last >= first, last, -1)
-    return answer
+    result: Numbers = np.where(last >= first, last, -1)
+    return result
 
 
 def _topological(*needs: list[int]) -> list[int]:

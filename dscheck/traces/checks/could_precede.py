@@ -50,26 +50,26 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
     is_cause = isinstance(order, KnownOrder) and order.before(one, two)
     if is_cause and most == 0:
         kind = CERTAIN
-        answer = f"yes, certainly: {placed(earlier)} precedes {placed(later)}, although no time passed between them"
+        verdict = f"yes, certainly: {placed(earlier)} precedes {placed(later)}, although no time passed between them"
     elif most is not None and most <= 0:
         kind = IMPOSSIBLE
-        answer = f"no: {placed(later)} was certainly {_by(-most, unit)}before {placed(earlier)}"
+        verdict = f"no: {placed(later)} was certainly {_by(-most, unit)}before {placed(earlier)}"
         if not most:
-            answer = f"no: {placed(later)} was certainly not after {placed(earlier)}"
+            verdict = f"no: {placed(later)} was certainly not after {placed(earlier)}"
     elif least is not None and least < 0:
         kind = CERTAIN
-        answer = f"yes, certainly: {placed(earlier)} was {_by(-least, unit)}before"
+        verdict = f"yes, certainly: {placed(earlier)} was {_by(-least, unit)}before"
         way = (two, one)
-        answer += f" {placed(later)}"
+        verdict += f" {placed(later)}"
     else:
         kind = POSSIBLE
         by = f"by up to {format_duration(most, unit)}" if most is not None else "by an unbounded amount"
         back = f"by up to {format_duration(least, unit)}" if least else "by an unbounded amount"
-        answer = f"yes: {placed(earlier)} can have been before {placed(later)}, {by}"
-        answer += "; it can have been after it too, " + back if least != 0 else ""
+        verdict = f"yes: {placed(earlier)} can have been before {placed(later)}, {by}"
+        verdict += "; it can have been after it too, " + back if least != 0 else ""
     steps = steps_of(system, real.why_most_between(*way))
     if steps:
-        answer += f". By the bounds:{describe_steps(system, steps, unit)}"
+        verdict += f". By the bounds:{describe_steps(system, steps, unit)}"
     core = _core(trace, one, two, witnesses(system, steps, unit))
     if kind == POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
         reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
@@ -85,7 +85,7 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
     return TraceFinding(
         CHECK,
         TraceOutcome.REJECTED if kind == IMPOSSIBLE else TraceOutcome.ACCEPTED,
-        answer,
+        verdict,
         core,
         core,
         kind=kind,

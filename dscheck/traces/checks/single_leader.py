@@ -119,7 +119,9 @@ class _Checker:
         self.by_group = len(self.groups) > 1
         self.elections = elections_in(statuses, roles, by_group=self.by_group)
         # Events without a group may belong to different groups, so they cannot refute each other.
-        self._ungrouped = next((each for each in self.elections if self.by_group and each.group is None), None)
+        self._ungrouped = next(
+            (election for election in self.elections if self.by_group and election.group is None), None
+        )
         self._checked = [election for election in self.elections if election is not self._ungrouped]
 
     @cached_property
@@ -148,14 +150,17 @@ class _Checker:
     @cached_property
     def _needs_crashes(self) -> bool:
         """Whether leaders without terms are compared, and may end without a record."""
-        leaders = ({each.node for each in election.leaderships if each.term is None} for election in self._checked)
+        leaders = (
+            {leadership.node for leadership in election.leaderships if leadership.term is None}
+            for election in self._checked
+        )
         return self._crashes and any(len(nodes) > 1 for nodes in leaders)
 
     @cached_property
     def _needs_last_terms(self) -> bool:
         """Whether some leader never records its term together with its role."""
-        leaderships = (each for election in self._checked for each in election.leaderships)
-        return any(each.term is not None and not each.records_term for each in leaderships)
+        leaderships = (leadership for election in self._checked for leadership in election.leaderships)
+        return any(leadership.term is not None and not leadership.records_term for leadership in leaderships)
 
     def assumed(self) -> dict[str, bool]:
         """Return a flag for each assumption that an acceptance rests on."""
@@ -197,7 +202,9 @@ class _Checker:
 
     def _two_leaders(self, election: Election) -> Exclusion | None:
         # A node's own word is the better witness, so a report counts only for a leadership that is not recorded.
-        recorded = {(each.node, each.term) for each in election.leaderships if each.records_term}
+        recorded = {
+            (leadership.node, leadership.term) for leadership in election.leaderships if leadership.records_term
+        }
         leaderships = election.leaderships + [
             Leadership(node, term, True, status.at, status.at)
             for (node, term), status in election.reports.items()
@@ -205,7 +212,7 @@ class _Checker:
         ]
         if not self._trace.header.gaps:
             return self._shared_term(leaderships)
-        if certain := self._shared_term([each for each in leaderships if each.records_term]):
+        if certain := self._shared_term([leadership for leadership in leaderships if leadership.records_term]):
             return certain
         if possible := self._shared_term(leaderships):
             reason = (
@@ -248,7 +255,7 @@ class _Checker:
             return result
         # Silence is evidence of a crash only if leaders repeat their role while they run.
         for leadership, successor in pairwise(self._in_succession(leaderships)):
-            are_repeated = all(each.start != each.confirmed for each in (leadership, successor))
+            are_repeated = all(tenure.start != tenure.confirmed for tenure in (leadership, successor))
             if not are_repeated and not leadership.resigns and leadership.node != successor.node:
                 one = self._trace.events[leadership.confirmed]
                 two = self._trace.events[successor.start]
@@ -271,18 +278,18 @@ class _Checker:
     def _in_succession(self, leaderships: Sequence[Leadership]) -> list[Leadership]:
         """Sort leaderships that do not conflict."""
         if len({leadership.node for leadership in leaderships if leadership.term is None}) > 1:
-            return sorted(leaderships, key=lambda each: int(self._positions[each.start]))
-        return sorted(leaderships, key=lambda each: each.term or 0)
+            return sorted(leaderships, key=lambda leadership: int(self._positions[leadership.start]))
+        return sorted(leaderships, key=lambda leadership: leadership.term or 0)
 
     def _summary(self, comparison: str) -> str:
         """Describe an accepted trace. `comparison` describes an election without terms, if there is one."""
         successions = [self._in_succession(election.leaderships) for election in self._checked]
         changes = sum(one.node != two.node for succession in successions for one, two in pairwise(succession))
         terms = {
-            f"{each.node} of term {each.term}" + (f" in {self._name(election)}" if self.by_group else ""): None
+            f"{holder.node} of term {holder.term}" + (f" in {self._name(election)}" if self.by_group else ""): None
             for election, succession in zip(self._checked, successions, strict=True)
-            for each in succession
-            if each.term is not None
+            for holder in succession
+            if holder.term is not None
         }
         parts = [comparison] if comparison else []
         if terms:
@@ -347,7 +354,12 @@ class _Checker:
 
     def _leadership_before_trace(self) -> Omission | None:
         """Find a node whose first role is a resignation, while others lead without a term."""
-        others = {each.node for election in self._checked for each in election.leaderships if each.term is None}
+        others = {
+            leadership.node
+            for election in self._checked
+            for leadership in election.leaderships
+            if leadership.term is None
+        }
         first_roles = {status.node: status for status in reversed(self._statuses) if status.role is not None}
         for status in first_roles.values():
             if status.role in self._roles.resigning and not others <= {status.node}:

@@ -58,12 +58,12 @@ _SHARED = SharedFields._fields
 _CODED = ("key", "value", "op")
 _NUMBERED = ("seq", "time", "lamport")
 _REST = tuple(
-    each.name for each in fields(Event) if each.name not in (*_SHARED, *_NUMBERED, *_CODED, "msg", "vector", "place")
+    field.name for field in fields(Event) if field.name not in (*_SHARED, *_NUMBERED, *_CODED, "msg", "vector", "place")
 )  # fmt: skip
 _shared = attrgetter(*_SHARED)
 _rest = attrgetter(*_REST)
 _BLANK: tuple[Any, ...] = tuple(
-    each.default if each.default is not MISSING else {} for each in fields(Event) if each.name in _REST
+    field.default if field.default is not MISSING else {} for field in fields(Event) if field.name in _REST
 )
 
 

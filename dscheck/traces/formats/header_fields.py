@@ -90,7 +90,7 @@ _VALIDATORS: dict[str, tuple[str, Callable[[Any], bool]]] = {
     "time": ("`time`", lambda value: value == "time"),
     "names": (
         "an array of names",
-        lambda value: isinstance(value, list) and all(isinstance(each, str | int) for each in value),
+        lambda value: isinstance(value, list) and all(isinstance(item, str | int) for item in value),
     ),
     "texts": ("an array of strings", lambda value: isinstance(value, list | tuple) and all(map(_is_text, value))),
     "values": ("an object", lambda value: isinstance(value, Mapping)),
@@ -101,7 +101,7 @@ _VALIDATORS: dict[str, tuple[str, Callable[[Any], bool]]] = {
     "values by name": (
         "an object of numbers, strings and Booleans",
         lambda value: (
-            isinstance(value, Mapping) and all(isinstance(each, str | int | float) for each in value.values())
+            isinstance(value, Mapping) and all(isinstance(item, str | int | float) for item in value.values())
         ),
     ),
 }

@@ -213,7 +213,7 @@ def trace_of_spans(
     builder = EventBuilder()
     events = EventList(options.unread)
     messages, late = _messages(spans)
-    for _, moment, place in sorted(_span_events(spans, messages, states.fields), key=lambda each: each[0]):
+    for _, moment, place in sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0]):
         events.append(builder.event(moment, place))
     header = replace(header_of(events.events(), "per-node", options), unit=unit)
     notes: tuple[str, ...] = ("The events of each service are in the order of its own clock.", *states.notes())
@@ -344,7 +344,7 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span]]:
     by_key = {span.key: span for span in spans if span.span_id}
     used = Counter(span.span_id for span in spans)  # span ids are unique within a trace, but not within a file
     receivers: dict[str, dict[str, Span]] = {}  # by sender and node
-    for span in sorted(spans, key=lambda each: each.start):
+    for span in sorted(spans, key=lambda span: span.start):
         for key in dict.fromkeys(span.causes):
             if span.span_id and (sender := by_key.get(key)) is not None and _receives(sender, span):
                 receivers.setdefault(key, {}).setdefault(span.node, span)

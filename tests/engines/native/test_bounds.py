@@ -65,23 +65,23 @@ def by_definition(case: Case) -> Outcome:
         graph._weights.setdefault(counts, len(graph._weights))
     where: list[Any] = []
 
-    def answer(number: int, state: tuple[int, ...]) -> int:
+    def evaluate(number: int, state: tuple[int, ...]) -> int:
         if state[number + 1] >= FAILS:
             where[:] = ["failed", state[number + 1] - FAILS, state[0], number]
             raise StepFailed(SimpleNamespace(message=""), "")
         return state[number + 1]
 
-    stepper = SimpleNamespace(answer=answer)
+    stepper = SimpleNamespace(answer=evaluate)
     going: dict[int, Rounds] = {}
     states = [OPEN] * len(case.questions)
-    answers: list[Any] = [["none"] for _ in states]
+    results: list[Any] = [["none"] for _ in states]
     history: list[list[int]] = []
 
     def note(k: int, proceed) -> None:
         try:
             rounds = proceed()
         except StepFailed:
-            states[k], answers[k] = WITHOUT_VALUE, list(where)
+            states[k], results[k] = WITHOUT_VALUE, list(where)
             going.pop(k, None)
             return
         found = rounds.answer
@@ -91,18 +91,18 @@ def by_definition(case: Case) -> Outcome:
             states[k] = FOUND if found.schedule else ABSENT if found.settled else UNDECIDABLE
             if found.schedule:
                 numbers = list(graph._weights)
-                answers[k] = ["run", found.schedule.initial[0]]
+                results[k] = ["run", found.schedule.initial[0]]
                 for step in found.schedule.steps:
-                    answers[k] += [step.successor[0], numbers.index(step.counts)]
+                    results[k] += [step.successor[0], numbers.index(step.counts)]
 
     def store_level(level: tuple[tuple[int, ...], ...]) -> None:
         for values in level:
             store.states.append((positions[len(store.states)], *values))
 
     store_level(case.levels[0])
-    for k, asked in enumerate(case.questions):
-        property_ = SimpleNamespace(kind="tight" if asked.tight else "bound", limit=None, condition=None)
-        question = BoundQuery(property_, asked.condition, asked.limit, asked.coefficients)  # type: ignore[arg-type]
+    for k, query in enumerate(case.questions):
+        property_ = SimpleNamespace(kind="tight" if query.tight else "bound", limit=None, condition=None)
+        question = BoundQuery(property_, query.condition, query.limit, query.coefficients)  # type: ignore[arg-type]
         note(k, lambda question=question: Rounds(question, graph, store, stepper))  # type: ignore[arg-type]
     history.append(list(states))
     begin = 0
@@ -121,7 +121,7 @@ def by_definition(case: Case) -> Outcome:
     for k, rounds in list(going.items()):
         note(k, lambda rounds=rounds: (rounds.finish(lambda: None), rounds)[1])
     history.append(list(states))
-    return history, answers
+    return history, results
 
 
 # --- the rounds in C -----------------------------------------------------------------------------
@@ -129,11 +129,13 @@ def by_definition(case: Case) -> Outcome:
 
 def written(case: Case, rounds: int = -1) -> str:
     """Serialize a case for the C driver."""
-    counters, asked = len(case.increments[0]), len(case.levels[0][0])
-    asks = [(each.condition, each.limit, int(each.tight), *each.coefficients) for each in case.questions]
-    lines = [f"{counters} {asked} {len(asks)}", *(" ".join(map(str, each)) for each in asks)]
+    counters, query_count = len(case.increments[0]), len(case.levels[0][0])
+    asks = [
+        (question.condition, question.limit, int(question.tight), *question.coefficients) for question in case.questions
+    ]
+    lines = [f"{counters} {query_count} {len(asks)}", *(" ".join(map(str, request)) for request in asks)]
     positions, known, begin = case.positions, 0, 0
-    told = 0
+    reported = 0
     for number, level in enumerate(case.levels):
         for values in level:
             lines.append("s " + " ".join(map(str, (positions[known], *values))))
@@ -141,9 +143,9 @@ def written(case: Case, rounds: int = -1) -> str:
         lines.append("a" if number else "b")
         # Weights are sent when they are first needed.
         needed = [weight for position in range(begin, known) for _, weight in case.steps[position]]
-        for counts in case.increments[told : max(needed, default=-1) + 1]:
+        for counts in case.increments[reported : max(needed, default=-1) + 1]:
             lines.append("i " + " ".join(map(str, counts)))
-            told += 1
+            reported += 1
         for position in range(begin, known):
             steps = [f"{positions[target]} {weight}" for target, weight in case.steps[position]]
             lines.append(f"x {positions[position]} {len(steps)} {' '.join(steps)}")
@@ -165,8 +167,8 @@ def by_driver(driver: Path, case: Case, *arguments: int, rounds: int = -1) -> tu
     lines = ran.stdout.splitlines()
     at = next(number for number, line in enumerate(lines) if line[0].isalpha())
     history = [[int(part) for part in line.split()] for line in lines[:at]]
-    answers = [[word if word.isalpha() else int(word) for word in line.split()] for line in lines[at + 1 :]]
-    return (history, answers), lines[at]
+    results = [[word if word.isalpha() else int(word) for word in line.split()] for line in lines[at + 1 :]]
+    return (history, results), lines[at]
 
 
 def _compiled(folder: Path, *flags: str) -> Path:
@@ -271,20 +273,20 @@ def assert_same(driver: Path, case: Case) -> Outcome:
     assert end == "end"
     assert found[0] == expected[0]
     values = [value for level in case.levels for value in level]
-    for question, right, answer in zip(case.questions, expected[1], found[1], strict=True):
-        assert answer[0] == right[0]
-        if answer[0] != "run":
-            assert answer == right
+    for question, right, actual in zip(case.questions, expected[1], found[1], strict=True):
+        assert actual[0] == right[0]
+        if actual[0] != "run":
+            assert actual == right
             continue
-        assert len(answer) == len(right)
-        last = values[case.positions.index(answer[-2] if len(answer) > 2 else answer[1])]
-        weight, limit = weight_of(case, question, answer), last[question.limit]
+        assert len(actual) == len(right)
+        last = values[case.positions.index(actual[-2] if len(actual) > 2 else actual[1])]
+        weight, limit = weight_of(case, question, actual), last[question.limit]
         assert last[question.condition]
         assert weight == limit if question.tight else weight > limit
         if question.tight:
             mentioned = [
                 factor and count > 0
-                for number in answer[3::2]
+                for number in actual[3::2]
                 for factor, count in zip(question.coefficients, case.increments[number], strict=True)
             ]
             assert any(mentioned)
@@ -360,10 +362,10 @@ SHAPES = [
 
 @pytest.mark.parametrize(("case", "state", "length"), SHAPES)
 def test_special_graph_shapes_agree_with_python(careful: Path, case: Case, state: int, length: int | None) -> None:
-    history, answers = assert_same(careful, case)
+    history, results = assert_same(careful, case)
     assert history[-1] == [state]
     if length is not None:
-        assert len(answers[0]) == 2 + 2 * length
+        assert len(results[0]) == 2 + 2 * length
 
 
 def test_final_rounds_can_be_interrupted(driver: Path) -> None:

@@ -58,7 +58,7 @@ def resume(folder: Path, *more: object, **how: int) -> subprocess.CompletedProce
     return child("resume", folder, "--format", "json", *more, **how)
 
 
-def told(process: subprocess.CompletedProcess[str]) -> list[dict[str, object]]:
+def results_of(process: subprocess.CompletedProcess[str]) -> list[dict[str, object]]:
     assert process.returncode == 0, process.stderr
     checks = [check for file in json.loads(process.stdout)["files"] for check in file["checks"]]
     return [{key: check[key] for key in COUNTED} for check in checks]
@@ -68,21 +68,21 @@ def told(process: subprocess.CompletedProcess[str]) -> list[dict[str, object]]:
 def kept(tmp_path_factory) -> Path:
     """The checkpoint folder of an uninterrupted search."""
     folder = tmp_path_factory.mktemp("kept") / "saved"
-    told(start(folder))
+    results_of(start(folder))
     return folder
 
 
 @pytest.fixture(scope="module")
-def answer(kept: Path) -> list[dict[str, object]]:
+def expected_results(kept: Path) -> list[dict[str, object]]:
     """Return the result of a check."""
-    return told(resume(kept))
+    return results_of(resume(kept))
 
 
 @pytest.fixture(scope="module", params=["plain", "compact", "fingerprint"])
 def whole(request, tmp_path_factory) -> tuple[str, list[dict[str, object]], int]:
     """A store, the result of an uninterrupted search, and its number of file changes."""
     process = start(tmp_path_factory.mktemp("whole"), "--store", request.param)
-    return request.param, told(process), int(process.stderr.split()[-1])
+    return request.param, results_of(process), int(process.stderr.split()[-1])
 
 
 def test_checkpoints_do_not_change_the_result(whole) -> None:
@@ -90,8 +90,8 @@ def test_checkpoints_do_not_change_the_result(whole) -> None:
         [sys.executable, "-m", "dscheck", "check", SPEC, *SIZE, "--engine", "native", "--format", "json"],
         capture_output=True, text=True, cwd=ROOT, check=False,
     )  # fmt: skip
-    plain = told(code)
-    assert [each | {"assumptions": []} for each in whole[1]] == plain
+    plain = results_of(code)
+    assert [check | {"assumptions": []} for check in whole[1]] == plain
     assert whole[2] > 60
 
 
@@ -99,16 +99,16 @@ def test_checkpoints_do_not_change_the_result(whole) -> None:
     "share", [pytest.param(0.1, marks=pytest.mark.slow), 0.55, pytest.param(0.97, marks=pytest.mark.slow)]
 )
 def test_resumes_after_a_kill_at_any_moment(whole, share: float, tmp_path: Path) -> None:
-    store, answer, calls = whole
+    store, expected_results, calls = whole
     folder = tmp_path / "saved"
     assert start(folder, "--store", store, last=int(share * calls)).returncode == -9
     workers = 1 + int(10 * share) % 2
-    assert told(resume(folder, "--workers", workers)) == answer
-    assert told(resume(folder)) == answer
+    assert results_of(resume(folder, "--workers", workers)) == expected_results
+    assert results_of(resume(folder)) == expected_results
 
 
 @pytest.mark.slow
-def test_finishes_despite_repeated_kills(answer, tmp_path: Path) -> None:
+def test_finishes_despite_repeated_kills(expected_results, tmp_path: Path) -> None:
     folder = tmp_path / "saved"
     ended = start(folder, last=50)
     kills = 0
@@ -116,23 +116,23 @@ def test_finishes_despite_repeated_kills(answer, tmp_path: Path) -> None:
         kills += 1
         ended = resume(folder, last=50)
     assert kills > 1
-    assert told(ended) == answer
+    assert results_of(ended) == expected_results
 
 
 @pytest.mark.parametrize("limit", [("--max-states", 500), ("--max-depth", 8)])
-def test_the_original_limit_is_not_restored(limit: tuple[object, ...], answer, tmp_path: Path) -> None:
+def test_the_original_limit_is_not_restored(limit: tuple[object, ...], expected_results, tmp_path: Path) -> None:
     folder = tmp_path / "saved"
     assert start(folder, *limit).returncode == 3
-    assert told(resume(folder)) == answer
+    assert results_of(resume(folder)) == expected_results
 
 
-def test_a_limit_given_to_resume_applies(answer, tmp_path: Path) -> None:
+def test_a_limit_given_to_resume_applies(expected_results, tmp_path: Path) -> None:
     folder = tmp_path / "saved"
     assert start(folder, "--max-states", 500).returncode == 3
     more = resume(folder, "--max-states", 600)
     assert more.returncode == 3
     assert "the limit of 600 states" in more.stdout
-    assert told(resume(folder, "--max-states", 10**6)) == answer
+    assert results_of(resume(folder, "--max-states", 10**6)) == expected_results
 
 
 def test_an_unknown_result_suggests_resume(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -151,28 +151,28 @@ def test_each_check_has_its_own_folder(tmp_path: Path) -> None:
     first = child("check", spec, "--checkpoint", folder, "--format", "json")
     assert [path.name for path in sorted(folder.iterdir())] == ["01-01-a", "01-02-b", "command.json", "lock"]
     spec.write_text("not a spec any more")
-    assert told(resume(folder)) == told(first)
+    assert results_of(resume(folder)) == results_of(first)
 
 
 # --- invalid folders -------------------------------------------------------------------------------------------------
 
 
 @pytest.fixture
-def complaint(capsys: pytest.CaptureFixture[str]) -> Callable[..., str]:
-    """`complaint("resume", folder)` returns the first line of the command's error message."""
+def error_of(capsys: pytest.CaptureFixture[str]) -> Callable[..., str]:
+    """`error_of("resume", folder)` returns the first line of the command's error message."""
 
     def refused(*arguments: object) -> str:
         assert run([*map(str, arguments), "--format", "json"]) == 2
-        said = capsys.readouterr()
-        assert said.out == ""
-        return complained(said.err)
+        output = capsys.readouterr()
+        assert output.out == ""
+        return error_text(output.err)
 
     return refused
 
 
-def complained(said: str) -> str:
-    assert said.startswith("error: ")
-    return said.partition("\n")[0]
+def error_text(message: str) -> str:
+    assert message.startswith("error: ")
+    return message.partition("\n")[0]
 
 
 @pytest.fixture
@@ -183,34 +183,34 @@ def saved(kept: Path, tmp_path: Path) -> Path:
 def test_a_full_disk_keeps_the_previous_checkpoint(tmp_path: Path) -> None:
     """The file-size limit fits only the first level. The runtime is already compiled."""
     folder, larger = tmp_path / "saved", ["--set", "N=6"]
-    answer = told(start(tmp_path / "whole", size=larger))
+    expected_results = results_of(start(tmp_path / "whole", size=larger))
     full = start(folder, size=larger, limit=200_000)
     assert (full.returncode, full.stdout) == (2, "")
-    assert "cannot be used: file too large" in complained(full.stderr)
+    assert "cannot be used: file too large" in error_text(full.stderr)
     assert (folder / "01-01-everything" / "state.json").exists()
-    assert told(resume(folder)) == answer
+    assert results_of(resume(folder)) == expected_results
 
 
-def test_resume_without_a_checkpoint_is_an_error(tmp_path: Path, complaint: Callable[..., str]) -> None:
-    assert "holds no checkpoints" in complaint("resume", tmp_path)
-    assert "holds no checkpoints" in complaint("resume", tmp_path / "nowhere")
+def test_resume_without_a_checkpoint_is_an_error(tmp_path: Path, error_of: Callable[..., str]) -> None:
+    assert "holds no checkpoints" in error_of("resume", tmp_path)
+    assert "holds no checkpoints" in error_of("resume", tmp_path / "nowhere")
 
 
-def test_a_folder_is_not_used_twice(saved: Path, complaint: Callable[..., str]) -> None:
-    assert f"continue with `dscheck resume {saved}`" in complaint(*CHECK, saved)
+def test_a_folder_is_not_used_twice(saved: Path, error_of: Callable[..., str]) -> None:
+    assert f"continue with `dscheck resume {saved}`" in error_of(*CHECK, saved)
     with (saved / "lock").open() as file:
         fcntl.flock(file, fcntl.LOCK_EX)
-        assert "is in use by another process" in complaint("resume", saved)
+        assert "is in use by another process" in error_of("resume", saved)
 
 
-def test_a_folder_with_other_files_is_left_alone(tmp_path: Path, complaint: Callable[..., str]) -> None:
+def test_a_folder_with_other_files_is_left_alone(tmp_path: Path, error_of: Callable[..., str]) -> None:
     (tmp_path / "thesis.tex").touch()
-    assert "is not empty" in complaint(*CHECK, tmp_path)
+    assert "is not empty" in error_of(*CHECK, tmp_path)
 
 
-def test_checkpoint_path_that_is_a_file_is_an_error(tmp_path: Path, complaint: Callable[..., str]) -> None:
+def test_checkpoint_path_that_is_a_file_is_an_error(tmp_path: Path, error_of: Callable[..., str]) -> None:
     (tmp_path / "file").touch()
-    assert "is not a folder" in complaint(*CHECK, tmp_path / "file")
+    assert "is not a folder" in error_of(*CHECK, tmp_path / "file")
 
 
 def changed(path: Path, **values: object) -> None:
@@ -228,43 +228,43 @@ def test_a_checkpoint_of_another_version_restarts(saved: Path) -> None:
     for change in ({"dscheck": "0.0.9"}, {"model": "of another text"}):
         changed(saved / "01-01-everything" / "state.json", **change)
         began_again = resume(saved)
-        assert told(began_again) == told(went_on)
+        assert results_of(began_again) == results_of(went_on)
         (note,) = notes(began_again)
         assert note.endswith("so the search restarted")
 
 
-def test_an_unknown_command_format_is_reported(saved: Path, complaint: Callable[..., str]) -> None:
+def test_an_unknown_command_format_is_reported(saved: Path, error_of: Callable[..., str]) -> None:
     changed(saved / "command.json", dscheck="9.9", format=2)
-    assert "was written by dscheck 9.9" in complaint("resume", saved)
+    assert "was written by dscheck 9.9" in error_of("resume", saved)
 
 
 @pytest.mark.parametrize("name", ["command.json", "01-01-everything/state.json"])
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"dscheck": "0"}'])
-def test_a_damaged_index_is_reported(name: str, text: str, saved: Path, complaint: Callable[..., str]) -> None:
+def test_a_damaged_index_is_reported(name: str, text: str, saved: Path, error_of: Callable[..., str]) -> None:
     (saved / name).write_text(text)
-    assert "is damaged" in complaint("resume", saved)
+    assert "is damaged" in error_of("resume", saved)
 
 
-def test_missing_parts_are_reported(saved: Path, complaint: Callable[..., str]) -> None:
+def test_missing_parts_are_reported(saved: Path, error_of: Callable[..., str]) -> None:
     for name in ("command.json", "01-01-everything/state.json"):
         text = (saved / name).read_text()
         document = json.loads(text)
         kept = {key: document[key] for key in ("dscheck", "format", "model", "store", "widths") if key in document}
         (saved / name).write_text(json.dumps(kept))
-        assert "is damaged" in complaint("resume", saved)
+        assert "is damaged" in error_of("resume", saved)
         (saved / name).write_text(text)
 
 
 @pytest.mark.parametrize("part", ["states", "parents", "summary"])
-def test_damaged_data_is_reported(part: str, saved: Path, complaint: Callable[..., str]) -> None:
+def test_damaged_data_is_reported(part: str, saved: Path, error_of: Callable[..., str]) -> None:
     (path,) = (saved / "01-01-everything").glob(f"{part}.*")
     whole = path.read_bytes()
     path.write_bytes(whole[:-1] + bytes([whole[-1] ^ 1]))
-    assert "is damaged: its checksum" in complaint("resume", saved)
+    assert "is damaged: its checksum" in error_of("resume", saved)
     path.write_bytes(whole[:-1])
-    assert "is damaged: it is too short" in complaint("resume", saved)
+    assert "is damaged: it is too short" in error_of("resume", saved)
     path.unlink()
-    assert "cannot be used: no such file" in complaint("resume", saved)
+    assert "cannot be used: no such file" in error_of("resume", saved)
 
 
 def test_the_reference_engine_writes_no_checkpoints(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

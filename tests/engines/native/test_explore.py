@@ -34,24 +34,24 @@ WAYS: list[NativeOptions] = [
 ]
 
 
-def told(way: NativeOptions) -> str:
+def options_id(way: NativeOptions) -> str:
     return f"{way.store}, {way.workers}"
 
 
 def natively(system: System, way: NativeOptions, **more) -> Exploration:
     exploration = explore_system(system, "native", native=way, reduce="none", **more)
-    notes = [each for each in exploration.notes if not each.startswith("the plain store was used")]
+    notes = [note for note in exploration.notes if not note.startswith("the plain store was used")]
     assert (exploration.engine, notes) == ("native", [])
     return exploration
 
 
-@pytest.mark.parametrize("way", WAYS, ids=told)
+@pytest.mark.parametrize("way", WAYS, ids=options_id)
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_results_agree_with_the_reference(name: str, way: NativeOptions) -> None:
     limits = LIMITS.get(name)
     native = natively(SYSTEMS[name], way, limits=limits)
     same(native, explore_system(SYSTEMS[name], "reference", limits))
-    for schedule in (*(each.schedule for each in native.violations.values()), *native.witnesses.values()):
+    for schedule in (*(violation.schedule for violation in native.violations.values()), *native.witnesses.values()):
         assert len(replay(SYSTEMS[name], schedule).steps) == len(schedule.steps)
 
 
@@ -112,7 +112,7 @@ def test_progress_is_reported_and_ctrl_c_keeps_partial_results() -> None:
     assert not exploration.statistics.complete
     assert exploration.statistics.states >= heard[-1].states > 1
     assert exploration.statistics.transitions > exploration.statistics.states
-    assert min(each.memory_bytes for each in heard) > 0
+    assert min(progress.memory_bytes for progress in heard) > 0
     assert heard[-1].queue > 0
 
 

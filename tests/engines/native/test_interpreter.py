@@ -33,7 +33,7 @@ def agree(system: System, limits: Limits | None = None, stop_at=lambda _: False)
     """Assert that the results equal the reference engine's, and that the reference semantics replays every run."""
     found = natively(system, limits, stop_at)
     same(found, explore_system(system, "reference", limits, stop_at, reduce="none"))
-    for schedule in (*(each.schedule for each in found.violations.values()), *found.witnesses.values()):
+    for schedule in (*(violation.schedule for violation in found.violations.values()), *found.witnesses.values()):
         assert len(replay(system, schedule).steps) == len(schedule.steps)
 
 

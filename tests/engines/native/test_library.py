@@ -146,7 +146,7 @@ def c_layout(cache_of_module):
     """The sizes, offsets and constants according to the C compiler."""
     rows = [row for struct, mirror in STRUCTS.items() for row in rows_of(struct, mirror)]
     rows += [f"(size_t){name}" for name in CONSTANTS]
-    rows += [f"(size_t){prefix}{each.name}" for mirror, prefix in ENUMS.values() for each in mirror]
+    rows += [f"(size_t){prefix}{member.name}" for mirror, prefix in ENUMS.values() for member in mirror]
     text = '#include "markov.h"\n#include "partition.h"\nconst size_t told[] = {' + ", ".join(rows) + "};\n"
     library = load_library(Recipe("layout", (("layout.c", text),), texts("**/*.h"), ("-fPIC",)))
     return dict(zip(rows, (ctypes.c_size_t * len(rows)).in_dll(library, "told"), strict=True))
@@ -171,8 +171,8 @@ class TestMirror:
         mirror, prefix = ENUMS[enum]
         header = (RUNTIME / "search.h").read_text()
         body = re.sub(r"/\*.*?\*/", "", header.partition(f"enum {enum} {{")[2].partition("}")[0], flags=re.DOTALL)
-        assert re.findall(rf"{prefix}(\w+)", body) == [each.name for each in mirror]
-        assert [c_layout[f"(size_t){prefix}{each.name}"] for each in mirror] == list(mirror)
+        assert re.findall(rf"{prefix}(\w+)", body) == [member.name for member in mirror]
+        assert [c_layout[f"(size_t){prefix}{member.name}"] for member in mirror] == list(mirror)
 
     def test_queries(self):
         struct = queries_struct(
@@ -206,8 +206,8 @@ class TestSearch:
             path = [both.position]
             while (parent := search.parent(path[-1])) is not None:
                 path.append(parent)
-            assert [sum(search.state(each)) for each in path] == [8, 7, 6, 5, 4, 3, 2, 1, 0]
-            assert sum(each is not None for each in findings) == 2
+            assert [sum(search.state(position)) for position in path] == [8, 7, 6, 5, 4, 3, 2, 1, 0]
+            assert sum(finding is not None for finding in findings) == 2
 
     @pytest.mark.parametrize(
         ("options", "status"),

@@ -41,16 +41,19 @@ def summary(exploration: Exploration) -> dict[str, object]:
     return {
         "counts": (exploration.statistics.states, exploration.statistics.transitions, exploration.end),
         "outcomes": dict(exploration.outcomes),
-        "violations": {name: (each.kind, each.length, each.loop) for name, each in exploration.violations.items()},
+        "violations": {
+            name: (violation.kind, violation.length, violation.loop)
+            for name, violation in exploration.violations.items()
+        },
         "unjudged": {name: failed.failure for name, failed in exploration.unjudged.items()},
     }
 
 
 def confirmed(system: System, exploration: Exploration) -> int:
     """Replay all counterexamples, including their fairness, and return the number of infinite ones."""
-    loops = [each for each in exploration.violations.values() if each.loop is not None]
-    for each in loops:
-        counterexample_of(system, each)
+    loops = [violation for violation in exploration.violations.values() if violation.loop is not None]
+    for loop in loops:
+        counterexample_of(system, loop)
     return len(loops)
 
 
@@ -66,7 +69,7 @@ def lock(clients: int, work: int, *more: str) -> System:
 
 
 @pytest.mark.parametrize(
-    "path", [each for each in CASES if each.stem.startswith("progress")], ids=lambda each: each.stem
+    "path", [case for case in CASES if case.stem.startswith("progress")], ids=lambda loop: loop.stem
 )
 def test_semantics_cases(path: Path) -> None:
     for system in systems_of(SourceFile.read(path)):
@@ -94,8 +97,11 @@ def test_generated_specs(name: str, seeds: range) -> None:
 
 
 def test_lassos_do_not_depend_on_the_number_of_workers() -> None:
-    asked = ("eventually worked: exists c in Client: c.done == 3", "always eventually free: Coordinator.holder == none")
-    system = lock(2, 12, *asked)
+    properties = (
+        "eventually worked: exists c in Client: c.done == 3",
+        "always eventually free: Coordinator.holder == none",
+    )
+    system = lock(2, 12, *properties)
     expected = explore_system(system, "reference")
     assert confirmed(system, expected) == 2
     for workers in (1, 2, 5):
@@ -133,10 +139,10 @@ def test_a_run_may_stutter_at_the_depth_limit() -> None:
 @pytest.mark.parametrize("kind", ["timeout", "interrupt", "memory"])
 def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """The query is repeated until it is cancelled, so that the limit is reached while C is running."""
-    asked = []
+    calls = []
 
     def again(self: Any, fairness: Any, question: Any) -> Any:
-        asked.append(time.monotonic())
+        calls.append(time.monotonic())
         status, found = original(self, fairness, question)
         while status is liveness.Status.RUNNING:
             status, found = original(self, fairness, question)
@@ -148,7 +154,7 @@ def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch)
     check_limits = liveness.Supervisor.check_limits
 
     def interrupted(self: Any, search: Any) -> Any:
-        if asked and time.monotonic() > asked[0] + 0.3:
+        if calls and time.monotonic() > calls[0] + 0.3:
             if kind == "interrupt":
                 raise KeyboardInterrupt
             return ends[kind]
@@ -156,7 +162,7 @@ def test_limits_end_the_cycle_search(kind: str, monkeypatch: pytest.MonkeyPatch)
 
     monkeypatch.setattr(liveness.Supervisor, "check_limits", interrupted)
     found = explore_system(lock(2, 5), "native")
-    assert asked
+    assert calls
     assert found.end is ends[kind]
     assert {found.outcomes[name] for name in ("served", "idle", "mutex")} == {Outcome.UNKNOWN}
 
@@ -228,8 +234,8 @@ def run(last: int, *arguments: object) -> subprocess.CompletedProcess[str]:
 def checks(process: subprocess.CompletedProcess[str]) -> list[object]:
     found = json.loads(process.stdout)["files"][0]["checks"]
     return [
-        {key: each[key] for key in ("states", "transitions", "outcome", "properties", "counterexamples")}
-        for each in found
+        {key: check[key] for key in ("states", "transitions", "outcome", "properties", "counterexamples")}
+        for check in found
     ]
 
 

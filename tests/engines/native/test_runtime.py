@@ -156,8 +156,8 @@ def test_findings_of_every_kind(runtime: Runtime, workers: int) -> None:
         3, 5, wraps=False, fails_at=2, step_false_at=3, step_failed_at=4, false_at=5, failed_at=6, goal_at=7,
         asked_failed_at=4,
     )  # fmt: skip
-    asked = Asked(workers=workers, pending=[0, 3], final=[3], checks_final=True)
-    with Search(runtime, asked) as search:
+    request = Asked(workers=workers, pending=[0, 3], final=[3], checks_final=True)
+    with Search(runtime, request) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         depths = {number: finding.depth for number, finding in search.findings.items()}
@@ -325,21 +325,21 @@ def test_a_restored_search_gives_the_same_result(
 ) -> None:
     runtime.set_grid(6, 6, wraps=False, fails_at=4, false_at=20, goal_at=6, limit=4)
 
-    def asked(workers: int, pause: bool) -> Asked:
+    def request_for(workers: int, pause: bool) -> Asked:
         runs = [(False, (1, 0)), (True, (0, 1))] if weighs else []
         return Asked(workers=workers, store=store, pause=pause, pending=[0, 3], runs=runs)
 
-    def answers(search: Search) -> object:
+    def results_of(search: Search) -> object:
         found = {number: (finding.depth, finding.failure) for number, finding in search.findings.items()}
         runs = [(known, added) for known, _, added in map(search.run_of, range(2 if weighs else 0))]
         return counts(search), search.fired, search.report.probes, found, runs
 
-    with Search(runtime, asked(1, pause=False)) as search:
+    with Search(runtime, request_for(1, pause=False)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
-        expected = answers(search)
+        expected = results_of(search)
     copy = Copy()
-    with Search(runtime, asked(workers, pause=True)) as search:
+    with Search(runtime, request_for(workers, pause=True)) as search:
         search.seed()
         search.c.search_start(search.handle)
         while search.next_level() == Status.AT_LEVEL and search.report.depth < 13:
@@ -350,12 +350,12 @@ def test_a_restored_search_gives_the_same_result(
                 copy.update(search.parts())
             search.c.search_continue(search.handle)
     parts = copy.as_parts()
-    with Search(runtime, asked(later, pause=False)) as search:
+    with Search(runtime, request_for(later, pause=False)) as search:
         assert search.restore(parts) == 1
         assert search.report.depth == 12
         del parts
         assert search.run() == Status.EXHAUSTED
-        assert answers(search) == expected
+        assert results_of(search) == expected
 
 
 def test_parts_of_another_search_are_refused(runtime: Runtime) -> None:

@@ -52,19 +52,19 @@ def parts(path, at, domain, value):
             yield f"{path}?", at, (None, value is not None)
             yield from () if value is None else parts(f"{path}!", at, inner, value)
         case domains.Record(_, fields):
-            for (name, of), each in zip(fields, value, strict=True):
-                yield from parts(f"{path}.{name}", at, of, each)
+            for (name, of), part in zip(fields, value, strict=True):
+                yield from parts(f"{path}.{name}", at, of, part)
         case domains.Set(element) | domains.List(element):
             yield f"{path}:", at, None
             yield "twice:", at, None
-            for (text, places), many in Counter(shape(element, each) for each in value).items():
+            for (text, places), many in Counter(shape(element, member) for member in value).items():
                 yield from ((f"{way}:{text}", at + places, (None, True)) for way in (path, "twice")[:many])
             if isinstance(domain, domains.List) and value:
                 yield "head", at, (element, value[0])
         case domains.Map(key, of):
             yield from parts(path, at, domains.Set(key), dict(value))
-            for index, each in value:
-                yield from parts(f"{path}[]", (*at, (key, index)), of, each)
+            for index, part in value:
+                yield from parts(f"{path}[]", (*at, (key, index)), of, part)
         case _:
             yield path, at, (domain, value)
 
@@ -122,15 +122,15 @@ class Comparison:
             word, _, rest = variable.name.partition(" ")
             held, at = {variable.name: value}, tuple(zip(variable.indices, owners, strict=True))
             if word == "network":
-                kinds = [each.name for each in variable.domain.element.kinds]
-                held = {f"{kind} {rest}": [each[1:] for each in value if each[0] == kind] for kind in kinds}
-                for one, other in combinations(dict.fromkeys(each[0] for each in value), 2):
+                kinds = [kind.name for kind in variable.domain.element.kinds]
+                held = {f"{kind} {rest}": [member[1:] for member in value if member[0] == kind] for kind in kinds}
+                for one, other in combinations(dict.fromkeys(member[0] for member in value), 2):
                     found += [
                         ((rest, f"{one} {other}"), at, (None, True)),
                         ((rest, f"{other} {one}"), at, (None, False)),
                     ]
             elif word in {"kept", "held", "signed", "counted"}:
-                held = {variable.name if word == "signed" else rest: [each[1:] for each in value]}
+                held = {variable.name if word == "signed" else rest: [member[1:] for member in value]}
             for name in held.keys() & self.vocabulary.variables:
                 found += [
                     ((name, path), *more) for path, *more in parts("", at, self.vocabulary.variables[name], held[name])
@@ -139,8 +139,8 @@ class Comparison:
 
     def wires(self, *states, earlier=()):
         """For each state what is true in it, by wire with its symbol; None if they have too many stamps."""
-        facts = [self.facts(each) for each in states]
-        values = (each for some in facts for _, at, value in some for each in (*at, value or (None, None)))
+        facts = [self.facts(state) for state in states]
+        values = (term for some in facts for _, at, value in some for term in (*at, value or (None, None)))
         stamps = sorted({value for of, value in values if of == domains.Stamp()} | {*earlier})
 
         def number(of, value):
@@ -150,8 +150,8 @@ class Comparison:
             return None
         found = [{} for _ in states]
         for true, some in zip(found, facts, strict=True):
-            for key, arguments, value in sorted(some, key=lambda each: each[2] is None):
-                at = tuple(number(*each) for each in arguments)
+            for key, arguments, value in sorted(some, key=lambda fact: fact[2] is None):
+                at = tuple(number(*argument) for argument in arguments)
                 for symbol, cells in self.instance._cells.items():
                     if value is None and symbol.key[0] == key[0] and symbol.key[1].startswith(key[1]):
                         true |= {
@@ -196,12 +196,12 @@ class Comparison:
         if (rule.kind in UNSEEN or rule.only_counts) and before.keys() >= {*self.expected(after, torn=False)}:
             return True
         ways = [
-            FALSE if step.failed else self.leads_to(each, self.expected(after, torn=rule.torn), step.successor)
-            for each in instance.moves[1:]
+            FALSE if step.failed else self.leads_to(move, self.expected(after, torn=rule.torn), step.successor)
+            for move in instance.moves[1:]
         ]
         # A counter may have no set for its new value. That is a failure, so no proof passes over it.
         may_fail = step.failed or self.vocabulary.counters
-        ways += [each.fails for each in instance.moves[1:] if may_fail and rule.name in each.step.name]
+        ways += [move.fails for move in instance.moves[1:] if may_fail and rule.name in move.step.name]
         return self.solver.conflict([*before, *counters, instance.or_(ways)]) is None
 
     def assert_sees_violations(self, state):
@@ -238,10 +238,10 @@ class Comparison:
             state = state if state and random.random() < 0.95 else random.choice(initial)
             self.assert_sees_violations(state)
             if ways := list(transitions(self.system, state)):
-                for failing in {each.rule: each for each in ways if each.failed}.values():
+                for failing in {way.rule: way for way in ways if way.failed}.values():
                     assert self.allows(state, failing), (failing, state)
-                rule = random.choice(sorted({each.rule for each in ways}))
-                step = random.choice([each for each in ways if each.rule == rule])
+                rule = random.choice(sorted({way.rule for way in ways}))
+                step = random.choice([way for way in ways if way.rule == rule])
                 assert self.allows(state, step), (self.system.rules[rule].name, step.bindings, step.failed, state)
             state = ways and (step.successor or state)
 
@@ -251,7 +251,7 @@ def compared(text, steps, only=None, *, thorough=False):
     done = 0
     try:
         checked = read_spec(SourceFile("spec.dsc", text))
-        plans = [each for each in plans_of(checked, {}) if only in {None, each.name}]
+        plans = [plan for plan in plans_of(checked, {}) if only in {None, plan.name}]
     except SpecError:
         return 0
     for plan in plans:
@@ -302,7 +302,7 @@ def test_translation_covers_the_proved_specs(name):
 @pytest.mark.slow
 def test_all_specs_and_cases(record_property):
     paths = sorted((*SPECS.glob("*.dsc"), *(HERE.parents[1] / "cases").glob("*/*.dsc")))
-    record_property("checks", done := sum(compared(each.read_text("utf-8"), 40, thorough=True) for each in paths))
+    record_property("checks", done := sum(compared(path.read_text("utf-8"), 40, thorough=True) for path in paths))
     assert done >= 250
 
 

@@ -73,10 +73,10 @@ def test_case_meets_its_expectations(case, engine):
     assert report.ok, str(report)
 
 
-@pytest.mark.parametrize(("old", "new", "code", "told"), CHANGED)
-def test_report_text_and_exit_code(old, new, code, told):
+@pytest.mark.parametrize(("old", "new", "code", "expected"), CHANGED)
+def test_report_text_and_exit_code(old, new, code, expected):
     report = dscheck.check_text(COIN.replace(old, new))
-    assert told in " ".join(str(report).split())
+    assert expected in " ".join(str(report).split())
     assert report.exit_code() == code
 
 
@@ -87,7 +87,10 @@ def test_uncomputed_probability_is_never_met(options):
 
 def test_probability_bounds_decide_only_thresholds_outside_them(monkeypatch):
     monkeypatch.setattr(solving, "EFFORT", 0)
-    found = [dscheck.check_text(COIN.replace("== 1/10", each)).checks[0].met for each in ("<= 0.1", "< 0.11", "< 0.09")]
+    found = [
+        dscheck.check_text(COIN.replace("== 1/10", comparison)).checks[0].met
+        for comparison in ("<= 0.1", "< 0.11", "< 0.09")
+    ]
     assert found == [None, True, False]
 
 

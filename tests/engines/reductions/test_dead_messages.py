@@ -113,11 +113,11 @@ def test_the_states_are_the_unreduced_ones_without_dead_messages():
 
     @cache
     def is_live(state, slot, message):
-        taken_off = (*state[:slot], tuple(each for each in state[slot] if each != message), *state[slot + 1 :])
+        taken_off = (*state[:slot], tuple(pending for pending in state[slot] if pending != message), *state[slot + 1 :])
         return any(is_live(to, slot, message) if message in to[slot] else to != taken_off for to in whole[state])
 
     def cleared(state):
-        live = {slot: tuple(each for each in state[slot] if is_live(state, slot, each)) for slot in channels}
+        live = {slot: tuple(pending for pending in state[slot] if is_live(state, slot, pending)) for slot in channels}
         return tuple(live.get(slot, value) for slot, value in enumerate(state))
 
     less = graph_of(eliminate(system, dead_messages(system, None)))
@@ -164,11 +164,11 @@ def test_every_engine_eliminates_the_same_messages(name, options):
 
 
 @pytest.mark.parametrize("order", ["unordered", "fifo"])
-@pytest.mark.parametrize(("asked", "reason"), REASONS.items())
-def test_an_observed_delivery_is_kept(asked, reason, order):
-    (system,) = systems(ONE_WAY.format(order=order, asked=asked))
+@pytest.mark.parametrize(("claim", "reason"), REASONS.items())
+def test_an_observed_delivery_is_kept(claim, reason, order):
+    (system,) = systems(ONE_WAY.format(order=order, asked=claim))
     whole, less = compared(system, "dead")
-    if order == "fifo" and "eventually" not in asked:
+    if order == "fifo" and "eventually" not in claim:
         reason = "in a FIFO network, a message delays those behind it"
     kept = [note for note in less.notes if "was not applied" in note]
     assert [reason in note for note in kept] == ([True] if reason else [])

@@ -40,9 +40,9 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("more", "asked", "note", "states"), CASES)
-def test_dead_variable_is_reset(more, asked, note, states):
-    (system,) = systems(TEMPLATE.format(more=more, asked=asked))
+@pytest.mark.parametrize(("more", "claim", "note", "states"), CASES)
+def test_dead_variable_is_reset(more, claim, note, states):
+    (system,) = systems(TEMPLATE.format(more=more, asked=claim))
     _, less = compared(system, "values")
     assert less.notes[-1].endswith(note)
     assert less.statistics.states == states

@@ -102,9 +102,9 @@ def test_an_inapplicable_reduction_gives_its_reason(more, options, reason):
     assert found.notes[-1].endswith(reason)
 
 
-@pytest.mark.parametrize("asked", ["invariant late: not", "reachable late:"])
-def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large(asked):
-    system = ricart_agrawala(more=f"{asked} (forall p in Node: p.used == 1 and p.place == idle)")
+@pytest.mark.parametrize("claim", ["invariant late: not", "reachable late:"])
+def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large(claim):
+    system = ricart_agrawala(more=f"{claim} (forall p in Node: p.used == 1 and p.place == idle)")
     found = explore_system(system, reduce="values,order", limits=Limits(max_states=900))
     replay(system, found.witnesses.get("late") or found.violations["late"].schedule)
     assert "not all interleavings were explored, so shorter runs may exist" in found.notes
@@ -119,8 +119,12 @@ def test_ricart_agrawala_with_five_nodes():
 def smaller(candidates, reduce, most=5_000):
     """Assert that the small systems give the same results when reduced. Return how many have fewer states."""
     limits = Limits(max_states=most, max_depth=100)
-    small = (each for each in candidates if explore_system(each, reduce="none", limits=limits).statistics.complete)
-    pairs = (compared(each, reduce) for each in small)
+    small = (
+        candidate
+        for candidate in candidates
+        if explore_system(candidate, reduce="none", limits=limits).statistics.complete
+    )
+    pairs = (compared(system, reduce) for system in small)
     return sum(less.statistics.states < whole.statistics.states for whole, less in pairs)
 
 
@@ -142,7 +146,7 @@ def test_generated_and_voting_protocols_agree(monkeypatch):
     texts = [generator.random_spec(seed, features) for seed in range(200)]
     for network in ("order fifo", "order unordered", "duplicate"):
         handlers = (voting.handlers_of(seed, quorums=network == "duplicate") for seed in range(50))
-        texts += (voting.text_of(each, network=network) for each in handlers)
+        texts += (voting.text_of(handler, network=network) for handler in handlers)
     assert smaller((systems(text)[0] for text in texts), "order") > 10
 
 
@@ -154,9 +158,9 @@ def test_shipped_specs_agree(spec, reduce, monkeypatch):
     monkeypatch.setattr(partial_order, "MAX_LOCAL_STEPS", 200_000)
     for system in systems(spec.read_text("utf-8")):
         kept = (
-            each
-            for each in system.properties
-            if not each.instances and each.kind not in {"bound", "tight", "chance", "mean"}
+            prop
+            for prop in system.properties
+            if not prop.instances and prop.kind not in {"bound", "tight", "chance", "mean"}
         )
         safety = replace(system, properties=tuple(kept))
         with suppress(Refused):

@@ -17,7 +17,7 @@ WAYS = [
     *({"engine": "native", "native": NativeOptions(workers=2, store=store)} for store in STORES),
     {"engine": "definition"},
 ]
-COMBINATIONS = [",".join(each) for many in range(len(REDUCTIONS)) for each in combinations(REDUCTIONS, many + 1)]
+COMBINATIONS = [",".join(member) for many in range(len(REDUCTIONS)) for member in combinations(REDUCTIONS, many + 1)]
 POINTING = """protocol Pointing
 process Node[5] KIND:
     var target: Node? = none

@@ -58,7 +58,7 @@ def permuted(domain, value, images):
         case List(element):
             return tuple(map(inside(element), value))
         case Map(key, image):
-            return tuple(sorted((inside(key)(each), inside(image)(its)) for each, its in value))
+            return tuple(sorted((inside(key)(entry_key), inside(image)(its)) for entry_key, its in value))
         case Record(_, fields):
             return tuple(inside(of)(part) for (_, of), part in zip(fields, value, strict=True))
         case Message():
@@ -71,8 +71,8 @@ def orbits(system):
     """Count the equivalence classes of states by trying all permutations."""
     layout = layout_of(system)
     orders = [
-        dict(zip(system.processes, each, strict=True))
-        for each in product(*(permutations(range(size)) for size in system.processes.values()))
+        dict(zip(system.processes, choice, strict=True))
+        for choice in product(*(permutations(range(size)) for size in system.processes.values()))
     ]
 
     def least(state):
@@ -80,7 +80,7 @@ def orbits(system):
         for images in orders:
             other = [None] * len(state)
             for value, (variable, at) in zip(state, layout.slots, strict=True):
-                place = tuple(images[of.process][each] for of, each in zip(variable.indices, at, strict=True))
+                place = tuple(images[of.process][index] for of, index in zip(variable.indices, at, strict=True))
                 moved = permuted(variable.domain, value, images)
                 other[layout.slot(variable.name, place)] = sorted(moved) if isinstance(moved, frozenset) else moved
             found.append(repr(other))
@@ -128,11 +128,11 @@ invariant ones: forall p in Node: ASKED
 
 
 @pytest.mark.parametrize(
-    ("asked", "kept"), [("p.log[0] == 1", True), ("p.log == [] or p.log[0] == 1", False), ("len(p.log) < 2", False)]
+    ("claim", "kept"), [("p.log[0] == 1", True), ("p.log == [] or p.log[0] == 1", False), ("len(p.log) < 2", False)]
 )
-def test_an_order_dependent_failure_disables_symmetry(asked, kept):
+def test_an_order_dependent_failure_disables_symmetry(claim, kept):
     """The quantifier stops at the first deciding process, and would have failed in another order."""
-    (system,) = systems(FAILS.replace("ASKED", asked))
+    (system,) = systems(FAILS.replace("ASKED", claim))
     _, less = compared(system, "symmetry")
     assert ("may depend on the order of the processes" in less.notes[0]) == kept
 
@@ -212,12 +212,13 @@ def test_the_order_of_start_hooks_can_break_symmetry(keeps):
 
 
 @pytest.mark.parametrize(
-    ("asked", "told"), [("p.log == []", "nothing needs the order"), ("p == Node.first", "`Node.first` in line 8 needs")]
+    ("claim", "expected"),
+    [("p.log == []", "nothing needs the order"), ("p == Node.first", "`Node.first` in line 8 needs")],
 )
-def test_order_dependent_constructs_are_shown(asked, told, tmp_path):
+def test_order_dependent_constructs_are_shown(claim, expected, tmp_path):
     spec = tmp_path / "ordered.dsc"
-    spec.write_text(FAILS.replace("[2]", "[2] ordered").replace("ASKED", asked))
-    assert told in show_reductions(spec, CheckOptions())
+    spec.write_text(FAILS.replace("[2]", "[2] ordered").replace("ASKED", claim))
+    assert expected in show_reductions(spec, CheckOptions())
 
 
 # Rumur's scalarsets give the same counts for the first two. The last is too large without symmetry.

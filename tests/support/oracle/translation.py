@@ -83,15 +83,15 @@ class TranslatedSystem(System):
             for names, votes in self._quorums(state, pid, handler) if handler.threshold is not None else ():
                 used = {(id(handler), *vote) for vote in votes}
                 start = Path({**state, ("new", pid): state["new", pid] - used})
-                lies = [(sender, message) for sender, message in votes if sender in state["byzantine"]]
-                for sender, message in lies:
+                forged = [(sender, message) for sender, message in votes if sender in state["byzantine"]]
+                for sender, message in forged:
                     start = start._replace(state=network.signed(self.program, start.state, sender, message))
                 new = [sender for _, sender, _ in used & state["new", pid]]
-                is_fair = not lies and any(self._is_fifo or not network.is_cut(state, sender, pid) for sender in new)
+                is_fair = not forged and any(self._is_fifo or not network.is_cut(state, sender, pid) for sender in new)
                 if is_fair:
                     shared = tuple(names[name.name] for name in handler.parameters if name not in handler.varying)
                     start = start.noting(("takes", (handler.fairness or "fair", pid, id(handler), shared)))
-                elif not lies:
+                elif not forged:
                     start = start.noting(_needs_one_of(pid, votes))
                 start = start.noting(*(("uses", vote) for vote in votes))
                 for step in self._guarded(Executor(self.program, pid, names), handler, state, start):
@@ -103,8 +103,8 @@ class TranslatedSystem(System):
         kind = handler.message.name
         threshold = Executor(program, pid).evaluator(Path(state)).value(handler.threshold)
         role = handler.sender_process.name if handler.sender_process else program.sending_set(kind, pid.process)
-        lies = product(state["byzantine"], (Message(kind, fields) for fields in network.every_payload(program, kind)))
-        votes = [vote for vote in (*state["tally", pid], *lies) if vote[1].kind == kind and vote[0].process == role]
+        forged = product(state["byzantine"], (Message(kind, fields) for fields in network.every_payload(program, kind)))
+        votes = [vote for vote in (*state["tally", pid], *forged) if vote[1].kind == kind and vote[0].process == role]
         shared = [at for at, name in enumerate(handler.parameters) if name not in handler.varying]
         for key in distinct([tuple(message.fields[at] for at in shared) for _, message in votes]):
             agreeing = sorted(

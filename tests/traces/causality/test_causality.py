@@ -159,12 +159,12 @@ def test_lamport_clocks_grow_along_every_cause(events: list[Event], data: st.Dat
 
 
 def vectors(**clocks: list[dict[str, int]]) -> Trace:
-    events = [Event(node, at, vector=v) for node, each in clocks.items() for at, v in enumerate(each, 1)]
+    events = [Event(node, at, vector=v) for node, vectors in clocks.items() for at, v in enumerate(vectors, 1)]
     return trace_of(events)
 
 
 @pytest.mark.parametrize(
-    ("kind", "trace", "told"),
+    ("kind", "trace", "expected"),
     [
         ("gap", vectors(a=[{"a": 1}, {"a": 3}]), "has 1, so it must be 2; events between them are missing"),
         ("gap", vectors(a=[{"a": 2}]), "it is the first event of a in the trace and must be 1"),
@@ -188,10 +188,10 @@ def vectors(**clocks: list[dict[str, int]]) -> Trace:
         ),
     ],
 )
-def test_each_fault_is_named_with_its_values(kind: str, trace: Trace, told: str) -> None:
+def test_each_fault_is_named_with_its_values(kind: str, trace: Trace, expected: str) -> None:
     finding = causality.check(trace)
     assert (finding.outcome, finding.kind) == (REJECTED, kind)
-    assert told in finding.reason
+    assert expected in finding.reason
     assert "t.jsonl:" in finding.reason
     assert 1 <= len(finding.core) <= 4
 
@@ -214,8 +214,8 @@ def test_receive_clock_must_be_the_exact_merge() -> None:
     less = exchange({"a": 1}, {"b": 2})
     assert less.kind == "not causally closed"
     assert "b receives m from a (t.jsonl:4)" in less.reason
-    unasked = exchange({"a": 1, "c": 1}, {"a": 1, "b": 2, "c": 1})
-    assert "it received nothing" in unasked.reason
+    unexplained = exchange({"a": 1, "c": 1}, {"a": 1, "b": 2, "c": 1})
+    assert "it received nothing" in unexplained.reason
 
 
 def test_hybrid_clocks_stay_near_the_time() -> None:
@@ -273,13 +273,13 @@ def test_oversized_clock_table_is_unknown_but_messages_are_checked(monkeypatch: 
     finding = causality.check(trace_of(stamped))
     assert (finding.outcome, finding.kind) == (TraceOutcome.UNKNOWN, "too large")
     assert "2 nodes need 0.0 GiB of memory" in finding.reason
-    told = without(stamped, "vector")
-    assert causality.check(trace_of(told, "causal")).outcome is ACCEPTED
-    assert causality.check(trace_of(told[::-1], "causal")).kind == "effect before cause"
-    assert mutual_exclusion.check(trace_of(told)).outcome is TraceOutcome.UNKNOWN
-    assert delivery.check(trace_of(told)).outcome is ACCEPTED
-    assert "causal order cannot be checked" in delivery.check(trace_of(told)).reason
-    assert delivery.check(trace_of(told), causal=True).kind == "not ordered"
+    unclocked = without(stamped, "vector")
+    assert causality.check(trace_of(unclocked, "causal")).outcome is ACCEPTED
+    assert causality.check(trace_of(unclocked[::-1], "causal")).kind == "effect before cause"
+    assert mutual_exclusion.check(trace_of(unclocked)).outcome is TraceOutcome.UNKNOWN
+    assert delivery.check(trace_of(unclocked)).outcome is ACCEPTED
+    assert "causal order cannot be checked" in delivery.check(trace_of(unclocked)).reason
+    assert delivery.check(trace_of(unclocked), causal=True).kind == "not ordered"
 
 
 def test_gaps_do_not_excuse_unrelated_violations() -> None:

@@ -115,7 +115,7 @@ def test_overtaking_message_is_reported_with_the_overtaken_one() -> None:
     ]
     finding = delivery.check(trace_of(events), causal=True, fifo=True)
     assert (finding.outcome, finding.kind) == (REJECTED, "not in causal order")
-    assert [each.place.line for each in finding.core] == [5, 6, 1, 4]
+    assert [event.place.line for event in finding.core] == [5, 6, 1, 4]
     direct = [replace(events[3], node="a", seq=3), *events[:2], events[4], events[5]]
     assert delivery.check(trace_of(direct), fifo=True).kind == "not in FIFO order"
 

@@ -38,8 +38,8 @@ def test_clocks_and_messages_count_together(events: list[Event], data: st.DataOb
     ]
     graph = nx.transitive_closure_dag(recorded_edges(some))
     trace = trace_of(some)
-    for each in (trace, replace(trace, events=PackedEvents(trace.events))):
-        order = happens_before(each)
+    for variant in (trace, replace(trace, events=PackedEvents(trace.events))):
+        order = happens_before(variant)
         assert isinstance(order, HappensBefore)
         for i in range(len(some)):
             for j in range(len(some)):

@@ -89,7 +89,7 @@ def could_be_a_store(events: list[Event]) -> bool:
         tops = {(node, n) for node, n in (event.context or {}).items() if n}
         for node, n in tops:
             known = [(m, j) for (other, m), j in keyed.items() if other == node]
-            made_by_then = [each for each in known if each[0] <= n]
+            made_by_then = [dot for dot in known if dot[0] <= n]
             if keyed and (not made_by_then or max(known)[0] < n or closure.has_edge(i, max(made_by_then)[1])):
                 return False
         if keyed and any(dot not in keyed or closure.has_edge(i, keyed[dot]) for dot in event.siblings):
@@ -213,7 +213,7 @@ def get(node: str, *stored: Dot, context: Mapping[str, int] | None = None) -> Ev
     return Event(node, 1, key="x", function="get", siblings=stored, context=context)
 
 
-def judged(*events: Event, **header: Any) -> TraceFinding:
+def check_trace(*events: Event, **header: Any) -> TraceFinding:
     return causality.check(trace_of(renumbered(list(events)), **header))
 
 
@@ -222,7 +222,7 @@ BOTH = (put("a", A1, {}, A1), put("a", A2, {}, A1, A2))  # two writers that had 
 
 
 @pytest.mark.parametrize(
-    ("kind", "events", "told"),
+    ("kind", "events", "expected"),
     [
         ("cycle", [put("a", A1, {"a": 1})], "is write 1 of a of x, but its context {a: 1} has that write already"),
         ("duplicate", [put("a", A1, {}), put("a", A1, {})], "are both write 1 of a of x"),
@@ -241,11 +241,11 @@ BOTH = (put("a", A1, {}, A1), put("a", A2, {}, A1, A2))  # two writers that had 
         ("context without a sibling", [*BOTH, get("a", A1, A2, context={"a": 1})], "its context {a: 1}"),
     ],
 )  # fmt: skip
-def test_each_fault_of_a_version_is_named(kind: str, events: list[Event], told: str) -> None:
-    order = "total" if "which a put x" in told else "per-node"
+def test_each_fault_of_a_version_is_named(kind: str, events: list[Event], expected: str) -> None:
+    order = "total" if "which a put x" in expected else "per-node"
     finding = causality.check(trace_of(renumbered(events), order))
     assert (finding.outcome, finding.kind) == (REJECTED, kind), finding.reason
-    assert told in finding.reason
+    assert expected in finding.reason
     assert 1 <= len(finding.core) <= 3
     assert "t.jsonl:" in finding.reason
 
@@ -254,51 +254,53 @@ def test_received_versions_are_kept_although_only_the_send_records_them() -> Non
     sent = Event("a", 1, key="x", kind="send", msg="m", siblings=(A1,))
     got = Event("b", 1, kind="recv", msg="m")
     both = put("b", B1, {}, A1, B1)
-    assert judged(BOTH[0], sent, got, both).outcome is ACCEPTED
-    assert judged(BOTH[0], sent, got, put("b", B1, {}, B1)).kind == "lost sibling"
-    assert judged(BOTH[0], sent, replace(got, siblings=())).kind == "lost sibling"
+    assert check_trace(BOTH[0], sent, got, both).outcome is ACCEPTED
+    assert check_trace(BOTH[0], sent, got, put("b", B1, {}, B1)).kind == "lost sibling"
+    assert check_trace(BOTH[0], sent, replace(got, siblings=())).kind == "lost sibling"
     at_once = replace(got, key="x", siblings=())
-    assert judged(BOTH[0], sent, at_once, put("b", B1, {}, B1)).kind == "lost sibling"
-    assert judged(BOTH[0], sent, both).kind == "sibling from nowhere"
-    assert judged(BOTH[0], sent, both, gaps=True).outcome is ACCEPTED
+    assert check_trace(BOTH[0], sent, at_once, put("b", B1, {}, B1)).kind == "lost sibling"
+    assert check_trace(BOTH[0], sent, both).kind == "sibling from nowhere"
+    assert check_trace(BOTH[0], sent, both, gaps=True).outcome is ACCEPTED
 
 
 def test_a_dot_that_is_passed_on_keeps_its_context() -> None:
     first = put("a", A1, {})
     sent = Event("a", 1, key="x", kind="send", msg="m", dot=A1, context={})
     got = replace(sent, node="b", kind="recv")
-    assert judged(first, sent, got).outcome is ACCEPTED
-    assert judged(put("b", B1, {}), first, sent, replace(got, context={"b": 1})).kind == "backwards"
-    assert judged(sent, got).outcome is ACCEPTED  # the sending is the write, if nothing before it is
+    assert check_trace(first, sent, got).outcome is ACCEPTED
+    assert check_trace(put("b", B1, {}), first, sent, replace(got, context={"b": 1})).kind == "backwards"
+    assert check_trace(sent, got).outcome is ACCEPTED  # the sending is the write, if nothing before it is
 
 
 def test_vector_with_a_dot_covers_the_dot_and_its_context() -> None:
-    assert judged(BOTH[0], put("b", B1, {"a": 1}, version={"a": 1, "b": 1})).outcome is ACCEPTED
-    assert judged(BOTH[0], put("b", B1, {"a": 1}, version={"b": 1})).kind == "backwards"
-    assert judged(BOTH[0], put("b", B1, {"a": 1}, version={"a": 1})).kind == "backwards"
+    assert check_trace(BOTH[0], put("b", B1, {"a": 1}, version={"a": 1, "b": 1})).outcome is ACCEPTED
+    assert check_trace(BOTH[0], put("b", B1, {"a": 1}, version={"b": 1})).kind == "backwards"
+    assert check_trace(BOTH[0], put("b", B1, {"a": 1}, version={"a": 1})).kind == "backwards"
 
 
 def test_vector_must_dominate_the_context_of_its_writer() -> None:
     def write(node: str, version: dict[str, int], context: dict[str, int] | None) -> Event:
         return Event(node, 1, key="x", function="put", version=version, context=context)
 
-    assert judged(write("a", {"a": 1}, {}), write("a", {"a": 2}, {"a": 1})).outcome is ACCEPTED
-    assert judged(write("a", {"a": 1}, {}), write("b", {"b": 1}, {"a": 1})).kind == "backwards"
-    assert judged(write("a", {"a": 1}, {}), write("b", {"a": 1}, {"a": 1})).kind == "backwards"
+    assert check_trace(write("a", {"a": 1}, {}), write("a", {"a": 2}, {"a": 1})).outcome is ACCEPTED
+    assert check_trace(write("a", {"a": 1}, {}), write("b", {"b": 1}, {"a": 1})).kind == "backwards"
+    assert check_trace(write("a", {"a": 1}, {}), write("b", {"a": 1}, {"a": 1})).kind == "backwards"
     # The clients count: what the replica has seen meanwhile is no part of what its writer had read.
     by_clients = (write("s", {"p": 1}, {}), write("s", {"q": 1}, {}))
-    assert judged(*by_clients).outcome is ACCEPTED
-    assert judged(*(replace(each, context=None) for each in by_clients)).kind == "backwards"
+    assert check_trace(*by_clients).outcome is ACCEPTED
+    assert check_trace(*(replace(client, context=None) for client in by_clients)).kind == "backwards"
     both = ({"p": 1}, {"q": 1})
-    assert judged(by_clients[0], replace(by_clients[1], siblings=both)).outcome is ACCEPTED
-    assert judged(by_clients[0], replace(by_clients[1], siblings=both[1:])).kind == "lost sibling"
-    assert judged(by_clients[0], replace(by_clients[1], siblings=({"p": 1, "q": 1},))).kind == "sibling from nowhere"
+    assert check_trace(by_clients[0], replace(by_clients[1], siblings=both)).outcome is ACCEPTED
+    assert check_trace(by_clients[0], replace(by_clients[1], siblings=both[1:])).kind == "lost sibling"
+    assert (
+        check_trace(by_clients[0], replace(by_clients[1], siblings=({"p": 1, "q": 1},))).kind == "sibling from nowhere"
+    )
 
 
 def test_both_ends_of_an_operation_may_record_its_version() -> None:
     ends = [put("a", A1, {}, kind=kind, op="1") for kind in ("invoke", "ok")]  # type: ignore[arg-type]
-    assert judged(*ends).outcome is ACCEPTED
-    assert judged(ends[0], replace(ends[1], op="2")).kind == "duplicate"
+    assert check_trace(*ends).outcome is ACCEPTED
+    assert check_trace(ends[0], replace(ends[1], op="2")).kind == "duplicate"
 
 
 def test_a_write_that_is_missing_may_supersede_what_is_no_longer_stored() -> None:

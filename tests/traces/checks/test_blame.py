@@ -90,5 +90,5 @@ def test_the_wrong_event_is_blamed_in_every_order_of_the_file(name: str, tmp_pat
     trace = dscheck.read_trace(tmp_path / "t.jsonl")
     for seed in range(6):
         (result,) = dscheck.verify(put_together_anew(trace, seed)).traces
-        blamed = {each.check: each.events[0].place.line for each in result.findings if each.events}
+        blamed = {finding.check: finding.events[0].place.line for finding in result.findings if finding.events}
         assert blamed.get(check) == line, (seed, blamed)

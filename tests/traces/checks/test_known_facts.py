@@ -21,19 +21,19 @@ def lock_events(rows):
 
 def outcomes(report):
     (trace,) = report.traces
-    return {each.check: each.outcome for each in trace.findings if each.outcome is not NOT_ASKED}
+    return {finding.check: finding.outcome for finding in trace.findings if finding.outcome is not NOT_ASKED}
 
 
 def by_each_way(tmp_path, events, facts):
     """What comes out if the header, the options, a mapping file, and one that sorts say the facts."""
-    lines = "".join(json.dumps(each) + "\n" for each in events)
+    lines = "".join(json.dumps(event) + "\n" for event in events)
     clock = {name: facts[name] for name in ("skew", "drift_ppm") if name in facts}
     delay = {name[6:]: facts[name] for name in facts if name.startswith("delay_")}
     header = {name: facts[name] for name in ("lease", "delivery", "order") if name in facts}
-    said = json.dumps({"format": "dscheck-trace/1", "clock": clock, "delay": delay, **header})
+    header_line = json.dumps({"format": "dscheck-trace/1", "clock": clock, "delay": delay, **header})
     plain, headed = tmp_path / "plain.jsonl", tmp_path / "headed.jsonl"
     plain.write_text(lines)
-    headed.write_text(f"{said}\n{lines}")
+    headed.write_text(f"{header_line}\n{lines}")
     mapped = MAPPING + "".join(
         f"header.{name} = {','.join(value) if isinstance(value, list) else value}\n" for name, value in facts.items()
     )
@@ -76,14 +76,14 @@ OVERTAKING += [{"node": "b", "kind": "recv", "msg": m} for m in (2, 1)]
 )
 def test_option_and_header_field_have_the_same_effect(events, facts, check, outcome, tmp_path):
     found = by_each_way(tmp_path, events, facts)
-    assert {way: each.get(check) for way, each in found.items()} == dict.fromkeys(found, outcome)
+    assert {way: outcomes.get(check) for way, outcomes in found.items()} == dict.fromkeys(found, outcome)
 
 
 @pytest.mark.parametrize(("skew", "outcome"), [(None, ACCEPTED), (40, ACCEPTED), (51, UNKNOWN), (500, UNKNOWN)])
 @pytest.mark.parametrize("sorts", ["sort = time\n", "header.sort = time\n", ""])
 def test_log_sorted_by_time_is_totally_ordered_only_if_its_clocks_allow(skew, outcome, sorts, tmp_path):
     path = tmp_path / "x.jsonl"
-    path.write_text("".join(json.dumps(each) + "\n" for each in lock_events(HANDED_OVER)))
+    path.write_text("".join(json.dumps(event) + "\n" for event in lock_events(HANDED_OVER)))
     report = dscheck.verify(path, format="ndjson", mapping=MAPPING + sorts, skew=skew)
     assert outcomes(report)["mutual-exclusion"] is outcome
 
@@ -113,11 +113,11 @@ def test_newest_first_log_equals_its_reversal(text, check, outcome, tmp_path):
     assert outcomes(oldest)[check] is outcomes(newest)[check] is outcome
     assert "the log is read in reverse" in " ".join(newest.traces[0].notes)
     records = [dict(zip(first.split(","), row.split(","), strict=True)) for row in rows]
-    for each in records:
-        for name in {"ts", "hold", "value"} & each.keys():
-            each[name] = json.loads(each[name] or "null")
+    for record in records:
+        for name in {"ts", "hold", "value"} & record.keys():
+            record[name] = json.loads(record[name] or "null")
     native = tmp_path / "newest.jsonl"
-    native.write_text("".join(json.dumps(each) + "\n" for each in records[::-1]))
+    native.write_text("".join(json.dumps(entry) + "\n" for entry in records[::-1]))
     assert outcomes(dscheck.verify(native))[check] is outcome
 
 
@@ -138,7 +138,7 @@ def test_numbered_or_partly_ascending_log_is_not_reversed(tmp_path):
                   ['{"node":"a","ts":9}', '{"node":"a","ts":3}', '{"node":"a","ts":4}'],
                   ['{"node":"a","ts":9}', '{"node":"b","ts":3}']):  # fmt: skip
         path.write_text("\n".join(lines))
-        assert [each.place.line for each in dscheck.read_trace(path).events] == list(range(1, len(lines) + 1))
+        assert [event.place.line for event in dscheck.read_trace(path).events] == list(range(1, len(lines) + 1))
 
 
 # --- histories ---------------------------------------------------------------------------------------
@@ -150,7 +150,7 @@ def history(*rows):
     for node, begins, ends, function, argument, result in rows:
         lines.append({"node": node, "kind": "invoke", "f": function, "value": argument, "ts": begins})
         lines.append({"node": node, "kind": "ok", "f": function, "value": result, "ts": ends})
-    return [json.dumps(each) for each in lines]
+    return [json.dumps(line) for line in lines]
 
 
 WRITE, TWICE = ("w", 100, 110, "write", 1, None), ("w", 300, 310, "write", 2, None)
@@ -180,15 +180,15 @@ def test_client_logs_are_merged_by_timestamp(rows, facts, outcome, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("header", "times", "told"),
+    ("header", "times", "expected"),
     [({}, {}, True), ({"order": "total"}, {}, False), ({}, {"ts": 1}, False), ({"order": "per-node"}, {}, True)],
 )
-def test_reliance_on_line_order_is_noted(header, times, told, tmp_path):
+def test_reliance_on_line_order_is_noted(header, times, expected, tmp_path):
     lines = [{"format": "dscheck-trace/1", **header}]
     lines += [{"node": node, "kind": kind, "f": "read", **times} for node in "ab" for kind in ("invoke", "ok")]
     (tmp_path / "history.jsonl").write_text("\n".join(map(json.dumps, lines)))
     (trace,) = dscheck.verify(tmp_path / "history.jsonl").traces
-    assert any(note.startswith("The operations lack timestamps") for note in trace.notes) == told
+    assert any(note.startswith("The operations lack timestamps") for note in trace.notes) == expected
 
 
 @pytest.mark.parametrize(("lease", "outcome"), [(None, REJECTED), (1000, UNKNOWN)])

@@ -32,7 +32,7 @@ def verified(tmp_path, lines, **options):
 )
 def test_check_with_a_missing_field_is_unknown_and_names_it(lines, options, check, missed, tmp_path):
     trace = verified(tmp_path, lines, **options)
-    found = next(each for each in trace.answered if each.check == check)
+    found = next(finding for finding in trace.answered if finding.check == check)
     assert trace.outcome is UNKNOWN
     assert missed in found.reason
 
@@ -45,7 +45,7 @@ def test_fields_shared_between_checks_do_not_cause_unknown(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("lines", "options", "told"),
+    ("lines", "options", "expected"),
     [
         (['{"node":"a","vc":{"a":1},"lck":"L"}'], {}, "`lck` (t.jsonl:1; did you mean `lock`?)"),
         (['{"node":"a","vc":{"a":1},"time":1}'], {}, "`time` (t.jsonl:1; did you mean `ts`?)"),
@@ -68,11 +68,11 @@ def test_fields_shared_between_checks_do_not_cause_unknown(tmp_path):
         (['{"node":"a","vc":{"a":1}}'], {"hidden": ["x"], "words": {"a": "b"}}, "--hidden, --word: not used"),
     ],
 )
-def test_unused_fields_and_options_are_reported(lines, options, told, tmp_path, monkeypatch):
+def test_unused_fields_and_options_are_reported(lines, options, expected, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "t.jsonl").write_text("\n".join(lines))
     report = dscheck.verify("t.jsonl", **options)
-    assert any(told in note for note in report.traces[0].notes), report.traces[0].notes
+    assert any(expected in note for note in report.traces[0].notes), report.traces[0].notes
     assert report.ok
 
 
@@ -80,7 +80,7 @@ LOG = ['{"host":"a","event":"SendX","id":1,"clock":{"a":1}}', '{"host":"b","even
 
 
 @pytest.mark.parametrize(
-    ("mapping", "told"),
+    ("mapping", "expected"),
     [
         (
             "node = host\nmsg = id\nvc = clocks\n",
@@ -102,9 +102,9 @@ LOG = ['{"host":"a","event":"SendX","id":1,"clock":{"a":1}}', '{"host":"b","even
         ("node = host\nvc = clock\nkind = event\n  Send* -> send\n  Receive* -> recv\n", []),
     ],
 )
-def test_unmatched_mapping_rules_are_reported(mapping, told, tmp_path):
+def test_unmatched_mapping_rules_are_reported(mapping, expected, tmp_path):
     trace = verified(tmp_path, LOG, format="ndjson", mapping=mapping)
-    assert [note for note in trace.notes if note.startswith("mapping:")] == told
+    assert [note for note in trace.notes if note.startswith("mapping:")] == expected
 
 
 def test_field_path_descends_into_embedded_json(tmp_path):

@@ -249,7 +249,7 @@ EARLY_EFFECT = [event("a", 100, vc={"a": 1}), event("b", 5, vc={"a": 1, "b": 1})
 SLOW_MESSAGE = [send("a", "m", 0), receive("b", "m", 50)]
 BROADCAST = [send("a", "m", peer="*"), receive("b", "m")]
 TIED_READ = [*timed_operation("b", "read", None, 5, 6), *timed_operation("a", "write", 1, 1, 5)]
-TIED_BY_DATE = [each | {"ts": f"2024-01-01T10:00:0{each['ts']}Z"} for each in (*TIED_READ, event("a", 7))]
+TIED_BY_DATE = [record | {"ts": f"2024-01-01T10:00:0{record['ts']}Z"} for record in (*TIED_READ, event("a", 7))]
 READ_OF_VERSION = timed_operation("b", "read", 1, 10, 20, vv={"a": 1})
 WRITE_OF_VERSION = timed_operation("a", "write", 1, 5, 30, vv={"a": 1})
 

@@ -123,7 +123,7 @@ def test_causality_claims_an_exact_merge_only_where_it_was_checked():
 def test_causality_never_rejects_a_valid_run_with_missing_fields():
     for seed in range(300):
         rng = random.Random(seed)
-        run = [replace(each, lamport=rng.choice((at, None))) for at, each in enumerate(random_run(rng, 9))]
+        run = [replace(original, lamport=rng.choice((at, None))) for at, original in enumerate(random_run(rng, 9))]
         finding = causality.check(trace_of(partly_recorded(rng, run), skew=9))
         assert finding.outcome in (ACCEPTED, TraceOutcome.NOT_ASKED), (seed, finding.reason)
 
@@ -266,7 +266,7 @@ def test_linearizability_never_rejects_a_valid_history_within_its_skew(ids):
         records.sort(key=lambda record: record["node"])
         trace = trace_of_records(records)
         if ids == "none":
-            trace = replace(trace, events=tuple(replace(each, op=None) for each in trace.events))
+            trace = replace(trace, events=tuple(replace(event, op=None) for event in trace.events))
         outcomes.add(dscheck.verify(trace, checks="linearizability", skew=6).traces[0].findings[0].outcome)
     assert outcomes == {ACCEPTED, UNKNOWN}
 

@@ -53,7 +53,7 @@ def walks(of: System, runs: int, most: int, seed: int, **options: Any) -> Iterat
     return simulate(of, runs, most, seed, of=steps_of(of), **options)
 
 
-def judged(trace: Trace, of: System, **options: Any) -> TraceFinding:
+def check_trace(trace: Trace, of: System, **options: Any) -> TraceFinding:
     return conforms(trace, of, **{"steps": steps_of(of), "invariants": False, **options})
 
 
@@ -68,7 +68,7 @@ def with_events(trace: Trace, events: list[Event]) -> Trace:
 def test_a_simulation_is_a_behaviour(spec: str) -> None:
     for of in systems_of((SPECS / f"{spec}.dsc").read_text("utf-8"))[:5]:
         for trace in walks(of, 1, 12, 7):
-            found = judged(trace, of)
+            found = check_trace(trace, of)
             assert found.outcome in (ACCEPTED, TraceOutcome.NOT_ASKED), found.reason
             assert (found.outcome is ACCEPTED) == bool(trace.events)
 
@@ -91,7 +91,7 @@ def test_different_seeds_give_different_runs() -> None:
 def test_a_recovery_budget_without_crashes_is_not_shared_state() -> None:
     of = system("paxos", "two")
     trace = next(walks(of, 1, 6, 1))
-    assert judged(replace(trace, header=replace(trace.header, order="per-node")), of).outcome is ACCEPTED
+    assert check_trace(replace(trace, header=replace(trace.header, order="per-node")), of).outcome is ACCEPTED
 
 
 # --- mutations -----------------------------------------------------------------------------------
@@ -150,16 +150,16 @@ def test_mutations_are_rejected_whenever_no_behaviour_records_them(spec: str, ch
         for name, mutated in mutations(trace, Random(seed)):
             if not mutated.events:
                 continue
-            found = judged(ordered_by_lines(mutated), of)
+            found = check_trace(ordered_by_lines(mutated), of)
             expected = is_behaviour(mutated, of) and not delivers_before_sending(mutated)
             assert found.outcome is (ACCEPTED if expected else REJECTED), (seed, name, found.reason)
             outcomes.add((name, expected))
             if not expected and found.kind != "no order":
-                assert_told(found)
+                assert_explained(found)
     assert {wrong for _, wrong in outcomes} == {True, False}, "both answers come up"
 
 
-def assert_told(found: TraceFinding) -> None:
+def assert_explained(found: TraceFinding) -> None:
     """A rejection names its event and what refuses it, in few lines."""
     assert len(found.reason.splitlines()) + len(found.core) <= 20
     assert found.core[0] == found.events[0]
@@ -179,30 +179,30 @@ def test_trace_with_fewer_fields_is_still_accepted(seed: int, case: tuple[str, s
     events = []
     for event in trace.events:
         kept = {name: value for name, value in event.variables.items() if random.random() < 0.5}
-        said = {name: value for name, value in event.arguments.items() if random.random() < 0.5}
-        less = replace(event, variables=kept, arguments=said, peer=event.peer if random.random() < 0.5 else None)
+        arguments = {name: value for name, value in event.arguments.items() if random.random() < 0.5}
+        less = replace(event, variables=kept, arguments=arguments, peer=event.peer if random.random() < 0.5 else None)
         if random.random() < 0.3 and not event.other.get("torn"):
             less = replace(less, action=None)
         if event.kind != "send" or random.random() < 0.7:
             events.append(less)
     if events:
-        assert judged(with_events(trace, events), of, effort=3_000).outcome is not REJECTED
+        assert check_trace(with_events(trace, events), of, effort=3_000).outcome is not REJECTED
 
 
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_steps_that_are_missing_must_be_hidden(spec: str, check: str) -> None:
     of = system(spec, check)
-    answers = set()
+    outcomes = set()
     for seed in range(4):
         trace = next(walks(of, 1, 8, seed))
         for action in sorted({event.action or "" for event in trace.events}):
             left = with_events(trace, [event for event in trace.events if event.action != action])
             if left.events:
-                assert judged(left, of, hidden={action}).outcome is ACCEPTED
+                assert check_trace(left, of, hidden={action}).outcome is ACCEPTED
                 expected = is_behaviour(left, of)
-                assert judged(left, of).outcome is (ACCEPTED if expected else REJECTED)
-                answers.add(expected)
-    assert False in answers
+                assert check_trace(left, of).outcome is (ACCEPTED if expected else REJECTED)
+                outcomes.add(expected)
+    assert False in outcomes
 
 
 def test_unrecorded_loss_is_allowed_unless_the_message_is_delivered_later() -> None:
@@ -213,7 +213,7 @@ def test_unrecorded_loss_is_allowed_unless_the_message_is_delivered_later() -> N
         without = with_events(trace, [event for event in trace.events if event.action != "loss"])
         if len(without.events) < len(trace.events) and without.events:
             lost += 1
-            assert judged(without, of).outcome is ACCEPTED
+            assert check_trace(without, of).outcome is ACCEPTED
     assert lost > 3
 
 
@@ -229,7 +229,7 @@ def test_order_of_concurrent_events_does_not_affect_the_verdict() -> None:
         while any(lanes.values()):
             mixed.append(random.choice([lane for lane in lanes.values() if lane]).pop(0))
         for less in ({}, {"vector": None}):
-            found = judged(
+            found = check_trace(
                 replace(
                     trace,
                     events=tuple(replace(event, **less) for event in mixed),
@@ -247,12 +247,12 @@ def test_shared_variable_forces_all_interleavings_and_is_named() -> None:
     for seed in range(8):
         trace = next(walks(of, 1, 8, seed))
         by_node = with_events(trace, sorted(trace.events, key=lambda event: event.node))
-        found = judged(replace(by_node, header=replace(trace.header, order="per-node")), of)
+        found = check_trace(replace(by_node, header=replace(trace.header, order="per-node")), of)
         assert found.outcome is ACCEPTED
         assert "`value`" in found.reason
         expected = is_behaviour(by_node, of)
         out_of_order += not expected
-        assert judged(by_node, of).outcome is (ACCEPTED if expected else REJECTED)
+        assert check_trace(by_node, of).outcome is (ACCEPTED if expected else REJECTED)
     assert out_of_order
 
 
@@ -260,10 +260,10 @@ def test_a_send_may_record_a_step_or_one_message_of_it() -> None:
     of = system("ricart_agrawala", "three")
     trace = next(walks(of, 1, 30, 1))
     apart = [replace(event, other={"message": event.other.get("message", "")}) for event in trace.events]
-    assert judged(with_events(trace, apart), of).outcome is ACCEPTED
+    assert check_trace(with_events(trace, apart), of).outcome is ACCEPTED
     sends = [index for index, event in enumerate(apart) if event.kind == "send"]
     twice = [*apart[: sends[-1] + 1], apart[sends[-1]], *apart[sends[-1] + 1 :]]
-    assert judged(with_events(trace, twice), of).outcome is REJECTED
+    assert check_trace(with_events(trace, twice), of).outcome is REJECTED
 
 
 # --- invariants ----------------------------------------------------------------------------------
@@ -273,8 +273,8 @@ def test_invariant_violation_is_rejected_at_its_step() -> None:
     of = system("lost_update", "")
     broken = 0
     for trace in walks(of, 12, 20, 5):
-        found = judged(trace, of, invariants=True)
-        assert judged(trace, of).outcome is ACCEPTED
+        found = check_trace(trace, of, invariants=True)
+        assert check_trace(trace, of).outcome is ACCEPTED
         last = trace.events[-1]
         if found.outcome is REJECTED:
             broken += 1
@@ -314,7 +314,7 @@ def test_invariant_is_checked_only_on_completable_runs() -> None:
     def found(*actions: str) -> TraceFinding:
         trace = next(simulate(of, 1, 0, 1))
         events = [Event("Node", number, action=action) for number, action in enumerate(actions, start=1)]
-        return judged(with_events(trace, events), of, hidden={"well", "badly"}, invariants=True)
+        return check_trace(with_events(trace, events), of, hidden={"well", "badly"}, invariants=True)
 
     assert (found("finish").outcome, found("finish").reason.count("never_bad")) == (ACCEPTED, 0)
     assert found("give_up").outcome is REJECTED
@@ -332,7 +332,7 @@ def test_too_many_explanations_give_unknown() -> None:
     of = system("ricart_agrawala", "three")
     trace = next(walks(of, 1, 20, 2))
     vague = [Event(event.node, event.seq, event.kind, other=_step(event)) for event in trace.events]
-    found = judged(with_events(trace, vague), of, effort=10)
+    found = check_trace(with_events(trace, vague), of, effort=10)
     assert found.outcome is TraceOutcome.UNKNOWN
     assert found.kind == "too many"
 
@@ -343,13 +343,13 @@ def test_depth_first_search_accepts_a_trace_too_wide_for_breadth_first() -> None
     vague = [
         Event(event.node, event.seq, event.kind, action=event.action, other=_step(event)) for event in trace.events
     ]
-    assert judged(with_events(trace, vague), of, effort=500).outcome is ACCEPTED
+    assert check_trace(with_events(trace, vague), of, effort=500).outcome is ACCEPTED
 
 
 def test_node_without_a_matching_process_is_reported() -> None:
     of = system("ricart_agrawala", "lossy")
     trace = next(walks(of, 1, 5, 2))
-    found = judged(with_events(trace, [*trace.events, Event("n7", 1), Event("n8", 1)]), of)
+    found = check_trace(with_events(trace, [*trace.events, Event("n7", 1), Event("n8", 1)]), of)
     assert found.outcome is TraceOutcome.UNKNOWN
     assert "n7" in found.reason
 
@@ -377,6 +377,9 @@ def test_nodes_and_actions_may_have_other_names() -> None:
     ]
     header = replace(trace.header, nodes=(), initial={})
     back = {own: name for name, own in words.items()}
-    assert judged(replace(trace, events=tuple(events), header=header), of, words=back).outcome is ACCEPTED
+    assert check_trace(replace(trace, events=tuple(events), header=header), of, words=back).outcome is ACCEPTED
     given = dict(zip(names.values(), ["Node[1]", "Node[0]", "Node[2]"], strict=True))
-    assert judged(replace(trace, events=tuple(events), header=header), of, words=back, nodes=given).outcome is REJECTED
+    assert (
+        check_trace(replace(trace, events=tuple(events), header=header), of, words=back, nodes=given).outcome
+        is REJECTED
+    )

@@ -10,7 +10,7 @@ from dscheck.traces.conformance import event_classes
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.events.packed_events import PackedEvents
-from tests.traces.conformance.test_conformance import SMALL, judged, mutations, system, walks, with_events
+from tests.traces.conformance.test_conformance import SMALL, check_trace, mutations, system, walks, with_events
 
 
 @pytest.mark.parametrize(
@@ -53,9 +53,9 @@ def test_findings_are_those_of_a_search_without_sharing(spec, check, seeds, monk
             unlabelled = [replace(event, other={**event.other, "step": None}) for event in trace.events]
             per_node = replace(trace, header=replace(trace.header, order="per-node"))
             traces += [trace, with_events(trace, unlabelled), per_node]
-    findings = [judged(trace, of, invariants=True, effort=500) for trace in traces]
+    findings = [check_trace(trace, of, invariants=True, effort=500) for trace in traces]
     assert len({finding.kind for finding in findings}) > 2
     packed = [replace(trace, events=PackedEvents(trace.events)) for trace in traces]
-    assert [judged(trace, of, invariants=True, effort=500) for trace in packed] == findings
+    assert [check_trace(trace, of, invariants=True, effort=500) for trace in packed] == findings
     monkeypatch.setattr(event_classes, "fingerprint", lambda _: object())
-    assert [judged(trace, of, invariants=True, effort=500) for trace in traces] == findings
+    assert [check_trace(trace, of, invariants=True, effort=500) for trace in traces] == findings

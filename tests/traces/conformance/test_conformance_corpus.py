@@ -16,24 +16,24 @@ SYSTEM = system_of("ewd998", "three", N="5", WORK="200")
 STEPS = Steps(SYSTEM, GeneratedStepper)
 
 
-def judged(trace: Trace, **options: Any) -> TraceFinding:
+def check_trace(trace: Trace, **options: Any) -> TraceFinding:
     return conforms(trace, SYSTEM, steps=STEPS, words=EWD998_WORDS, ignored=EWD998_IGNORED, **options)
 
 
 def test_log_conforms() -> None:
-    found = judged(ewd998_trace())
+    found = check_trace(ewd998_trace())
     assert found.outcome is TraceOutcome.ACCEPTED, found.reason
     assert found.counts["events"] == 654 - 208, "without the looks at a token that cannot be passed on yet"
 
 
 def test_unlogged_deactivations_must_be_hidden() -> None:
     trace = ewd998_trace(deactivations=False)
-    found = judged(trace)
+    found = check_trace(trace)
     assert found.outcome is TraceOutcome.REJECTED
     assert "`on Token` needs not active" in found.reason
     assert "Node[4].active: true" in found.reason
     assert len(found.reason.splitlines()) + len(found.core) <= 20
-    assert judged(trace, hidden={"deactivate"}).outcome is TraceOutcome.ACCEPTED
+    assert check_trace(trace, hidden={"deactivate"}).outcome is TraceOutcome.ACCEPTED
 
 
 def test_corrupted_token_is_rejected() -> None:
@@ -46,7 +46,7 @@ def test_corrupted_token_is_rejected() -> None:
         for spoiled in ({"q": event.arguments["q"] + 1}, {"color": other}):
             events = list(trace.events)
             events[at] = replace(event, arguments={**event.arguments, **spoiled})
-            found = judged(replace(trace, events=tuple(events)), invariants=False)
+            found = check_trace(replace(trace, events=tuple(events)), invariants=False)
             assert found.outcome is TraceOutcome.REJECTED
             assert found.events[0].place == event.place, "the very event"
             ((name, value),) = spoiled.items()
@@ -59,5 +59,5 @@ def test_delivery_of_unsent_work_is_rejected() -> None:
     sends = [at for at, event in enumerate(trace.events) if event.kind == "send" and event.action == "pl"]
     for at in Random(2).sample(sends, 4):
         left = trace.events[:at] + trace.events[at + 1 :]
-        found = judged(replace(trace, events=left), invariants=False)
+        found = check_trace(replace(trace, events=left), invariants=False)
         assert found.outcome is TraceOutcome.REJECTED

@@ -202,8 +202,8 @@ def with_swap(trace, random):
         if getattr(events[one], field) != getattr(events[other], field)
         and (field == "msg" or events[one].other["message"] == events[other].other["message"])
     ]
-    alike = [(one, other) for one, other in pairs if events[one].node == events[other].node]
-    for one, other in random.sample(alike or pairs, min(1, len(pairs))):
+    same_node = [(one, other) for one, other in pairs if events[one].node == events[other].node]
+    for one, other in random.sample(same_node or pairs, min(1, len(pairs))):
         values = getattr(events[one], field), getattr(events[other], field)
         events[one] = replace(events[one], **{field: values[1]})
         events[other] = replace(events[other], **{field: values[0]})

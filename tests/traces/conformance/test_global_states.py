@@ -35,8 +35,8 @@ check lossy: network.loss = 1 expect deadlock
 
 
 def state(first: int, second: int, time: int = 0, action: str = "", **picked: int) -> dict[str, Any]:
-    told = {"mbt::actionTaken": action, "mbt::nondetPicks": picked} if action else {}
-    return {"n": {"#map": [[0, first], [1, second]]}, "time": time, **told}
+    metadata = {"mbt::actionTaken": action, "mbt::nondetPicks": picked} if action else {}
+    return {"n": {"#map": [[0, first], [1, second]]}, "time": time, **metadata}
 
 
 @pytest.mark.parametrize(

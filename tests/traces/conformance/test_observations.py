@@ -23,10 +23,10 @@ def did(node, action):
     return Event(node, 1, action=action)
 
 
-def judged(*events, hidden=HIDDEN):
+def check_trace(*events, hidden=HIDDEN):
     placed = tuple(
-        Event(each.node, at, action=each.action, variables=each.variables, other=each.other, place=Place("x", at))
-        for at, each in enumerate(events, start=2)
+        Event(event.node, at, action=event.action, variables=event.variables, other=event.other, place=Place("x", at))
+        for at, event in enumerate(events, start=2)
     )
     header = TraceHeader("total", (*RUNS.nodes, "network"), spec=str(LOCK), other={"hidden": hidden})
     return dscheck.verify(Trace("x", "native", "", header, placed), checks="conformance").traces[0].findings[0]
@@ -43,7 +43,7 @@ def judged(*events, hidden=HIDDEN):
     ],
 )
 def test_observations_after_a_request(mode, look, outcome):
-    found = judged(did("Client[0]", "request"), seen({"Client[0].mode": mode}, look))
+    found = check_trace(did("Client[0]", "request"), seen({"Client[0].mode": mode}, look))
     assert found.outcome == outcome
     if outcome == "rejected":
         assert f'where "{mode}" is recorded' in found.reason
@@ -51,15 +51,15 @@ def test_observations_after_a_request(mode, look, outcome):
 
 
 def test_observation_needs_no_hidden_step():
-    assert judged(seen({"Client[0].mode": "idle"}), did("Client[0]", "request"), hidden=[]).outcome == "accepted"
-    assert judged(did("Client[0]", "request"), seen({"Client[0].mode": "inside"}), hidden=[]).outcome == "rejected"
+    assert check_trace(seen({"Client[0].mode": "idle"}), did("Client[0]", "request"), hidden=[]).outcome == "accepted"
+    assert check_trace(did("Client[0]", "request"), seen({"Client[0].mode": "inside"}), hidden=[]).outcome == "rejected"
 
 
 def test_observations_must_fit_a_single_run():
     """Each may be seen after a request, but not in this order."""
     inside, waiting = seen({"Client[0].mode": "inside"}), seen({"Client[0].mode": "waiting"})
-    assert judged(did("Client[0]", "request"), waiting, inside).outcome == "accepted"
-    assert judged(did("Client[0]", "request"), inside, waiting).outcome == "rejected"
+    assert check_trace(did("Client[0]", "request"), waiting, inside).outcome == "accepted"
+    assert check_trace(did("Client[0]", "request"), inside, waiting).outcome == "rejected"
 
 
 def reached(states):
@@ -102,4 +102,4 @@ def test_observation_is_accepted_if_some_state_explains_it(data):
         }
         if not states:
             break
-    assert judged(*events).outcome == ("accepted" if states else "rejected")
+    assert check_trace(*events).outcome == ("accepted" if states else "rejected")

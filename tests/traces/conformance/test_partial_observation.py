@@ -62,7 +62,7 @@ def steps_of(order: str, faults: str) -> Steps:
     return Steps(system, GeneratedStepper)
 
 
-def judged(trace: Trace, steps: Steps, **options: Any) -> TraceFinding:
+def check_trace(trace: Trace, steps: Steps, **options: Any) -> TraceFinding:
     return conforms(trace, steps.system, steps=steps, invariants=False, **options)
 
 
@@ -129,7 +129,7 @@ def test_partial_trace_agrees_with_brute_force(order: str, faults: str) -> None:
     outcomes = set()
     for name, trace in traces(steps, 3):
         expected = is_behaviour(trace, steps.system) and not delivers_before_sending(trace)
-        found = judged(ordered_by_lines(trace), steps)
+        found = check_trace(ordered_by_lines(trace), steps)
         assert found.outcome is (ACCEPTED if expected else REJECTED), (name, found.reason)
         outcomes.add(expected)
     assert outcomes == {True, False}
@@ -169,7 +169,7 @@ def test_sends_of_one_step_match_in_any_order(sends: list[Event], *, right: bool
     steps = steps_of("fifo", "")
     trace = of_events(steps, *sends)
     assert is_behaviour(trace, steps.system) is right
-    assert judged(trace, steps).outcome is (ACCEPTED if right else REJECTED)
+    assert check_trace(trace, steps).outcome is (ACCEPTED if right else REJECTED)
 
 
 def test_unidentified_delivery_need_not_be_the_lost_message() -> None:
@@ -177,10 +177,10 @@ def test_unidentified_delivery_need_not_be_the_lost_message() -> None:
     everything = [sent(n, peer) for peer in (0, 1) for n in (1, 0)]
     trace = of_events(steps, *everything, received(1, None, 0))
     assert is_behaviour(trace, steps.system)
-    assert judged(trace, steps).outcome is ACCEPTED, "M(1) was lost, and M(0) received"
+    assert check_trace(trace, steps).outcome is ACCEPTED, "M(1) was lost, and M(0) received"
     both = of_events(steps, *everything, received(1, None, 0), received(2, None, 1))
     assert not is_behaviour(both, steps.system)
-    assert judged(both, steps).outcome is REJECTED
+    assert check_trace(both, steps).outcome is REJECTED
 
 
 RESTING = """
@@ -213,21 +213,21 @@ def test_a_lone_send_belongs_to_the_last_step_of_its_node_hidden_or_not(done: in
     late = Event("Sender", 2, "send", action="tell", other={"message": "M"}, variables={"done": done})
     trace = of_events(steps, Event("Sender", 1, action="tell"), late)
     assert is_behaviour(trace, system, {"rest"}) is right
-    assert judged(trace, steps, hidden={"rest"}).outcome is (ACCEPTED if right else REJECTED)
+    assert check_trace(trace, steps, hidden={"rest"}).outcome is (ACCEPTED if right else REJECTED)
 
 
 def test_integer_may_be_recorded_as_a_float() -> None:
     steps = steps_of("fifo", "")
     for recorded, outcome in ((1.0, ACCEPTED), ("1", ACCEPTED), (1.5, REJECTED), (True, REJECTED)):
         act = Event("Sender", 1, action="send_all", arguments={"w": recorded}, other={"step": 1})
-        assert judged(of_events(steps, act), steps).outcome is outcome, recorded
+        assert check_trace(of_events(steps, act), steps).outcome is outcome, recorded
 
 
 @pytest.mark.parametrize("peer", ["Nobody", "network"])
 def test_message_peer_must_be_a_process(peer: str) -> None:
     steps = steps_of("fifo", "")
     named = [replace(sent(1, 0), peer=other) for other in ("Receiver[0]", "Receiver[1]")]
-    found = judged(of_events(steps, *named, replace(sent(0, 0), peer=peer)), steps)
+    found = check_trace(of_events(steps, *named, replace(sent(0, 0), peer=peer)), steps)
     assert found.outcome is TraceOutcome.UNKNOWN
     assert peer in found.reason
 
@@ -238,9 +238,9 @@ def test_loss_recorded_under_an_alias_is_not_hidden() -> None:
     words = {"drops": "loss"}
     lost = Event("network", 1, action="drops", other={"step": 9})
     early = of_events(steps, *everything, lost, received(1, 0, 0))
-    assert judged(early, steps, words=words).outcome is ACCEPTED
+    assert check_trace(early, steps, words=words).outcome is ACCEPTED
     late = of_events(steps, *everything, received(1, 0, 0), lost)
-    assert judged(late, steps, words=words).outcome is REJECTED
+    assert check_trace(late, steps, words=words).outcome is REJECTED
 
 
 def other_order(faults: str) -> Steps:
@@ -259,7 +259,7 @@ def test_lost_message_may_be_delivered_as_a_duplicate_of_a_later_send() -> None:
     steps = other_order("loss up to 1\n    duplicate up to 1")
     trace = of_events(steps, *all_sent(1), received(3, 1, 1), *all_sent(2), received(4, 0, 0), received(5, 0, 0))
     assert is_behaviour(trace, steps.system)
-    assert judged(trace, steps).outcome is ACCEPTED
+    assert check_trace(trace, steps).outcome is ACCEPTED
 
 
 @pytest.mark.parametrize("hidden", [(), ("send_all",)])
@@ -268,7 +268,7 @@ def test_lost_message_may_be_resent_by_a_step_with_unrecorded_sends(hidden: tupl
     again = [] if hidden else [Event("Sender", 2, action="send_all", other={"step": 2})]
     trace = of_events(steps, *all_sent(1), received(3, 1, 1), *again, received(4, 0, 0))
     assert is_behaviour(trace, steps.system, hidden)
-    assert judged(trace, steps, hidden=hidden).outcome is ACCEPTED
+    assert check_trace(trace, steps, hidden=hidden).outcome is ACCEPTED
 
 
 def test_delivery_without_a_sender_need_not_be_the_lost_message() -> None:
@@ -279,7 +279,7 @@ def test_delivery_without_a_sender_need_not_be_the_lost_message() -> None:
     receipts = [replace(received(1, 0, 0), peer="Sender[0]"), replace(received(2, 1, 1), peer=None)]
     trace = of_events(steps, *sends, *receipts)
     assert is_behaviour(trace, system)
-    assert judged(trace, steps).outcome is ACCEPTED
+    assert check_trace(trace, steps).outcome is ACCEPTED
 
 
 NOISE = """
@@ -313,12 +313,14 @@ def acted(steps: Steps, *actions: str) -> Trace:
 def test_unbounded_hidden_steps_do_not_starve_other_choices(last: int) -> None:
     (system,) = systems_of(NOISE.replace("LAST", str(last)))
     steps = Steps(system, GeneratedStepper)
-    assert judged(acted(steps, "choose", "rest", "finish"), steps, hidden={"hum"}, effort=5_000).outcome is ACCEPTED
+    assert (
+        check_trace(acted(steps, "choose", "rest", "finish"), steps, hidden={"hum"}, effort=5_000).outcome is ACCEPTED
+    )
 
 
 def test_effort_limit_scales_with_trace_length() -> None:
     (system,) = systems_of(NOISE.replace("LAST", "1"))
     steps = Steps(system, GeneratedStepper)
     trace = acted(steps, *["rest"] * 1_100)
-    assert judged(trace, steps, effort=600).outcome is ACCEPTED
-    assert judged(trace, steps, effort=500).outcome is TraceOutcome.UNKNOWN
+    assert check_trace(trace, steps, effort=600).outcome is ACCEPTED
+    assert check_trace(trace, steps, effort=500).outcome is TraceOutcome.UNKNOWN

@@ -24,13 +24,13 @@ ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 
 def trace_of(*actions: str | Event, order: Any = "total") -> Trace:
     events = [
-        each if isinstance(each, Event) else Event("Node", number, action=each, place=Place("log", number))
-        for number, each in enumerate(actions, start=1)
+        action if isinstance(action, Event) else Event("Node", number, action=action, place=Place("log", number))
+        for number, action in enumerate(actions, start=1)
     ]
     return Trace("log", "native", "for a test", TraceHeader(order), tuple(events))
 
 
-def judged(trace: Trace, of: System, **options: Any) -> TraceFinding:
+def check_trace(trace: Trace, of: System, **options: Any) -> TraceFinding:
     return conforms(trace, of, make=GeneratedStepper, **options)
 
 
@@ -63,29 +63,29 @@ check all: expect violates grows
 
 def test_the_step_that_breaks_a_step_property_is_shown() -> None:
     (of,) = systems_of(METER)
-    found = judged(trace_of("raise_it", "lower", "raise_it"), of)
+    found = check_trace(trace_of("raise_it", "lower", "raise_it"), of)
     assert (found.outcome, found.kind, found.data["property"]) == (REJECTED, "step", "grows")
-    assert [each.place.line for each in found.events] == [2]
-    assert [each.place.line for each in found.core] == [2, 1]
+    assert [event.place.line for event in found.events] == [2]
+    assert [event.place.line for event in found.core] == [2, 1]
     lines = found.reason.splitlines()
     assert lines[0] == "step grows is broken: Node.level >= old(Node.level)"
     assert lines[1:3] == ["  by log:2: Node (lower), its event 2", "    Node.level: 3, then 2"]
-    assert judged(trace_of("raise_it", "rename", "read"), of).outcome is ACCEPTED
-    assert judged(trace_of("raise_it", "lower", "raise_it"), of, invariants=False).outcome is ACCEPTED
+    assert check_trace(trace_of("raise_it", "rename", "read"), of).outcome is ACCEPTED
+    assert check_trace(trace_of("raise_it", "lower", "raise_it"), of, invariants=False).outcome is ACCEPTED
 
 
 def test_reference_semantics_agrees_with_the_engine() -> None:
     (of,) = systems_of(METER)
     for actions in (("raise_it", "lower"), ("raise_it", "raise_it")):
         trace = trace_of(*actions)
-        assert conforms(trace, of).reason == judged(trace, of).reason
+        assert conforms(trace, of).reason == check_trace(trace, of).reason
 
 
 def test_hidden_step_can_violate_a_step_property() -> None:
     (of,) = systems_of(METER)
     up = [Event("Node", 1, action="raise_it", place=Place("log", 1), variables={"level": 3})]
     low = Event("Node", 2, action="rename", place=Place("log", 2), variables={"level": 2})
-    found = judged(trace_of(*up, low), of, hidden={"lower"})
+    found = check_trace(trace_of(*up, low), of, hidden={"lower"})
     assert (found.outcome, found.kind) == (REJECTED, "step")
     assert "by a hidden step, after log:1: Node (raise_it), its event 1" in found.reason
     assert "Node.level: 3, then 2" in found.reason
@@ -94,8 +94,8 @@ def test_hidden_step_can_violate_a_step_property() -> None:
 def test_undefined_property_is_violated() -> None:
     text = METER.replace("step grows: Node.level >= old(Node.level)", "step grows: 4 / Node.level >= 1")
     (of,) = systems_of(text)
-    assert judged(trace_of("lower"), of).outcome is ACCEPTED
-    found = judged(trace_of("lower", "lower"), of)
+    assert check_trace(trace_of("lower"), of).outcome is ACCEPTED
+    found = check_trace(trace_of("lower", "lower"), of)
     assert (found.outcome, found.kind) == (REJECTED, "step")
     assert "4 / Node.level >= 1: no value" in found.reason
 
@@ -130,7 +130,7 @@ check all: expect violates moves
 """
 
 
-def _said(line: int, number: int) -> Event:
+def _say_event(line: int, number: int) -> Event:
     return Event("Node", line, "send", action="Said", arguments={"number": number}, place=Place("log", line))
 
 
@@ -139,8 +139,8 @@ def test_extra_sends_and_observations_are_not_steps() -> None:
     speak = Event("Node", 1, action="speak", place=Place("log", 1))
     look = Event("Node", 4, place=Place("log", 4), variables={"number": 1}, other={"observes": True})
     rest = Event("Node", 5, action="rest", place=Place("log", 5))
-    assert judged(trace_of(speak, _said(2, 1), _said(3, 0), look), of).outcome is ACCEPTED
-    found = judged(trace_of(speak, _said(2, 1), _said(3, 0), look, rest), of)
+    assert check_trace(trace_of(speak, _say_event(2, 1), _say_event(3, 0), look), of).outcome is ACCEPTED
+    found = check_trace(trace_of(speak, _say_event(2, 1), _say_event(3, 0), look, rest), of)
     assert (found.outcome, found.kind, found.events[0].place.line) == (REJECTED, "step", 5)
 
 
@@ -177,10 +177,10 @@ check all: expect violates no_jumps
 def test_longer_explanation_is_tried_if_the_shortest_violates_a_property() -> None:
     (of,) = systems_of(WAYS)
     hidden = {"jump", "begin", "go_on", "turn"}
-    assert judged(trace_of("finish"), of, hidden=hidden).outcome is ACCEPTED
-    assert judged(trace_of("finish"), of, hidden=hidden - {"begin"}).outcome is REJECTED
-    assert judged(trace_of("finish"), of, hidden=hidden - {"begin", "turn"}).kind == "step"
-    assert judged(trace_of("finish"), of, hidden=hidden - {"begin", "jump"}).kind == "invariant"
+    assert check_trace(trace_of("finish"), of, hidden=hidden).outcome is ACCEPTED
+    assert check_trace(trace_of("finish"), of, hidden=hidden - {"begin"}).outcome is REJECTED
+    assert check_trace(trace_of("finish"), of, hidden=hidden - {"begin", "turn"}).kind == "step"
+    assert check_trace(trace_of("finish"), of, hidden=hidden - {"begin", "jump"}).kind == "invariant"
 
 
 def test_all_possible_interleavings_are_checked() -> None:
@@ -193,11 +193,11 @@ def test_all_possible_interleavings_are_checked() -> None:
         for values in ({"seen": 0} if action == "read" else {},)
     ]
     trace = trace_of(*lanes, order="per-node")
-    found = judged(trace, of)
+    found = check_trace(trace, of)
     assert (found.outcome, found.kind) == (REJECTED, "invariant"), found.reason
     assert "nothing_lost" in found.reason
     unknown = replace(trace, events=tuple(replace(event, variables={}) for event in lanes))
-    assert judged(unknown, of).outcome is ACCEPTED, "they may have come one after the other"
+    assert check_trace(unknown, of).outcome is ACCEPTED, "they may have come one after the other"
 
 
 FREE = """
@@ -230,7 +230,7 @@ def test_one_interleaving_does_not_establish_an_invariant(order: str, *, clocks:
             for number, action in enumerate(("enter", "leave"), start=1)
             for vector in ({**({"Node[0]": ends[node]} if node else {}), f"Node[{node}]": number} if clocks else None,)
         ]
-        return judged(trace_of(*events, order=order), of)
+        return check_trace(trace_of(*events, order=order), of)
 
     one_by_one = found([0, 2])
     assert one_by_one.outcome is ACCEPTED
@@ -251,7 +251,7 @@ def test_one_interleaving_does_not_establish_an_invariant(order: str, *, clocks:
             )
         ),
     )
-    surely = judged(overlapping, of)
+    surely = check_trace(overlapping, of)
     assert (surely.outcome, surely.kind) == (REJECTED, "invariant"), "no order of these events avoids it"
 
 
@@ -260,8 +260,8 @@ def test_violation_is_unknown_if_too_many_interleavings_remain() -> None:
     actions = ("enter", "leave", "enter", "leave", "enter")
     events = [Event(f"Node[{node}]", at, action=action) for node in range(2) for at, action in enumerate(actions, 1)]
     trace = trace_of(*events, order="per-node")
-    assert judged(trace, of).outcome is REJECTED
-    found = judged(trace, of, effort=12)
+    assert check_trace(trace, of).outcome is REJECTED
+    found = check_trace(trace, of, effort=12)
     assert (found.outcome, found.kind) == (TraceOutcome.UNKNOWN, "too many")
     assert "alone" in found.reason
 
@@ -280,9 +280,9 @@ def keeps_all(system: System) -> Callable[[State | None, State], bool]:
 
     def keeps(before: State | None, after: State) -> bool:
         return all(
-            true(each.condition, after if before is None else before, after)
-            for each in system.properties
-            if each.kind == "invariant" or (each.kind == "step" and before is not None)
+            true(prop.condition, after if before is None else before, after)
+            for prop in system.properties
+            if prop.kind == "invariant" or (prop.kind == "step" and before is not None)
         )
 
     return keeps
@@ -302,7 +302,7 @@ def test_a_trace_is_accepted_if_and_only_if_some_explanation_breaks_nothing(
     of = system_of(spec, check)
     steps = Steps(of, GeneratedStepper)
     keeps = keeps_all(of)
-    answers = set()
+    outcomes = set()
     runs = [next(simulate(of, 1, length, seed, of=steps)) for seed in range(120)]
     fine = [is_behaviour(run, of, (), keeps) for run in runs]
     chosen = [[run for run, well in zip(runs, fine, strict=True) if well is wanted][:8] for wanted in (False, True)]
@@ -321,5 +321,5 @@ def test_a_trace_is_accepted_if_and_only_if_some_explanation_breaks_nothing(
         assert found.outcome is (ACCEPTED if expected else REJECTED), (seed, found.reason)
         assert is_behaviour(left, of, hidden)
         assert expected or found.kind in ("invariant", "step")
-        answers.add(expected)
-    assert answers == {True, False}, "both answers come up"
+        outcomes.add(expected)
+    assert outcomes == {True, False}, "both answers come up"

@@ -70,7 +70,7 @@ def steps_of(trace: Trace) -> Steps:
     return steps_for(tuple((name, str(value).lower()) for name, value in trace.header.initial.items()))
 
 
-def judged_lines(lines: Lines | tuple[str, ...], *, invariants: bool) -> TraceFinding:
+def check_lines(lines: Lines | tuple[str, ...], *, invariants: bool) -> TraceFinding:
     trace = trace_of(lines)
     steps = steps_of(trace)
     return conforms(trace, steps.system, steps=steps, invariants=invariants)
@@ -79,7 +79,7 @@ def judged_lines(lines: Lines | tuple[str, ...], *, invariants: bool) -> TraceFi
 @pytest.mark.slow
 @needs_corpus
 def test_the_whole_log_is_a_behaviour() -> None:
-    found = judged_lines(recorded_lines(), invariants=True)
+    found = check_lines(recorded_lines(), invariants=True)
     assert found.outcome is TraceOutcome.ACCEPTED, found.reason
     assert found.counts == {"events": 4888, "steps": 4888, "explained": 4888, "explanations": 1}
     assert "not compared" not in found.reason
@@ -200,7 +200,7 @@ def test_mutated_log_is_rejected_at_the_mutation(name: str) -> None:
     spoil, texts = MUTATIONS[name]
     lines = some_lines()
     number = spoil(lines)
-    found = judged_lines(lines, invariants=False)
+    found = check_lines(lines, invariants=False)
     assert found.outcome is TraceOutcome.REJECTED
     assert found.events[0].place.line == number, found.reason
     for text in texts:
@@ -227,7 +227,7 @@ def simulated(seed: int) -> Trace:
     return next(iter(simulate(simulated_system(), 1, 250, seed, make=GeneratedStepper)))
 
 
-def judged(trace: Trace) -> TraceFinding:
+def check_trace(trace: Trace) -> TraceFinding:
     return conforms(trace, simulated_system(), steps=simulated_steps(), invariants=False)
 
 
@@ -314,7 +314,7 @@ def test_a_mutation_of_a_simulated_run_is_refused(name: str) -> None:
         trace = simulated(seed)
         places = [at for at, event in enumerate(trace.events) if fits(event) and spoil(event) != event]
         for at in places[:2]:
-            found = judged(changed(trace, at, spoil(trace.events[at])))
+            found = check_trace(changed(trace, at, spoil(trace.events[at])))
             step = trace.events[at].other["step"]
             assert found.outcome is TraceOutcome.REJECTED
             assert trace.events[found.data["event"]].other["step"] == step, "the step that the event belongs to"
@@ -332,7 +332,7 @@ def test_delivery_of_an_unsent_message_is_rejected() -> None:
     for at in receipts[:3]:
         event = trace.events[at]
         forged = arguments(replace(event, msg="forged"), commit=event.arguments["commit"] + 3)
-        found = judged(changed(trace, at, forged))
+        found = check_trace(changed(trace, at, forged))
         assert found.outcome is TraceOutcome.REJECTED
         assert "cannot be delivered" in found.reason
 
@@ -350,9 +350,9 @@ def test_an_observation_is_no_step() -> None:
         place=replace(last.place, line=999),
         other={"observes": True},
     )
-    found = judged(replace(trace, events=(*trace.events, seen)))
+    found = check_trace(replace(trace, events=(*trace.events, seen)))
     assert found.outcome is TraceOutcome.ACCEPTED, "a set may be recorded by its length"
-    found = judged(replace(trace, events=(*trace.events, replace(seen, variables={"conf": 2}))))
+    found = check_trace(replace(trace, events=(*trace.events, replace(seen, variables={"conf": 2}))))
     assert found.outcome is TraceOutcome.REJECTED
     assert "cannot reach the observed state" in found.reason
     assert "conf is 3 long, where 2 is recorded" in found.reason

@@ -26,7 +26,7 @@ def test_failed_operations_are_dropped_and_crashed_ones_are_indeterminate() -> N
         ("nemesis", "info", "start", None),
     )
     history = history_of(trace)
-    assert [each.argument for each in history.failed] == [1]
+    assert [operation.argument for operation in history.failed] == [1]
     [crashed] = history.operations
     assert (crashed.argument, crashed.result, crashed.returned) == (2, None, None)
 

@@ -51,7 +51,7 @@ def read(text: str, **options: Any) -> tuple[Trace, ...]:
     return read_source(source_of(text, "run.jsonl"), "native", ReadOptions(**options))
 
 
-def answers(traces: Sequence[Trace], checks: tuple[str, ...] = ()) -> list[Any]:
+def findings_of(traces: Sequence[Trace], checks: tuple[str, ...] = ()) -> list[Any]:
     report = verify(traces, VerifyOptions(checks=checks, delivery=("fifo", "causal", "lossless"), skew=2))
     return [replace(finding, seconds=0.0) for trace in report.traces for finding in trace.findings]
 
@@ -95,9 +95,9 @@ def test_integers_beyond_64_bits_keep_their_values():
 @settings(deadline=None, max_examples=60)
 @given(HEADERS, RECORDS)
 def test_dropping_unread_fields_changes_no_finding(header: dict[str, Any], records: list[dict[str, Any]]) -> None:
-    text = "".join(json.dumps(each) + "\n" for each in (header, *records))
+    text = "".join(json.dumps(record) + "\n" for record in (header, *records))
     everything = tuple(name for name in NAMES if name != "conformance")
-    assert answers(read(text), everything) == answers(read(text, unread=OF_SPECS), everything)
+    assert findings_of(read(text), everything) == findings_of(read(text, unread=OF_SPECS), everything)
 
 
 def test_clocks_that_all_list_the_same_nodes_are_put_into_the_right_columns() -> None:
@@ -130,16 +130,16 @@ def test_a_large_compressed_stream_is_packed_and_explained(tmp_path: Path, monke
     lines[20] = json.dumps({"node": "a", "seq": 21, "vc": {"a": 30}})
     file = tmp_path / "t.gz"
     file.write_bytes(gzip.compress("\n".join(lines).encode()))
-    said = []
+    reports = []
     for limit in (5, 10_000):
         monkeypatch.setattr(bulk_reading, "BULK_FROM", limit)
         with file.open("rb") as opened:
             monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(opened))
             (result,) = verify(["-"], VerifyOptions(checks=("causality",))).traces
-        said.append(replace(result.findings[0], seconds=0.0))
-    assert said[0] == said[1]
-    assert said[0].outcome == "rejected"
-    assert said[0].core[0].place == Place("-", 21), "the clock that jumped, not the next, which goes on as before"
+        reports.append(replace(result.findings[0], seconds=0.0))
+    assert reports[0] == reports[1]
+    assert reports[0].outcome == "rejected"
+    assert reports[0].core[0].place == Place("-", 21), "the clock that jumped, not the next, which goes on as before"
 
 
 JSON = st.recursive(

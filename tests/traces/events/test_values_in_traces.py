@@ -43,7 +43,7 @@ def ferry(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
-def judged(spec: Path, name: str, text: str) -> TraceOutcome:
+def check_trace(spec: Path, name: str, text: str) -> TraceOutcome:
     file = spec.with_name(name)
     file.write_text(text, "utf-8")
     (trace,) = dscheck.verify(file, spec=spec, checks="conformance").traces
@@ -71,21 +71,21 @@ def judged(spec: Path, name: str, text: str) -> TraceOutcome:
 )
 def test_observed_value_is_compared_by_type(seen: dict[str, Any], right: bool, ferry: Path) -> None:
     expected = TraceOutcome.ACCEPTED if right else TraceOutcome.REJECTED
-    assert judged(ferry, "run.jsonl", json.dumps({"node": "Boat", "vars": seen, **ACROSS})) is expected
+    assert check_trace(ferry, "run.jsonl", json.dumps({"node": "Boat", "vars": seen, **ACROSS})) is expected
     later = {name if name == "ashore" else f"Boat.{name}": value for name, value in seen.items()}
     picked = {"mbt::actionTaken": "cross", "mbt::nondetPicks": {"who": {"tag": "Some", "value": "ann"}}}
     states = [{"ashore": {"#set": ["ann", "bob"]}, "trips": NONE}, {**later, **picked}]
-    assert judged(ferry, "run.itf.json", json.dumps({"vars": [], "states": states})) is expected
+    assert check_trace(ferry, "run.itf.json", json.dumps({"vars": [], "states": states})) is expected
     cells = {name: value if isinstance(value, str) else json.dumps(value) for name, value in seen.items()}
     if None not in seen.values():  # in a table, null is an absent cell
         cells = {f"vars.{name}": f'"{text.replace(chr(34), chr(34) * 2)}"' for name, text in cells.items()}
         rows = [",".join(["node", "action", "args.who", *cells]), ",".join(["Boat", "cross", "ann", *cells.values()])]
-        assert judged(ferry, "run.csv", "\n".join(rows)) is expected
+        assert check_trace(ferry, "run.csv", "\n".join(rows)) is expected
 
 
 @pytest.mark.parametrize("seen", [{"trips": {"tag": "Some", "value": 0}}, {"ashore": {"#set": ["bob"]}}])
 def test_the_first_state_of_an_itf_run_counts_too(seen: dict[str, Any], ferry: Path) -> None:
-    assert judged(ferry, "first.itf.json", json.dumps({"vars": [], "states": [seen, {}]})) is TraceOutcome.REJECTED
+    assert check_trace(ferry, "first.itf.json", json.dumps({"vars": [], "states": [seen, {}]})) is TraceOutcome.REJECTED
 
 
 class Boat:
@@ -154,7 +154,7 @@ network:
 
 
 @pytest.mark.parametrize(
-    ("lines", "said"),
+    ("lines", "message"),
     [
         (["announce 1 2 3 4", "line"], ""),
         (["announce 1 2 3 4", "line", "line"], "`line` needs left > 0"),
@@ -163,7 +163,7 @@ network:
         (["announce 1 99 3 99"], "argument b is 0, where 99 is recorded; argument d is 0, where 99"),
     ],
 )
-def test_recorded_arguments_are_used_and_not_searched_for(lines: list[str], said: str, tmp_path: Path) -> None:
+def test_recorded_arguments_are_used_and_not_searched_for(lines: list[str], message: str, tmp_path: Path) -> None:
     spec = tmp_path / "announce.dsc"
     spec.write_text(MANY, "utf-8")
     records = [{"format": "dscheck-trace/1", "order": "total"}]
@@ -175,8 +175,8 @@ def test_recorded_arguments_are_used_and_not_searched_for(lines: list[str], said
     began = time.process_time()
     (trace,) = dscheck.verify(file, spec=spec, checks="conformance", timeout=600).traces
     assert time.process_time() - began < 10  # one look at all choices takes a minute
-    assert trace.findings[0].outcome is (TraceOutcome.REJECTED if said else TraceOutcome.ACCEPTED)
-    assert said in " ".join(trace.findings[0].reason.split())
+    assert trace.findings[0].outcome is (TraceOutcome.REJECTED if message else TraceOutcome.ACCEPTED)
+    assert message in " ".join(trace.findings[0].reason.split())
 
 
 # What is written, what is read then, and whether that is the same.

@@ -59,7 +59,7 @@ def test_a_lock_is_exclusive_exactly_if_no_consistent_cut_has_two_holders(
     assert (finding.outcome is REJECTED) == shared, finding.reason
     if shared:
         first, *_ = finding.core
-        assert len({each.text.split()[0] for each in finding.core}) == 2
+        assert len({event.text.split()[0] for event in finding.core}) == 2
         assert first.role == "while the other holds it"
 
 
@@ -209,7 +209,7 @@ def test_leader_violations_use_leader_wording() -> None:
         "a is leader (t.jsonl:1) and keeps the role until t.jsonl:3; b is leader (t.jsonl:2) meanwhile"
         in finding.reason
     )
-    assert [each.role for each in finding.core] == ["while the other leads", "earlier leader", "not ended before"]
+    assert [event.role for event in finding.core] == ["while the other leads", "earlier leader", "not ended before"]
     assert "releases" not in single_leader.check(trace_of(both[:2], "total")).reason
 
 

@@ -26,8 +26,8 @@ FEW = [("centralized_lock", "twice"), ("lamport_mutex", "lossy"), ("centralized_
 def verdicts(trace: Trace) -> list[tuple[str, str, str, str, list[str]]]:
     (result,) = dscheck.verify(trace).traces
     return [
-        (each.check, each.outcome.name, each.kind, each.reason, [str(core.place) for core in each.core])
-        for each in result.findings
+        (finding.check, finding.outcome.name, finding.kind, finding.reason, [str(core.place) for core in finding.core])
+        for finding in result.findings
     ]
 
 

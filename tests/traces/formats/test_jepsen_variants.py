@@ -96,7 +96,7 @@ def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str
 
 
 @pytest.mark.parametrize(
-    ("calls", "told"),
+    ("calls", "expected"),
     [
         ([("write", "[0 3]", "[0 3]"), ("read", "nil", "[0 3]")], True),
         ([("write", "1", "1"), ("cas", "[1 2]", "[1 2]"), ("read", "nil", "2")], False),
@@ -104,8 +104,8 @@ def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str
         ([("acquire", "nil", "nil")], False),
     ],
 )
-def test_ambiguous_key_value_pairs_are_reported(calls: list[tuple[str, str, str]], told: bool) -> None:
-    assert any("lack the key" in note for note in read(edn(*calls)).notes) == told
+def test_ambiguous_key_value_pairs_are_reported(calls: list[tuple[str, str, str]], expected: bool) -> None:
+    assert any("lack the key" in note for note in read(edn(*calls)).notes) == expected
 
 
 @pytest.mark.parametrize(

@@ -31,15 +31,15 @@ def document(*spans: tuple[str, dict[str, Any]]) -> dict[str, Any]:
         "resourceSpans": [
             {
                 "resource": {"attributes": [{"key": "service.name", "value": {"stringValue": service}}]},
-                "scopeSpans": [{"spans": [each]}],
+                "scopeSpans": [{"spans": [span]}],
             }
-            for service, each in spans
+            for service, span in spans
         ]
     }
 
 
 def read(*documents: object) -> Trace:
-    text = "".join(f"{json.dumps(each)}\n" for each in documents)
+    text = "".join(f"{json.dumps(document)}\n" for document in documents)
     (trace,) = read_source(source_of(text, "log"), None, ReadOptions())
     return trace
 

@@ -150,11 +150,11 @@ def test_lock_server_logs_are_read_and_sorted() -> None:
         if path.stem.endswith("_unsorted"):
             (other,) = read(str(path.relative_to(CORPUS)).replace("_unsorted", "_sorted"), mapping=POBSERVE)
 
-            def told(of: Trace) -> list[tuple[object, ...]]:
+            def summary_of(of: Trace) -> list[tuple[object, ...]]:
                 return [(e.node, e.seq, e.kind, e.op, e.function, e.key, e.time, e.lock, e.holds) for e in of.events]
 
             if "error" not in path.name:  # the errors were put into each file by itself
-                assert told(trace) == told(other)
+                assert summary_of(trace) == summary_of(other)
     assert counts["lock_server_log_10000_1_happy.txt"] == 20000
     assert counts["lock_server_log_10000_1_error.txt"] == 20003
     assert len(counts) == 12
@@ -176,5 +176,5 @@ def test_runs_in_itf_are_read_and_written_back(name: str, count: int, tmp_path: 
     assert len(trace.events) == count
     copy = tmp_path / "copy.itf.json"
     copy.write_text("".join(WRITERS["itf"]([trace])), "utf-8")
-    before, after = (json.loads(each.read_text("utf-8")) for each in (path, copy))
+    before, after = (json.loads(file.read_text("utf-8")) for file in (path, copy))
     assert after == before

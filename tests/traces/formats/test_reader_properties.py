@@ -31,11 +31,11 @@ def outcome(of: Callable[[], Any]) -> Any:
     try:
         return of()
     except TraceError as error:
-        told = error
-    assert told.message
-    assert told.place.line >= 0
-    assert str(told).startswith(told.place.file)
-    return told
+        raised = error
+    assert raised.message
+    assert raised.place.line >= 0
+    assert str(raised).startswith(raised.place.file)
+    return raised
 
 
 def read_or_refuse(text: bytes | str, name: str | None, options: ReadOptions) -> None:
@@ -144,12 +144,12 @@ def with_wrong_parts(draw: st.DrawFn, value: Any) -> Any:
     if draw(st.integers(0, 7)) == 0:
         return draw(FIELDS_AND_JSON)
     if isinstance(value, dict):
-        changed = {name: draw(with_wrong_parts(each)) for name, each in value.items() if draw(st.integers(0, 9))}
+        changed = {name: draw(with_wrong_parts(part)) for name, part in value.items() if draw(st.integers(0, 9))}
         if not draw(st.integers(0, 5)):
             changed[draw(st.sampled_from(WORDS))] = draw(FIELDS_AND_JSON)
         return changed
     if isinstance(value, list):
-        return [draw(with_wrong_parts(each)) for each in value]
+        return [draw(with_wrong_parts(part)) for part in value]
     return value
 
 
@@ -159,7 +159,7 @@ def with_wrong_parts(draw: st.DrawFn, value: Any) -> Any:
 def test_a_file_with_wrong_values_is_read_or_refused(name: str, data: st.DataObject) -> None:
     text, options = SAMPLES[name]
     documents = [json.loads(line) for line in text.splitlines()] if name in ("native", "ndjson") else [json.loads(text)]
-    changed = [data.draw(with_wrong_parts(each)) for each in documents]
+    changed = [data.draw(with_wrong_parts(document)) for document in documents]
     read_or_refuse("\n".join(map(json.dumps, changed)), name, ReadOptions(**options))
 
 
@@ -289,7 +289,7 @@ def edn_text(value: Any, draw: Callable[[Any], Any]) -> str:
     if isinstance(value, str):
         return '"' + value.replace("\\", "\\\\").replace('"', '\\"') + '"'
     if isinstance(value, list):
-        return "[" + space.join(edn_text(each, draw) for each in value) + "]"
+        return "[" + space.join(edn_text(part, draw) for part in value) + "]"
     if isinstance(value, dict):
         return "#tag {" + space.join(f"{edn_text(k, draw)} {edn_text(v, draw)}" for k, v in value.items()) + "}"
     return repr(value)
@@ -305,7 +305,7 @@ EDN = st.recursive(
 
 @given(st.lists(EDN, max_size=4), st.data())
 def test_edn_round_trips(of: list[Any], data: st.DataObject) -> None:
-    text = "\n".join(edn_text(each, data.draw) for each in of)
+    text = "\n".join(edn_text(item, data.draw) for item in of)
     assert [value for _, value in values(text, "f")] == of
     inside = edn_text(of, data.draw)
     assert [value for _, value in values(inside, "f", inside=True)] == of

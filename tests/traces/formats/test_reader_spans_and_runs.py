@@ -93,7 +93,7 @@ def test_a_run_in_itf() -> None:
     assert (first.action, first.arguments, first.place.line) == ("step", {"n": 2}, 4)
     assert first.variables["x"] == (1, "a")
     assert first.variables["y"] == frozenset(
-        {(1, 2), next(each for each in first.variables["y"] if isinstance(each, dict))}
+        {(1, 2), next(item for item in first.variables["y"] if isinstance(item, dict))}
     )
     assert second.variables["y"] == {frozenset({1}): {"None": 1}}
     assert trace.header.other["loop"] == 1

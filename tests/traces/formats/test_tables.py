@@ -36,7 +36,7 @@ def written(rows=ROWS, separator=",", end="\n", **options) -> str:
 
 
 def capitals(rows=ROWS):
-    return [tuple(each.title() for each in rows[0]), *rows[1:]]
+    return [tuple(column.title() for column in rows[0]), *rows[1:]]
 
 
 def changed(column: int, *texts: str):
@@ -157,8 +157,10 @@ AS_EVENTS = [
 ]
 
 
-def told(trace: Trace) -> list[tuple[object, ...]]:
-    return [(each.node, each.kind, each.function, each.value, each.time, each.place.line) for each in trace.events]
+def summary_of(trace: Trace) -> list[tuple[object, ...]]:
+    return [
+        (event.node, event.kind, event.function, event.value, event.time, event.place.line) for event in trace.events
+    ]
 
 
 @pytest.mark.parametrize(
@@ -174,7 +176,7 @@ def told(trace: Trace) -> list[tuple[object, ...]]:
 )
 def test_a_row_may_be_a_whole_operation(names: str) -> None:
     trace = one(written([names.split(","), *OPERATIONS]))
-    assert told(trace) == AS_EVENTS
+    assert summary_of(trace) == AS_EVENTS
     assert trace.header.order == "total"
     assert trace.notes == (DECIDED,)
 
@@ -182,10 +184,10 @@ def test_a_row_may_be_a_whole_operation(names: str) -> None:
 def test_a_line_of_any_log_may_be_a_whole_operation() -> None:
     table = written([tuple("abcdefg"), *OPERATIONS])
     mapping = "node = a\nf = b\nkey = c\nvalue = d\nresult = e\ncall = f\nreturn = g\n"
-    assert told(one(table, mapping=mapping)) == AS_EVENTS
+    assert summary_of(one(table, mapping=mapping)) == AS_EVENTS
     groups = ",".join(f"(?<{name}>.*)" for name in ("node", "f", "key", "value", "result", "call", "return"))
     lines = one("\n" + written(OPERATIONS), pattern=groups)
-    assert [(node, kind, function, time) for node, kind, function, _, time, _ in told(lines)] == [
+    assert [(node, kind, function, time) for node, kind, function, _, time, _ in summary_of(lines)] == [
         (node, kind, function, time) for node, kind, function, _, time, _ in AS_EVENTS
     ]
 

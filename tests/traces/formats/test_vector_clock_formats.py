@@ -51,7 +51,7 @@ def test_a_clock_is_read_as_it_is_printed(text: str, clock: object) -> None:
 )
 def test_the_entries_of_a_list_are_named_by_the_nodes(nodes: str, names: str) -> None:
     order = names.replace("process 1", "-").split()
-    text = "".join(f"{node} {[int(each == node) for each in order]} begins\n" for node in nodes.split())
+    text = "".join(f"{node} {[int(name == node) for name in order]} begins\n" for node in nodes.split())
     (trace,) = read(text, pattern=PATTERN)
     assert [event.vector[event.node] for event in trace.events] == [1] * len(trace.events)
     assert f"those of {names.replace(' ', ', ').replace('process, ', 'process ')}, in this order" in trace.notes[0]

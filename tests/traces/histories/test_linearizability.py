@@ -90,7 +90,7 @@ def test_explanation_is_a_minimal_set_of_operations() -> None:
     calls += [("p", "write", number, None) for number in range(40, 60)]
     found = check(one_by_one(*calls), shortcuts=False)
     assert found.outcome is REJECTED
-    assert [each.text.split(" (")[0] for each in found.core] == ["a write 1", "b write 2", "c read → 1"]
+    assert [event.text.split(" (")[0] for event in found.core] == ["a write 1", "b write 2", "c read → 1"]
     assert found.events[0].place.line == 66
     assert found.events[0].role == "illegal in every order"
     assert "h.log:66" in found.reason
@@ -100,7 +100,7 @@ def test_explanation_is_a_minimal_set_of_operations() -> None:
 def test_explanation_does_not_create_a_conflict_by_dropping_a_write() -> None:
     """`read → 1` alone would be refused if the write of 1, which explains it, were dropped."""
     found = check(one_by_one(("a", "write", 1, None), ("c", "read", None, 1), ("c", "read", None, 3)))
-    assert [each.text.split(" (")[0] for each in found.core] == ["c read → 3"]
+    assert [event.text.split(" (")[0] for event in found.core] == ["c read → 3"]
 
 
 def test_crashed_operations_may_take_effect_late_or_never() -> None:

@@ -30,7 +30,7 @@ def trace_of(path: Path) -> Trace:
     return trace
 
 
-def judged(path: Path, expected: TraceOutcome, **options: Any) -> TraceFinding:
+def check_trace(path: Path, expected: TraceOutcome, **options: Any) -> TraceFinding:
     found = linearizability.check(trace_of(path), **options)
     assert found.outcome is expected, f"{path.name}: {found.reason}"
     if expected is REJECTED:
@@ -44,13 +44,13 @@ def test_every_log_of_the_etcd_test() -> None:
     verdicts = {file: linearizable for file, model, _, linearizable in rows if model == "cas-register"}
     assert len(verdicts) >= 51
     for file, linearizable in verdicts.items():
-        judged(CORPUS / "porcupine" / file, ACCEPTED if linearizable == "true" else REJECTED)
+        check_trace(CORPUS / "porcupine" / file, ACCEPTED if linearizable == "true" else REJECTED)
 
 
 @pytest.mark.parametrize("name", ["c01-bad", "c01-ok", "c10-bad", "c10-ok", "c50-bad", "c50-ok"])
 def test_key_value_logs(name: str) -> None:
     path = CORPUS / "porcupine/kv" / f"{name}.txt"
-    found = judged(path, ACCEPTED if name.endswith("ok") else REJECTED)
+    found = check_trace(path, ACCEPTED if name.endswith("ok") else REJECTED)
     assert found.data["object"] == "kv"
 
 
@@ -58,9 +58,9 @@ def test_the_order_of_the_largest_log_explains_it() -> None:
     from dscheck.traces.histories.linearizability.checker import decide
 
     history = history_of(trace_of(CORPUS / "porcupine/kv/c50-ok.txt"))
-    answers = decide(partition(history.operations, object_named("kv"), Assumptions()), nodes=100_000)
-    assert len(answers) == 10
-    assert all(is_linearization(answer.part, answer.order) for answer in answers)
+    results = decide(partition(history.operations, object_named("kv"), Assumptions()), nodes=100_000)
+    assert len(results) == 10
+    assert all(is_linearization(result.part, result.order) for result in results)
 
 
 @pytest.mark.parametrize("verdict", ["good", "bad"])
@@ -69,20 +69,20 @@ def test_every_history_of_knossos(verdict: str) -> None:
     assert paths
     for path in paths:
         if ":ok" in path.read_text():
-            judged(path, ACCEPTED if verdict == "good" else REJECTED, initial=0)
+            check_trace(path, ACCEPTED if verdict == "good" else REJECTED, initial=0)
         else:
             assert dscheck.verify(path, initial=0).outcome is TraceOutcome.UNKNOWN
 
 
 def test_the_lock_of_etcd_was_held_twice() -> None:
-    found = judged(CORPUS / "knossos/mutex/etcd.edn", REJECTED)
+    found = check_trace(CORPUS / "knossos/mutex/etcd.edn", REJECTED)
     assert found.data["object"] == "lock"
 
 
 def test_transactions_over_several_registers() -> None:
     path = CORPUS / "knossos/multi-register/multi-register.edn"
-    judged(path, ACCEPTED, initial={"x": 0, "y": 0})
-    assert "which was read first" in judged(path, REJECTED).reason
+    check_trace(path, ACCEPTED, initial={"x": 0, "y": 0})
+    assert "which was read first" in check_trace(path, REJECTED).reason
 
 
 def test_linearizable_histories_are_sequentially_consistent() -> None:

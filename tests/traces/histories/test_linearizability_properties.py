@@ -137,12 +137,12 @@ def test_every_algorithm_agrees_with_brute_force(name: str) -> None:
         for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
             expected = has_order(part)
             for prunings in PRUNINGS:
-                [answer] = decide([part], nodes=100_000, prunings=prunings, shortcuts=False)
-                assert answer.linearizable is expected, prunings
+                [result] = decide([part], nodes=100_000, prunings=prunings, shortcuts=False)
+                assert result.linearizable is expected, prunings
                 if expected:
-                    assert is_linearization(part, answer.order)
+                    assert is_linearization(part, result.order)
                 else:
-                    assert _is_first_impossible(part, first_violation(answer))
+                    assert _is_first_impossible(part, first_violation(result))
             shortcut = shortcut_for(part)
             if shortcut is not None:
                 assert shortcut.linearizable is expected
@@ -211,7 +211,7 @@ def simulated(draw: st.DrawFn, name: str) -> Trace:
     calls: dict[str, tuple[str, Any]] = {}
     results: dict[str, Any] = {}
     held: list[int] = []
-    lies = draw(st.booleans())
+    corrupts = draw(st.booleans())
     for line, process in enumerate(draw(st.lists(st.sampled_from("abcd"), min_size=18, max_size=40)), 1):
         place = Place("h", line)
         if process not in calls:
@@ -240,7 +240,7 @@ def simulated(draw: st.DrawFn, name: str) -> Trace:
         else:
             function, argument = calls.pop(process)
             result = results.pop(process)
-            if argument is None and lies and draw(st.integers(0, 2)) == 0:
+            if argument is None and corrupts and draw(st.integers(0, 2)) == 0:
                 put_in = [event.value for event in events if event.value not in (None, []) and event.kind == "invoke"]
                 wrong = draw(st.sampled_from(put_in or [0]))
                 result = {"set": [wrong], "kv": str(wrong)}.get(name, wrong)
@@ -282,4 +282,4 @@ def test_a_finding_is_short_and_names_lines(trace: Trace) -> None:
     if found.outcome is TraceOutcome.REJECTED:
         assert found.core
         assert len(found.reason.splitlines()) + len(found.events) <= 20
-        assert all(each.place.file == "h" and each.place.line > 0 for each in (*found.core, *found.events))
+        assert all(event.place.file == "h" and event.place.line > 0 for event in (*found.core, *found.events))

@@ -189,7 +189,7 @@ def test_revisions_avoid_the_search() -> None:
     assert found.outcome is ACCEPTED
     assert found.data["methods"] == [BY_REVISION]
     assert found.counts["nodes"] == 0
-    plain = replace(trace, events=tuple(replace(each, other={}) for each in trace.events))
+    plain = replace(trace, events=tuple(replace(event, other={}) for event in trace.events))
     assert check(plain, native=False).data["methods"] == ["search"]
 
 
@@ -197,11 +197,11 @@ def test_a_wrong_revision_refutes_nothing() -> None:
     trace = one_by_one(
         ("a", "write", 1, None), ("b", "write", 2, None), ("a", "write", 1, None), ("b", "read", None, 1)
     )
-    numbered = [replace(each, other={"version": 9 - each.seq}) for each in trace.events]
+    numbered = [replace(event, other={"version": 9 - event.seq}) for event in trace.events]
     assert check(replace(trace, events=tuple(numbered))).outcome is ACCEPTED
 
 
-def judged(*calls: Any) -> tuple[TraceOutcome, list[str]]:
+def check_trace(*calls: Any) -> tuple[TraceOutcome, list[str]]:
     # Without the general refutations, which would decide many of these cases first.
     with patch.object(checker, "SHORTCUTS", checker.SHORTCUTS[1:]):
         found = check(history_trace(*calls))
@@ -212,22 +212,22 @@ def test_two_successful_cas_from_one_value_are_rejected() -> None:
     calls = [("a", "write", 1, None), ("a", "cas", [1, 2], True), ("b", "cas", [1, 3], True)]
     found = check(one_by_one(*calls))
     assert found.outcome is REJECTED
-    assert [each.place.line for each in found.core] == [4, 6]
+    assert [event.place.line for event in found.core] == [4, 6]
 
 
 def test_observed_crashed_write_took_effect() -> None:
     crashed = [("a", "invoke", "write", 1), ("a", "info", "write", 1)]
     cas = [("b", "invoke", "cas", [1, 2]), ("b", "ok", "cas", [1, 2])]
-    assert judged(*crashed, *cas) == (ACCEPTED, ["zones of unique written values"])
-    assert judged(*cas, *crashed) == (REJECTED, ["zones of unique written values"])
+    assert check_trace(*crashed, *cas) == (ACCEPTED, ["zones of unique written values"])
+    assert check_trace(*cas, *crashed) == (REJECTED, ["zones of unique written values"])
 
 
 def test_crashed_operations_that_lead_to_an_observed_value_took_effect() -> None:
     way = [("a", "write", 1), ("b", "cas", [1, 2]), ("c", "cas", [2, 3])]
     crashed = [(process, kind, function, value) for process, function, value in way for kind in ("invoke", "info")]
     seen = [("d", "invoke", "read", None), ("d", "ok", "read", 3)]
-    assert judged(*crashed, *seen) == (ACCEPTED, ["zones of unique written values"])
-    assert judged(*crashed[2:], *seen) == (REJECTED, ["zones of unique written values"])
+    assert check_trace(*crashed, *seen) == (ACCEPTED, ["zones of unique written values"])
+    assert check_trace(*crashed[2:], *seen) == (REJECTED, ["zones of unique written values"])
 
 
 @pytest.mark.slow
@@ -237,9 +237,9 @@ def test_unobserved_crashed_writes_are_pruned() -> None:
         calls += [(f"c{number}", "invoke", "write", number), (f"c{number}", "info", "write", number)]
         calls += [("a", "invoke", "cas", [number - 1 or None, -number]), ("a", "fail", "cas", [number - 1, -number])]
     calls += [("a", "invoke", "read", None), ("a", "ok", "read", 70), ("a", "invoke", "read", None)]
-    assert judged(*calls, ("a", "ok", "read", 71))[0] is ACCEPTED
+    assert check_trace(*calls, ("a", "ok", "read", 71))[0] is ACCEPTED
     crossed = [("a", "ok", "read", 71), ("a", "invoke", "read", None), ("a", "ok", "read", 70)]
-    assert judged(*calls, *crossed)[0] is REJECTED
+    assert check_trace(*calls, *crossed)[0] is REJECTED
 
 
 EMPTY = {
@@ -264,8 +264,8 @@ EMPTY = {
 @pytest.mark.parametrize("case", EMPTY)
 def test_empty_dequeue_needs_an_instant_when_the_queue_may_be_empty(case: str) -> None:
     before, after, expected = EMPTY[case]
-    asked = [("e", "invoke", "dequeue", None)]
-    assert judged(*before, *asked, *after, ("e", "ok", "dequeue", None)) == (
+    invocation = [("e", "invoke", "dequeue", None)]
+    assert check_trace(*before, *invocation, *after, ("e", "ok", "dequeue", None)) == (
         expected,
         ["a queue with distinct values"],
     )
@@ -325,4 +325,4 @@ NEAR: dict[str, tuple[list[Any], TraceOutcome, str]] = {
 @pytest.mark.parametrize("case", NEAR)
 def test_shortcuts_distinguish_histories_that_differ_by_one_event(case: str) -> None:
     calls, expected, method = NEAR[case]
-    assert judged(*calls) == (expected, [method])
+    assert check_trace(*calls) == (expected, [method])

@@ -181,9 +181,9 @@ def odd_file(rng, model, path):
     records = [dict(zip(("node", "kind", "f", "value", "key"), line, strict=True)) for line in lines]
     for _ in range(rng.choice([0, 1, 1, 2])):
         chosen = rng.choice(records)
-        alike = [record for record in records if (record["kind"], record["f"]) == (chosen["kind"], chosen["f"])]
+        similar = [record for record in records if (record["kind"], record["f"]) == (chosen["kind"], chosen["f"])]
         fields = rng.choice(ODD_FIELDS)
-        for record in alike if rng.random() < 0.3 else [chosen]:
+        for record in similar if rng.random() < 0.3 else [chosen]:
             record.update(fields)
     if rng.random() < 0.3:
         names = {"node": "process", "kind": "type"}

@@ -74,8 +74,8 @@ def test_removed_value_may_be_inserted_again(put: str, take: str, later: list[in
 @pytest.mark.parametrize("between", [2, 0])
 def test_choice_between_pending_operations_can_affect_later_results(crashed: tuple[str, str], between: int) -> None:
     """Both make a 1 of the 0. The one that can do that again, after what was written between, has to be kept."""
-    asked = {"write": 1, "cas": [0, 1]}
-    lines = [(f"p{number}", "invoke", function, asked[function]) for number, function in enumerate(crashed)]
+    arguments = {"write": 1, "cas": [0, 1]}
+    lines = [(f"p{number}", "invoke", function, arguments[function]) for number, function in enumerate(crashed)]
     for function, value in (("read", 1), ("write", between), ("read", 1)):
         given = value if function == "write" else None
         lines += [("q", "invoke", function, given), ("q", "ok", function, value)]

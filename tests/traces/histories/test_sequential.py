@@ -62,7 +62,7 @@ def test_sequential_consistency_is_not_compositional() -> None:
     )
     found = check(trace)
     assert found.outcome is TraceOutcome.REJECTED
-    assert [each.place.line for each in found.core] == [2, 4, 6, 8]
+    assert [event.place.line for event in found.core] == [2, 4, 6, 8]
     assert "these 4 operations" in found.reason
 
 
@@ -78,21 +78,25 @@ def test_crashed_write_may_or_may_not_take_effect() -> None:
 def orders(operations: tuple[Operation, ...]) -> bool:
     """The definition, for operations that never returned too: these may take effect at any time after what their
     process did before, or never."""
-    needed = {number for number, each in enumerate(operations) if each.outcome == "ok"}
+    needed = {number for number, operation in enumerate(operations) if operation.outcome == "ok"}
     before = [
-        {at for at in needed if operations[at].process == each.process and operations[at].call < each.call}
-        for each in operations
+        {at for at in needed if operations[at].process == operation.process and operations[at].call < operation.call}
+        for operation in operations
     ]
 
     def goes_on(done: frozenset[int], held: dict[Any, Any]) -> bool:
         if needed <= done:
             return True
-        for number, each in enumerate(operations):
+        for number, operation in enumerate(operations):
             if number in done or not before[number] <= done:
                 continue
-            if each.function == "write" and goes_on(done | {number}, {**held, each.key: each.argument}):
+            if operation.function == "write" and goes_on(done | {number}, {**held, operation.key: operation.argument}):
                 return True
-            legal = each.function == "read" and each.outcome == "ok" and held.get(each.key) == each.result
+            legal = (
+                operation.function == "read"
+                and operation.outcome == "ok"
+                and held.get(operation.key) == operation.result
+            )
             if legal and goes_on(done | {number}, held):
                 return True
         return False

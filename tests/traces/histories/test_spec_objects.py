@@ -55,7 +55,11 @@ def test_spec_agrees_with_the_built_in_model(built_in: str) -> None:
         operations = history_of(trace).operations
         for own, other in zip(
             partition(operations, spec, Assumptions()),
-            partition([each for each in operations if not _says_nothing(each)], object_named(built_in), Assumptions()),
+            partition(
+                [operation for operation in operations if not _says_nothing(operation)],
+                object_named(built_in),
+                Assumptions(),
+            ),
             strict=False,
         ):
             expected = has_order(other)
@@ -243,7 +247,7 @@ def test_both_options_name_the_object(tmp_path: Path) -> None:
     spec = str(SPECS / "read_write_register.dsc")
     for options in ({"model": spec}, {"spec": spec}, {"spec": spec, "checks": ["linearizability"]}):
         [trace] = verify(file, **options).traces
-        found = {each.check: each for each in trace.findings}
+        found = {finding.check: finding for finding in trace.findings}
         assert found["linearizability"].outcome is REJECTED
         assert found["linearizability"].data["object"] == "ReadWriteRegister"
         assert found.get("conformance", found["linearizability"]).outcome is not UNKNOWN
@@ -252,7 +256,7 @@ def test_both_options_name_the_object(tmp_path: Path) -> None:
     for name in ("model", "spec"):
         file.write_text("\n".join([f'{{"format":"dscheck-trace/1","{name}":"r.dsc"}}', *lines]) + "\n")
         [trace] = verify(file).traces
-        assert [each.check for each in trace.answered] == ["linearizability"]
+        assert [finding.check for finding in trace.answered] == ["linearizability"]
         assert str(trace.outcome) == "rejected"
 
 
@@ -261,7 +265,7 @@ def test_operation_without_a_matching_action_is_named(tmp_path: Path) -> None:
     file.write_text('{"node":"a","kind":"invoke","f":"wriet","value":1}\n{"node":"a","kind":"ok","f":"wriet"}\n')
     [trace] = verify(file, spec=str(SPECS / "read_write_register.dsc")).traces
     assert trace.outcome is UNKNOWN
-    assert any("no operation wriet" in each.reason for each in trace.findings)
+    assert any("no operation wriet" in finding.reason for finding in trace.findings)
 
 
 def test_unreadable_model_is_reported(tmp_path: Path) -> None:

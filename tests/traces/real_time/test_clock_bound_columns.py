@@ -54,9 +54,9 @@ def walked(trace: Trace, model: ClockModel, sections: Sequence[Section]) -> Iter
     if trace.header.order == "total":
         for at in range(len(trace.events) - 1):
             yield at + 1, at, 0, BoundKind.FILE_ORDER
-    for each in sections:
-        if model.lease is not None and each.start is not None and each.end is not None:
-            yield each.start, each.end, model.lease * scale, BoundKind.LEASE
+    for section in sections:
+        if model.lease is not None and section.start is not None and section.end is not None:
+            yield section.start, section.end, model.lease * scale, BoundKind.LEASE
 
 
 @st.composite
@@ -103,7 +103,7 @@ def test_bounds_agree_with_the_reference_implementation(given_: tuple[Trace, Clo
 
 def plainly_solved(bounds: Bounds, start: Sequence[int]) -> tuple[Times | int, list[int]]:
     """Every bound is looked at in every sweep: the values, or the round in which a cycle is to be looked for."""
-    rank = {variable: at for at, variable in enumerate(sorted(range(bounds.variables), key=lambda each: start[each]))}
+    rank = {variable: at for at, variable in enumerate(sorted(range(bounds.variables), key=lambda node: start[node]))}
     edges = list(enumerate(zip(bounds.source, bounds.target, bounds.most, strict=True)))
     onwards = sorted((e for e in edges if rank[e[1][0]] < rank[e[1][1]]), key=lambda e: rank[e[1][0]])
     back = sorted((e for e in edges if rank[e[1][0]] >= rank[e[1][1]]), key=lambda e: -rank[e[1][0]])

@@ -119,7 +119,7 @@ def test_a_contradiction_names_its_bounds_with_their_values() -> None:
     assert "a sends m (t.jsonl:1) at 1000 ns by its clock, so at 995 ns at the earliest" in finding.reason
     assert "b receives m (t.jsonl:2) at 985 ns by its clock, so at 990 ns at the latest" in finding.reason
     assert "(t.jsonl:2) at least 5 ns before it was sent (t.jsonl:1), expected after it" in finding.reason
-    assert {each.place.line for each in finding.core} == {1, 2}
+    assert {event.place.line for event in finding.core} == {1, 2}
 
 
 def test_consecutive_bounds_of_a_node_are_merged() -> None:
@@ -155,11 +155,11 @@ def test_check_is_skipped_without_bounds() -> None:
 def test_the_offset_of_ntp_follows_from_the_bounds(offset: int, waits: list[int], delay_min: int) -> None:
     there, serving, back = waits[0] + delay_min, waits[1], waits[2] + delay_min
     received = there + offset
-    replied, answered = received + serving, there + serving + back
-    least, most = replied + delay_min - answered, received - delay_min
+    replied, reply_sent = received + serving, there + serving + back
+    least, most = replied + delay_min - reply_sent, received - delay_min
     assert least <= offset <= most
     events = stamped(("c", "send", "q", 0), ("s", "recv", "q", received), ("s", "send", "r", replied))
-    events += [Event("c", 2, kind="recv", msg="r", time=answered)]
+    events += [Event("c", 2, kind="recv", msg="r", time=reply_sent)]
     (found,) = clock_bounds.offsets_of(trace_of(events), delay_min)
     assert found == {"node": "c", "other": "s", "least": least, "most": most, "messages": 2}
     # The same from the solver: perfect clocks that start apart, the client's right, so that the server is off.

@@ -19,7 +19,7 @@ from tests.support.executions import trace_of
 from tests.support.timed_executions import believing, in_z3, stamped, timed
 
 
-def judged(trace: Trace, **model: Any) -> TraceFinding:
+def check_trace(trace: Trace, **model: Any) -> TraceFinding:
     return clock_bounds.check(believing(trace, ClockModel(**model)))
 
 
@@ -48,7 +48,7 @@ def test_could_precede_agrees_with_z3(given_: tuple[Trace, ClockModel], data: st
             return
         assert found.kind == ("certain" if must else "possible" if could else "impossible"), found.reason
         assert (found.outcome is ACCEPTED) == could
-        assert [each.place.line for each in found.core[:2]] == [one + 1, two + 1]
+        assert [event.place.line for event in found.core[:2]] == [one + 1, two + 1]
         most = found.data["most_before"]
         if most is not None:
             assert solver.check(times[two] - times[one] > z3.RealVal(str(most)) + z3.Q(1, 1000)) == z3.unsat
@@ -104,14 +104,14 @@ def test_lease_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel]) -> None:
         if one[0] != two[0]
     )
     if found.outcome is UNKNOWN:
-        events = [trace.events[each.place.line - 1] for each in found.core]
+        events = [trace.events[event.place.line - 1] for event in found.core]
         is_unbounded = found.kind == "not ordered" and any(None in (e.time, model.skew) for e in events)
         assert (shared and is_unbounded) or len({event.time for event in events}) == 1, found.reason
         return
     assert (found.outcome, found.kind) == ((REJECTED, "two could hold") if shared else (ACCEPTED, "")), found.reason
     if shared:
         assert "both could hold it simultaneously" in found.reason
-        assert len({each.text.split()[0] for each in found.core}) == 2
+        assert len({event.text.split()[0] for event in found.core}) == 2
 
 
 def uses(*steps: tuple[str, bool, int]) -> Trace:
@@ -125,43 +125,43 @@ def uses(*steps: tuple[str, bool, int]) -> Trace:
 
 def test_unreleased_lease_expires() -> None:
     crashed = uses(("a", True, 0), ("b", True, 120), ("b", False, 130))
-    assert judged(crashed, skew=10, lease=100).outcome is ACCEPTED
-    early = judged(crashed, skew=11, lease=100)
+    assert check_trace(crashed, skew=10, lease=100).outcome is ACCEPTED
+    early = check_trace(crashed, skew=11, lease=100)
     assert (early.outcome, early.kind) == (REJECTED, "two could hold")
     assert "does not release it, so it may hold it for 100 ns" in early.reason
     assert "can have been as little as 98 ns after t.jsonl:1" in early.reason
-    assert [each.place.line for each in early.core] == [2, 1, 3]
+    assert [event.place.line for event in early.core] == [2, 1, 3]
     renewed = uses(("a", True, 0), ("a", True, 90), ("b", True, 180), ("b", False, 190))
-    assert judged(renewed, skew=0, lease=90).outcome is ACCEPTED
-    assert judged(renewed, skew=0, lease=91).kind == "two could hold"
+    assert check_trace(renewed, skew=0, lease=90).outcome is ACCEPTED
+    assert check_trace(renewed, skew=0, lease=91).kind == "two could hold"
     between = uses(("a", True, 0), ("a", True, 200), ("b", True, 120), ("b", False, 130))
-    assert judged(between, skew=10, lease=100).outcome is ACCEPTED
-    assert judged(between, skew=0, lease=121).kind == "two could hold"
+    assert check_trace(between, skew=10, lease=100).outcome is ACCEPTED
+    assert check_trace(between, skew=0, lease=121).kind == "two could hold"
 
 
 def test_two_holders_are_reported_with_their_bounds() -> None:
     apart = uses(("a", True, 0), ("a", False, 100), ("b", True, 120), ("b", False, 130))
-    assert judged(apart, skew=10, lease=200).outcome is ACCEPTED
+    assert check_trace(apart, skew=10, lease=200).outcome is ACCEPTED
     closer = uses(("a", True, 0), ("a", False, 100), ("b", True, 119), ("b", False, 130))
-    assert judged(closer, skew=10, lease=200).kind == "two could hold"
+    assert check_trace(closer, skew=10, lease=200).kind == "two could hold"
     # a lock without a lease is no question of time
-    assert judged(apart, skew=11).outcome is ACCEPTED
-    found = judged(apart, skew=11, lease=200)
+    assert check_trace(apart, skew=11).outcome is ACCEPTED
+    found = check_trace(apart, skew=11, lease=200)
     assert "b acquires L (t.jsonl:3), which can have been up to 2 ns before t.jsonl:2" in found.reason
     assert "b acquires L (t.jsonl:3) at 120 ns by its clock, so at 109 ns at the earliest" in found.reason
-    assert judged(apart, drift_ppm=1, lease=200).reason.count("nothing bounds how early") == 1
+    assert check_trace(apart, drift_ppm=1, lease=200).reason.count("nothing bounds how early") == 1
     before = uses(("a", False, 100), ("b", True, 90), ("b", False, 130))
-    assert "a has held it since before the trace" in judged(before, skew=0, lease=200).reason
-    assert judged(uses(*[("a", False, 100), ("b", True, 110)]), skew=5, lease=200).outcome is ACCEPTED
+    assert "a has held it since before the trace" in check_trace(before, skew=0, lease=200).reason
+    assert check_trace(uses(*[("a", False, 100), ("b", True, 110)]), skew=5, lease=200).outcome is ACCEPTED
 
 
 def test_section_without_duration_overlaps_a_lease_and_hides_no_other_overlap() -> None:
     moment = (("b", True, 50), ("b", False, 50))
-    assert judged(uses(("a", True, 0), *moment, ("a", False, 100)), skew=0, lease=200).outcome is REJECTED
+    assert check_trace(uses(("a", True, 0), *moment, ("a", False, 100)), skew=0, lease=200).outcome is REJECTED
     around = uses(("a", True, 50), *moment, ("c", True, 60), ("a", False, 100), ("c", False, 110))
-    found = judged(around, skew=0, lease=200)
+    found = check_trace(around, skew=0, lease=200)
     assert found.kind == "two could hold"
-    assert [each.place.line for each in found.core] == [4, 5, 1, 6]
+    assert [event.place.line for event in found.core] == [4, 5, 1, 6]
 
 
 def test_the_sections_of_a_lease() -> None:
@@ -193,18 +193,18 @@ def test_an_event_is_named_by_line_number_or_words(name: str, line: int) -> None
     if line:
         assert first.core[0].place.line == line
     else:
-        told = "2 events are called `go`: t.jsonl:1 (n#1#1), t.jsonl:2 (n#1#2)" if name == "go" else "lines 1 to 4"
-        assert told in first.reason
+        message = "2 events are called `go`: t.jsonl:1 (n#1#1), t.jsonl:2 (n#1#2)" if name == "go" else "lines 1 to 4"
+        assert message in first.reason
 
 
 def test_could_precede_runs_alone_or_with_other_checks() -> None:
     trace = trace_of(stamped(("a", "send", "m", 0), ("b", "recv", "m", 5)))
     alone = dscheck.verify(trace, could_precede=(":1", ":2"))
-    assert [each.check for each in alone.traces[0].findings] == ["could-precede"]
+    assert [finding.check for finding in alone.traces[0].findings] == ["could-precede"]
     assert alone.ok
     assert not dscheck.verify(trace, could_precede=(":2", ":1")).ok
     beside = dscheck.verify(trace, checks="delivery", could_precede=(":2", ":1"))
-    assert [(each.check, each.outcome) for each in beside.traces[0].findings] == [
+    assert [(finding.check, finding.outcome) for finding in beside.traces[0].findings] == [
         ("delivery", ACCEPTED),
         ("could-precede", REJECTED),
     ]

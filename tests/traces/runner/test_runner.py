@@ -15,11 +15,11 @@ from dscheck.traces.runner.verification import verify
 
 ACCEPTED, REJECTED, UNKNOWN, NOT_ASKED = TraceOutcome
 TRACE = Trace("t", "native", "made here", TraceHeader(), (Event("a", 1, vector={"a": 1}),))
-QUESTION_FIELDS = {each.name for each in dataclasses.fields(VerifyOptions)}
+QUESTION_FIELDS = {field.name for field in dataclasses.fields(VerifyOptions)}
 
 
 def outcomes(report):
-    return {each.check: each.outcome for trace in report.traces for each in trace.findings}
+    return {finding.check: finding.outcome for trace in report.traces for finding in trace.findings}
 
 
 @pytest.fixture
@@ -27,13 +27,13 @@ def replaced(monkeypatch):
     """`replaced(name, run)`: a check does something else."""
 
     def install(name, run):
-        rows = tuple(dataclasses.replace(each, run=run) if each.name == name else each for each in CHECKS)
+        rows = tuple(dataclasses.replace(check, run=run) if check.name == name else check for check in CHECKS)
         monkeypatch.setattr(registry, "CHECKS", rows)
 
     return install
 
 
-@pytest.mark.parametrize("check", CHECKS, ids=lambda each: each.name)
+@pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.name)
 def test_each_registered_check_is_complete(check):
     assert check.about.endswith(".")
     assert set(check.options) <= QUESTION_FIELDS
@@ -44,38 +44,38 @@ def test_each_registered_check_is_complete(check):
 
 
 def test_optional_checks_run_only_when_named():
-    asked = {each.name for each in chosen_checks(VerifyOptions())}
+    default_checks = {check.name for check in chosen_checks(VerifyOptions())}
     by_name = {"isolation", "sequential-consistency", "session-guarantees", "could-precede", "conformance"}
-    assert set(NAMES) - asked == by_name
+    assert set(NAMES) - default_checks == by_name
     (only,) = chosen_checks(VerifyOptions(checks=("session-guarantees",)))
     assert only.name == "session-guarantees"
 
 
 @pytest.mark.parametrize(
-    "asked",
+    "arguments",
     [VerifyOptions(checks=("nothing",)), VerifyOptions(model="nothing"), VerifyOptions(delivery=("nothing",))],
     ids=["check", "model", "delivery"],
 )
-def test_unknown_names(asked):
+def test_unknown_names(arguments):
     with pytest.raises(WrongQuestion, match="nothing"):
-        verify([TRACE], asked)
+        verify([TRACE], arguments)
 
 
 def test_a_check_that_takes_too_long_is_unknown_and_earlier_results_stand(replaced):
-    def endless(_trace, _asked):
+    def endless(_trace, _options):
         raise OutOfTime
 
     replaced("delivery", endless)
     report = verify([TRACE, TRACE], VerifyOptions(timeout=1000))
-    assert [each.outcome for each in report.traces] == [UNKNOWN, UNKNOWN]
-    finding = next(each for each in report.traces[0].findings if each.check == "delivery")
+    assert [trace.outcome for trace in report.traces] == [UNKNOWN, UNKNOWN]
+    finding = next(finding for finding in report.traces[0].findings if finding.check == "delivery")
     assert (finding.kind, finding.reason) == ("timeout", "not decided in 1000 s; raise --timeout")
     assert outcomes(report)["causality"] is ACCEPTED
     assert report.exit_code() == 3
 
 
 def test_interrupt_returns_partial_results(replaced):
-    def interrupted(_trace, _asked):
+    def interrupted(_trace, _options):
         raise KeyboardInterrupt
 
     replaced("delivery", interrupted)
@@ -99,7 +99,11 @@ def test_an_interrupt_while_reading(monkeypatch):
 def test_observer_is_notified_of_each_check():
     heard = []
     verify([TRACE], VerifyOptions(checks=("causality", "delivery")), observer=heard.append)
-    assert [(each.file, each.check) for each in heard] == [("t", "reading"), ("t", "causality"), ("t", "delivery")]
+    assert [(progress.file, progress.check) for progress in heard] == [
+        ("t", "reading"),
+        ("t", "causality"),
+        ("t", "delivery"),
+    ]
 
 
 def test_a_rejection_outweighs_what_is_unknown_and_an_error_outweighs_both(replaced):
@@ -129,7 +133,7 @@ def test_verify_from_python(tmp_path):
 def test_read_trace_returns_a_single_trace(tmp_path):
     path = tmp_path / "t.jsonl"
     path.write_text('{"format": "dscheck-trace/1"}\n{"node": "a"}\n' * 2, "utf-8")
-    assert [len(each.events) for each in dscheck.read_traces(path)] == [1, 1]
+    assert [len(trace.events) for trace in dscheck.read_traces(path)] == [1, 1]
     with pytest.raises(ValueError, match="holds 2 executions"):
         dscheck.read_trace(path)
     with pytest.raises(dscheck.TraceError, match="cannot be read"):

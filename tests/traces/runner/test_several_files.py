@@ -27,7 +27,7 @@ def written(tmp_path, monkeypatch):
 
     def write(**files):
         for name, content in files.items():
-            text = content if isinstance(content, str) else "".join(json.dumps(each) + "\n" for each in content)
+            text = content if isinstance(content, str) else "".join(json.dumps(record) + "\n" for record in content)
             (tmp_path / name).write_text(text)
         return list(files)
 
@@ -57,7 +57,7 @@ def test_files_of_one_run_are_one_trace(files, why, written):
     assert why in " ".join(str(report).split())
     apart = dscheck.verify(names, merge=False)
     assert len(apart.traces) + len(apart.errors) == len(names)  # a list of entries may need all files to be understood
-    assert {each.place.file for each in dscheck.read_trace(names).events} == set(names)
+    assert {event.place.file for event in dscheck.read_trace(names).events} == set(names)
 
 
 @pytest.mark.parametrize(
@@ -91,19 +91,19 @@ def test_packed_files_are_one_trace_too(written, monkeypatch):
         c=[{"node": "c", "ts": 5}],
     )
     plain = dscheck.read_trace(names)
-    said = dscheck.verify(names)
+    merged = dscheck.verify(names)
     seen = []
     monkeypatch.setattr(trace_answers, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     for limit in (1, 4, 9):
         monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
         packed = dscheck.verify(names)
-        assert [each.outcome for each in packed.traces[0].findings] == [
-            each.outcome for each in said.traces[0].findings
+        assert [finding.outcome for finding in packed.traces[0].findings] == [
+            finding.outcome for finding in merged.traces[0].findings
         ]
-        assert [(each.place, each.vector, each.lamport) for each in seen[-1].events] == [
-            (each.place, each.vector, each.lamport) for each in plain.events
+        assert [(event.place, event.vector, event.lamport) for event in seen[-1].events] == [
+            (event.place, event.vector, event.lamport) for event in plain.events
         ]
-    assert [str(each.place) for each in plain.events][:5] == ["a:1", "a:2", "a:3", "b:1", "a:4"]
+    assert [str(event.place) for event in plain.events][:5] == ["a:1", "a:2", "a:3", "b:1", "a:4"]
 
 
 RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node": "a", "vc": {"a": 2}}]
@@ -228,10 +228,15 @@ def test_compatible_headers_are_merged(written):
         b=[header(gaps=True, init={"b.x": 1}, set={"N": 2, "M": 1}, hidden=["drop", "lose"], host="two", line=3), *B],
         c=IDLE,
     )
-    said = dscheck.read_trace(names).header
-    assert (said.order, said.nodes, said.gaps, said.skew) == ("per-node", ("a", "b", "c"), True, 5)
-    assert said.initial == {"a.x": 1, "b.x": 1}
-    assert said.other == {"set": {"N": 2, "M": 1}, "hidden": ["lose", "drop"], "host": {"a": "one", "b": "two"}}
+    header_read = dscheck.read_trace(names).header
+    assert (header_read.order, header_read.nodes, header_read.gaps, header_read.skew) == (
+        "per-node",
+        ("a", "b", "c"),
+        True,
+        5,
+    )
+    assert header_read.initial == {"a.x": 1, "b.x": 1}
+    assert header_read.other == {"set": {"N": 2, "M": 1}, "hidden": ["lose", "drop"], "host": {"a": "one", "b": "two"}}
 
 
 @pytest.mark.parametrize(
@@ -245,7 +250,7 @@ def test_compatible_headers_are_merged(written):
     ],
 )
 def test_conflicting_headers_are_reported_with_both_locations(one, other, message, written):
-    timed = [[{**each, "ts": at} for at, each in enumerate(events)] for events in (A, B)]
+    timed = [[{**event, "ts": at} for at, event in enumerate(events)] for events in (A, B)]
     names = written(a=[header(**one), *timed[0]], b=[header(**other), *timed[1]])
     (error,) = dscheck.verify(names).errors
     assert (error.file, error.line) == ("b", 1)
@@ -258,7 +263,9 @@ def test_conflicting_headers_are_reported_with_both_locations(one, other, messag
 
 def test_fields_that_the_spec_needs_are_read_from_all_files_or_requested(written, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", 1)
-    names = written(a=[{**each, "vars": {"x": 1}} for each in A], b=[header(spec="x.dsc"), *B], c=[header(nodes=["c"])])
+    names = written(
+        a=[{**record, "vars": {"x": 1}} for record in A], b=[header(spec="x.dsc"), *B], c=[header(nodes=["c"])]
+    )
     (error,) = dscheck.verify(names).errors
     assert (error.file, error.help) == ("a", "name it for all files: --spec x.dsc")
     assert len(dscheck.verify(["b", "a", "b", "c"], merge=True, checks="delivery").traces) <= 1

@@ -171,7 +171,7 @@ class _Inference:
             sorted(self._needed()[1:], key=self._cost.__getitem__, reverse=True) if {*self._needed()} != before else ()
         ):
             self._eliminate(clause)
-        return sorted({*map(renamed, self._needed()[1:])}, key=lambda each: (len(each), each))
+        return sorted({*map(renamed, self._needed()[1:])}, key=lambda text: (len(text), text))
 
     def _task(self) -> tuple[Clause, Instance] | None:
         left = ((clause, instance) for instance, clause in product(self.instances, self._needed()))

@@ -62,7 +62,7 @@ class ClauseSpace:
         return prod(self._share(at) if row >> at & 1 else 1 - self._share(at) for at in _bits(atoms))
 
     def _new_share(self, atom: int) -> float:
-        states = max(self._samples, key=lambda each: each.many)
+        states = max(self._samples, key=lambda candidate: candidate.many)
         ways = list(product(*(range(states.instance.sizes[self.names[at].sort]) for at in self._places[atom])))
         true = sum(states[self._wire(states.instance, atom, combination)].bit_count() for combination in ways)
         return (true + 1) / (len(ways) * states.many + 2)
@@ -92,13 +92,13 @@ class ClauseSpace:
 
     def _refuting(self, row: int, atoms: int, like: Assignment, instance: Instance) -> int | None:
         """Find a similar sample row that agrees with `row` on the atoms, and return the mask of its differences."""
-        for states in sorted(self._samples, key=lambda each: each.instance is not instance):
+        for states in sorted(self._samples, key=lambda candidate: candidate.instance is not instance):
             for values, mask in self._occurrences(states, row, atoms, like):
                 differences = 0
                 left = mask
                 for at, wire in enumerate(self._wires(states.instance, values)):
-                    alike = left & states[wire if row >> at & 1 else -wire]
-                    left, differences = (alike, differences) if alike else (left, differences | 1 << at)
+                    agreeing = left & states[wire if row >> at & 1 else -wire]
+                    left, differences = (agreeing, differences) if agreeing else (left, differences | 1 << at)
                 self._rows.append(row ^ differences)
                 return differences
         return None

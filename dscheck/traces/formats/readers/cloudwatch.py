@@ -64,7 +64,7 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     times = [envelope[TIME] for _, envelope, _ in ordered]
     if len(set(times)) > 1 and times == sorted(times, reverse=True):
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
-    for message in sorted(ordered, key=lambda each: each[1][TIME]):
+    for message in sorted(ordered, key=lambda entry: entry[1][TIME]):
         yield from message_lines(*message)
 
 

@@ -75,8 +75,8 @@ def described(event: Event) -> str:
     if event.action is not None:
         return event.action
     words: list[str] = [event.kind]
-    said = (event.function, event.key, event.value, event.msg, event.peer)
-    words.extend(text if isinstance(text, str) else repr(text) for text in said if text is not None)
+    details = (event.function, event.key, event.value, event.msg, event.peer)
+    words.extend(text if isinstance(text, str) else repr(text) for text in details if text is not None)
     if event.lock is not None and event.holds is not None:
         words.append(f"{'acquires' if event.holds else 'releases'} {event.lock}")
     if event.role is not None:

@@ -108,7 +108,7 @@ class SpecObjects:
         named = spellings(self._actions, words)
         clients = _Numbered()
         outside: list[Failed] = []
-        keyed = any(each.name == KEY for action in self._actions.values() for each in action.parameters)
+        keyed = any(parameter.name == KEY for action in self._actions.values() for parameter in action.parameters)
 
         def step(state: State, call: Call) -> tuple[State, ...]:
             arguments: Any = call.argument
@@ -133,7 +133,7 @@ class SpecObjects:
             finite=all(isinstance(_inner(domain), Bool | Int | Enum | Id) for domain in self._domains),
             describe=self._describe,
             exceeded_bounds=lambda: tuple(
-                dict.fromkeys(each.failure.message.replace("{value}", each.value) for each in outside)
+                dict.fromkeys(transition.failure.message.replace("{value}", transition.value) for transition in outside)
             ),
         )
 

@@ -104,7 +104,7 @@ def test_cluster_sizes_memory_limits_and_disks(subject, monkeypatch, tmp_path):
     system = peer(subject) if subject in SIZES else generated()[subject]
     for little, workers, disk in product((False, True), (2, 3), (None, tmp_path)):
         if little:  # for the workers alone: this process is larger than they are
-            taken = max(ray.get([each.__ray_call__.remote(lambda _: resident_bytes()) for each in cluster._idle]))
+            taken = max(ray.get([worker.__ray_call__.remote(lambda _: resident_bytes()) for worker in cluster._idle]))
             monkeypatch.setattr(cluster, "RayPool", lambda *given, most=taken + 10**7: RayPool(*given[:-1], most))
         found = explored(system, f"local:{workers}", disk=disk)
         assert found.notes[0] == f"explored by {workers} workers of the cluster"
@@ -134,7 +134,7 @@ def command(*words):
     return subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, start_new_session=True)
 
 
-def told(process):
+def results_of(process):
     (check,) = json.loads(process.communicate(timeout=300)[0])["files"][0]["checks"]
     return process.returncode, check["states"]
 
@@ -144,13 +144,13 @@ def told(process):
 def test_an_interrupted_command_resumes_with_or_without_a_cluster(by_keyboard, tmp_path):
     (tmp_path / "a.dsc").write_text(LARGER)
     process = command("check", tmp_path / "a.dsc", "--cluster", "local:2", "--checkpoint", tmp_path / "saved")
-    while process.poll() is None and sum(each.stat().st_size for each in tmp_path.rglob("share.*")) < 10**6:
+    while process.poll() is None and sum(file.stat().st_size for file in tmp_path.rglob("share.*")) < 10**6:
         time.sleep(0.02)
     os.killpg(process.pid, signal.SIGINT) if by_keyboard else process.terminate()
-    code, states = told(process)
+    code, states = results_of(process)
     assert code == 130
     assert 0 < states < 40**4
-    assert told(command("resume", tmp_path / "saved", *["--cluster", "local:3"] * by_keyboard)) == (0, 40**4)
+    assert results_of(command("resume", tmp_path / "saved", *["--cluster", "local:3"] * by_keyboard)) == (0, 40**4)
 
 
 @pytest.mark.slow
@@ -159,6 +159,6 @@ def test_an_unreachable_address(tmp_path):
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         process = command("check", tmp_path / "a.dsc", "--cluster", f"127.0.0.1:{unused.getsockname()[1]}")
-        said = process.communicate(timeout=60)[1]
+        stderr = process.communicate(timeout=60)[1]
     assert process.returncode == 2
-    assert "ray start --head" in said
+    assert "ray start --head" in stderr

@@ -169,7 +169,7 @@ def test_bounds_and_liveness_never_hold_without_the_state_graph(depth):
 @pytest.mark.slow
 def test_an_unevaluated_liveness_formula_leaves_failures_unknown():
     system = system_of(COUNTERS + "eventually odd: 7 % (76 - A[0].x - A[1].x - A[2].x - A[3].x) == 9\n")
-    (failure,) = (name for name, each in explored(system, store="plain").violations.items() if each.failed)
+    (failure,) = (name for name, violation in explored(system, store="plain").violations.items() if violation.failed)
     with machine(4):
         assert explored(system, store="auto").outcomes[failure] == "unknown"
 
@@ -214,7 +214,7 @@ def test_ctrl_c_reports_partial_results():
 def test_a_checkpoint_resumes_in_its_own_store(tmp_path):
     with machine(3):
         explored(limits=Limits(max_depth=55), store="auto", checkpoint=tmp_path)
-    assert [each.name for each in tmp_path.iterdir()] == ["levels"]
+    assert [path.name for path in tmp_path.iterdir()] == ["levels"]
     assert explored(limits=Limits(max_states=1), store="auto", checkpoint=tmp_path).statistics.depth == 55
     as_plainly(SYSTEM, explored(store="auto", checkpoint=tmp_path, disk=tmp_path / "disk"))
     journal = tmp_path / "levels" / "share.0"
@@ -289,7 +289,7 @@ def test_workers_that_are_always_lost_are_an_error():
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         (["--disk", __file__], "it is not a folder"),
         (["--disk", "states", "--store", "plain"], "the store is `compact`, not `plain`"),
@@ -298,10 +298,10 @@ def test_workers_that_are_always_lost_are_an_error():
         (["--cluster", "local:2"], "pip install 'dscheck[ray]'"),
     ],
 )
-def test_unusable_disks_and_clusters_are_reported(words, said, capsys, monkeypatch):
+def test_unusable_disks_and_clusters_are_reported(words, message, capsys, monkeypatch):
     monkeypatch.setattr(partitioned_search, "find_spec", lambda _: None)
     assert run(["check", str(PEERS / "central.dsc"), "--set", "N=4", *words]) == 2
-    assert said in " ".join(capsys.readouterr().err.split())
+    assert message in " ".join(capsys.readouterr().err.split())
 
 
 @pytest.mark.slow

@@ -25,13 +25,13 @@ needs_corpus = pytest.mark.skipif(
 )
 
 
-def asked(name: str, text: str | None = None, **more: Any) -> VerifyOptions:
+def options_for(name: str, text: str | None = None, **more: Any) -> VerifyOptions:
     file = MAPPINGS / f"{name}.map"
     return VerifyOptions(reading=ReadOptions(mapping=text or file.read_text("utf-8"), mapping_file=str(file)), **more)
 
 
 def conformance(report: TraceReport) -> TraceFinding:
-    (found,) = (each for each in report.traces[0].findings if each.check == "conformance")
+    (found,) = (finding for finding in report.traces[0].findings if finding.check == "conformance")
     return found
 
 
@@ -103,7 +103,7 @@ def test_paths_begin_in_the_folder_of_the_mapping_file() -> None:
 
 
 @pytest.mark.parametrize(
-    ("line", "told"),
+    ("line", "expected"),
     [
         ("header.skew = far", "`header.skew` is"),
         ("header.delay_max = -1", "not a non-negative integer"),
@@ -114,13 +114,13 @@ def test_paths_begin_in_the_folder_of_the_mapping_file() -> None:
         ("header.words. = 5", "there is no field `header.words.`"),
     ],
 )
-def test_invalid_header_rule_is_reported_with_its_line(tmp_path: Path, line: str, told: str) -> None:
+def test_invalid_header_rule_is_reported_with_its_line(tmp_path: Path, line: str, expected: str) -> None:
     log = tmp_path / "log"
     log.write_text('{"n": "a"}\n', "utf-8")
     report = verify([str(log)], VerifyOptions(reading=ReadOptions(mapping=f"node = n\n{line}", mapping_file="own.map")))
     (error,) = report.errors
     assert (error.file, error.line) == ("own.map", 2)
-    assert told in f"{error.message} {error.help}"
+    assert expected in f"{error.message} {error.help}"
 
 
 def test_header_value_taken_from_the_log_must_be_constant(tmp_path: Path) -> None:
@@ -202,7 +202,7 @@ def test_shipped_mappings_parse_and_are_documented() -> None:
 @needs_corpus
 @pytest.mark.parametrize("name", ["election_no_rollback", "rollback_same_seqno"])
 def test_logs_of_a_ledger_are_behaviours(name: str) -> None:
-    report = verify([str(CORPUS / "ccf" / f"{name}.ndjson")], asked("ccf_consistency"))
+    report = verify([str(CORPUS / "ccf" / f"{name}.ndjson")], options_for("ccf_consistency"))
     assert verdict(report) == "accepted", conformance(report).reason
 
 
@@ -239,7 +239,7 @@ def _committed_without_an_answer(records: list[dict[str, Any]]) -> None:
 
 @needs_corpus
 @pytest.mark.parametrize(
-    ("name", "spoil", "line", "told"),
+    ("name", "spoil", "line", "expected"),
     [
         ("election_no_rollback", _reused, 6, "execute"),
         ("rollback_same_seqno", _committed_though_rolled_back, 12, "say_committed"),
@@ -251,24 +251,24 @@ def _committed_without_an_answer(records: list[dict[str, Any]]) -> None:
     ids=lambda value: getattr(value, "__name__", None),
 )
 def test_corrupted_ledger_log_is_rejected(
-    tmp_path: Path, name: str, spoil: Callable[[list[dict[str, Any]]], None], line: int, told: str
+    tmp_path: Path, name: str, spoil: Callable[[list[dict[str, Any]]], None], line: int, expected: str
 ) -> None:
     records = _records(name)
     spoil(records)
     log = tmp_path / "log.ndjson"
     log.write_text("".join(json.dumps(record) + "\n" for record in records), "utf-8")
-    found = conformance(verify([str(log)], asked("ccf_consistency")))
+    found = conformance(verify([str(log)], options_for("ccf_consistency")))
     assert str(found.outcome) == "rejected"
     assert found.events[0].place.line == line
-    assert f"`{told}`" in found.reason
+    assert f"`{expected}`" in found.reason
     assert len(found.reason.splitlines()) + len(found.core) <= 20
 
 
 @needs_corpus
 def test_the_log_of_termination_detection() -> None:
-    report = verify([str(CORPUS / "ewd998" / "EWD998ChanTrace.ndjson")], asked("ewd998"))
+    report = verify([str(CORPUS / "ewd998" / "EWD998ChanTrace.ndjson")], options_for("ewd998"))
     assert verdict(report) == "accepted"
-    decided = {each.check for each in report.traces[0].findings if str(each.outcome) == "accepted"}
+    decided = {finding.check for finding in report.traces[0].findings if str(finding.outcome) == "accepted"}
     assert decided == {"causality", "conformance"}
     assert "note" not in conformance(report).reason, "everything is compared"
 
@@ -281,12 +281,15 @@ def test_unlogged_deactivations_must_be_hidden(tmp_path: Path) -> None:
     log = tmp_path / "log.ndjson"
     log.write_text("".join(left), "utf-8")
     text = (MAPPINGS / "ewd998.map").read_text("utf-8")
-    plain = verify([str(log)], asked("ewd998", checks=("conformance",)))
+    plain = verify([str(log)], options_for("ewd998", checks=("conformance",)))
     assert verdict(plain) == "rejected"
     assert "Node[4]" in conformance(plain).reason
-    assert verdict(verify([str(log)], asked("ewd998", checks=("conformance",), hidden=("deactivate",)))) == "accepted"
-    said = f"{text}\nheader.gaps = true\nheader.hidden = deactivate\n"
-    assert verdict(verify([str(log)], asked("ewd998", said))) == "accepted"
+    assert (
+        verdict(verify([str(log)], options_for("ewd998", checks=("conformance",), hidden=("deactivate",))))
+        == "accepted"
+    )
+    extended = f"{text}\nheader.gaps = true\nheader.hidden = deactivate\n"
+    assert verdict(verify([str(log)], options_for("ewd998", extended))) == "accepted"
 
 
 @pytest.mark.slow
@@ -296,7 +299,9 @@ def test_the_logs_of_a_lock_server() -> None:
     assert len(paths) == 12
     for path in paths:
         expected = "accepted" if "happy" in path.name else "rejected"
-        report = verify([str(path)], asked("pobserve_lock_server"))
+        report = verify([str(path)], options_for("pobserve_lock_server"))
         assert verdict(report) == expected, path.name
-        objects = [each.data.get("object") for each in report.traces[0].findings if each.check == "linearizability"]
+        objects = [
+            finding.data.get("object") for finding in report.traces[0].findings if finding.check == "linearizability"
+        ]
         assert "error.txt" in path.name or objects == ["owned-lock"]

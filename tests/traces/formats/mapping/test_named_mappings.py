@@ -44,7 +44,7 @@ def with_second_leader(name, logs):
     matches = [(re.search(announcement, line), node) for node, lines in logs.items() for line in lines]
     _, _, line, leader = max((len(match[1]), match[1], match.string, node) for match, node in matches if match)
     other = next(node for node in logs if node != leader)
-    own = next(match[0] for each in logs[other] if (match := re.search(identity, each)))
+    own = next(match[0] for line in logs[other] if (match := re.search(identity, line)))
     return logs | {other: [*logs[other], re.sub(identity, own, line, count=1)]}
 
 

@@ -63,4 +63,4 @@ def test_invalid_date_is_rejected(written: str) -> None:
 def test_dates_roll_over_at_midnight_and_new_year(lines: str, hours: list[float]) -> None:
     times = TimestampParser()
     found = [times.whole(line.replace("_", " ")) for line in lines.split()]
-    assert [(each - found[0]) / 3.6e12 for each in found] == pytest.approx(hours)
+    assert [(timestamp - found[0]) / 3.6e12 for timestamp in found] == pytest.approx(hours)
