@@ -18,6 +18,7 @@ def ask(text: str) -> dscheck.Report:
     """Whatever it says, it must say it."""
     report = dscheck.check_text(text, max_states=100, timeout=1)
     assert report.files[0].diagnostics or report.files[0].questions
+    assert not [diagnostic for diagnostic in report.files[0].diagnostics if diagnostic.is_fault]
     assert str(report)
     return report
 
@@ -57,6 +58,10 @@ def test_mutated_specs_by_the_thousand(block: int) -> None:
     for seed in range(10_000 + 200 * block, 10_200 + 200 * block):
         random = Random(seed)
         ask(mutated(random.choice(TEXTS), random, TEXTS))
+
+
+def test_a_statement_outdented_from_its_action_is_a_syntax_error() -> None:
+    assert ask(HEAD + "        n = 1\n    send M to A\n").exit_code() == 2
 
 
 def test_undecodable_bytes(tmp_path: Path) -> None:

@@ -57,6 +57,8 @@ class LarkParserState:
         """Return the terminals that would be valid after shifting `terminal`."""
         states = list(self._state.state_stack)
         while True:
+            if terminal not in self._actions[states[-1]]:  # LALR merges the lookaheads of different contexts.
+                return {}
             action, target = self._actions[states[-1]][terminal]
             if action is Shift:
                 return self._actions[target]

@@ -52,11 +52,12 @@ class _Stack:
         """Return the terminals that would be valid after shifting `terminal`."""
         actions = self.tables.actions
         states = self.states
-        while (action := actions[states[-1]][terminal]) < 0:
+        while (action := actions[states[-1]].get(terminal)) is not None and action < 0:
             rule = self.tables.rules[~action]
             states = states[: len(states) - rule.size]
             states.append(actions[states[-1]][rule.origin])
-        return actions[action]
+        # LALR merges the lookaheads of different contexts, so a terminal can prove invalid after the reductions.
+        return {} if action is None else actions[action]
 
     def feed(self, terminal: str) -> None:
         """Reduce until `terminal` can be shifted or, at the end of input, until one tree remains.
