@@ -62,7 +62,7 @@ class Diagnostic:
     is_fault: bool = False
 
 
-class Complaint(Exception):
+class UserError(Exception):
     """An invalid or impossible request, reported to the user without a traceback.
 
     Attributes:

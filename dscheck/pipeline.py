@@ -447,12 +447,12 @@ def _check_by_proof(check: _RunningCheck) -> CheckResult:
 
 def _check_by_random_runs(check: _RunningCheck, runs: RandomRuns) -> CheckResult:
     """Sample executions, which can show a violation or a witness but prove nothing."""
-    from dscheck.verdicts.random_runs import at_random, without_unjudged_length
+    from dscheck.verdicts.random_runs import at_random, without_unevaluated_length
 
     searched = constrained(check.system)
     runs = replace(runs, depth=min(runs.depth, check.limits.max_depth or runs.depth))
     exploration = at_random(searched, runs, check.remaining_limits(), check.stops_at())
-    expectation, exploration = without_unjudged_length(check.plan.expectation, exploration)
+    expectation, exploration = without_unevaluated_length(check.plan.expectation, exploration)
     check = replace(check, plan=replace(check.plan, expectation=expectation))
     return _with_chances(check, _compare_with_expectation(check, searched, exploration), None)
 

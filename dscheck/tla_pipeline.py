@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from dscheck.diagnostics import Complaint, Diagnostic, SpecError
+from dscheck.diagnostics import Diagnostic, SpecError, UserError
 from dscheck.engines.growth import growth_of
 from dscheck.inputs import overrides_of
 from dscheck.language import syntax
@@ -43,19 +43,19 @@ def export_spec(source: SourceFile, options: CheckOptions) -> list[Export]:
 
     Raises:
         SpecError: the spec or a setting is invalid, or a check cannot be exported.
-        Complaint: a selected check does not exist, or the spec has no checks.
+        UserError: a selected check does not exist, or the spec has no checks.
     """
     spec = read_spec(source)
     plans = plans_of(spec, overrides_of(options.constants), options.asks_for)
     blocks = ", ".join(f"{block.text} (line {block.line})" for block in block_omissions(spec))
     for name in options.checks:
         if name in spec.blocks or name in spec.scenarios:
-            raise Complaint(f"`{name}` is a block, and only checks can be exported", f"not exported: {blocks}")
+            raise UserError(f"`{name}` is a block, and only checks can be exported", f"not exported: {blocks}")
         if not any(name in (plan.name, plan.name.partition("[")[0]) for plan in plans):
             known = [plan.name for plan in plans_of(spec, {})]
-            raise Complaint(f"there is no check `{name}`", hint(name, known, f"the checks are {', '.join(known)}"))
+            raise UserError(f"there is no check `{name}`", hint(name, known, f"the checks are {', '.join(known)}"))
     if not plans:
-        raise Complaint(f"{source.path} has no protocol to export", f"not exported: {blocks}")
+        raise UserError(f"{source.path} has no protocol to export", f"not exported: {blocks}")
     exports: dict[str, Export] = {}
     for plan in plans:
         growth = growth_of(lower(spec, plan.configuration))

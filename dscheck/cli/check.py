@@ -20,7 +20,7 @@ from dscheck.cli.check_runner import (
 )
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import print_error, write_stderr
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.engines.registry import ENGINES, UnknownEngine, engine_named
 from dscheck.host.cores import usable_cores
 from dscheck.inputs import sources
@@ -201,7 +201,7 @@ def _watch(files: Sequence[str], run_checks: Callable[[], int]) -> int:
         try:
             if run_checks() == EXIT_INTERRUPTED:
                 return EXIT_INTERRUPTED
-        except Complaint as error:  # For example, the user is renaming the selected check.
+        except UserError as error:  # For example, the user is renaming the selected check.
             print_error(str(error), help=error.help)
         write_stderr("waiting for a change; press Ctrl-C to stop")
         while list(sources(files)) == seen:

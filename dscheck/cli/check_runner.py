@@ -14,7 +14,7 @@ from dscheck.cli.console import print_error, style_for, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, describe_output, write_output
 from dscheck.cli.progress import progress_display
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.options import CheckOptions, Limits
 from dscheck.progress import Observer
 from dscheck.report.formats import FORMATS
@@ -256,7 +256,7 @@ def require_names(
         noun: `check` or `block`, for the error message.
 
     Raises:
-        Complaint: a name does not exist. The message suggests the closest one.
+        UserError: a name does not exist. The message suggests the closest one.
     """
     missing = report.missing_checks(requested)
     if not missing:
@@ -269,4 +269,4 @@ def require_names(
             continue
     close = closest(missing[0], names)
     known = f"the {noun}s are {', '.join(names)}" if names else f"the file has no named {noun}s"
-    raise Complaint(f"there is no {noun} `{missing[0]}`", f"did you mean `{close}`?" if close else known)
+    raise UserError(f"there is no {noun} `{missing[0]}`", f"did you mean `{close}`?" if close else known)

@@ -9,7 +9,7 @@ import click
 
 from dscheck.cli.console import prepare_streams, print_error, style_for, write_stderr
 from dscheck.cli.defaults import defaults_for
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
 from dscheck.spelling import closest
@@ -144,7 +144,7 @@ def run(arguments: Sequence[str]) -> int:
     except click.ClickException as error:
         print_error(error.format_message())
         return EXIT_INVALID_INPUT
-    except Complaint as error:
+    except UserError as error:
         print_error(str(error), help=error.help)
         return EXIT_INVALID_INPUT
     except SpecError as error:

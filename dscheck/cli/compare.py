@@ -4,7 +4,7 @@ import click
 
 from dscheck.cli.console import write_stdout
 from dscheck.cli.report import load_report
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.report.text.differences import differences_as_text
 from dscheck.results.verdict import EXIT_MET, EXIT_NOT_MET
 
@@ -25,7 +25,7 @@ def compare(old: str, new: str) -> int:
     before = load_report(old)
     after = load_report(new)
     if type(before) is not type(after):
-        raise Complaint(
+        raise UserError(
             "one report is about specs and the other is about traces", "compare two reports from the same command"
         )
     text, worse = differences_as_text(before, after)

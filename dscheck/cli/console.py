@@ -8,7 +8,7 @@ from typing import TextIO
 
 import click
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.host.terminal import is_closed_pipe, supports_colour
 from dscheck.report.text.columns import IN_ASCII
 from dscheck.report.text.style import Role, Style, plain
@@ -102,9 +102,9 @@ def reading(name: str) -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise Complaint(f"cannot read {name}: {os_error_text(error)}") from error
+        raise UserError(f"cannot read {name}: {os_error_text(error)}") from error
     except UnicodeDecodeError as error:
-        raise Complaint(f"cannot read {name}: byte {error.start} is not UTF-8") from error
+        raise UserError(f"cannot read {name}: byte {error.start} is not UTF-8") from error
 
 
 def print_error(message: str, *, help: str = "") -> None:  # noqa: A002

@@ -11,7 +11,7 @@ from dscheck.cli.check_runner import with_options
 from dscheck.cli.console import write_stderr
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
 from dscheck.cli.trace_options import READING_OPTIONS, reading_from
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
 from dscheck.traces.causality.run_grouping import Runs, raised
@@ -46,10 +46,10 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(run.trace, run.file, folder) for run in parts]
             if problems := [problem for trace in read for problem in trace.unparsed]:
-                raise Complaint(problems[0])  # the converted trace would look complete
+                raise UserError(problems[0])  # the converted trace would look complete
             if times := [trace.unread_time for trace in read if trace.unread_time and trace.header.order != "total"]:
                 remedy = "read it with a mapping file that sets `ts`, or pass --order total"
-                raise Complaint(f"{times[0]} looks like a time, and contradicts the order of the lines", remedy)
+                raise UserError(f"{times[0]} looks like a time, and contradicts the order of the lines", remedy)
             write = partial(shiviz.write, clocks=with_vector_clocks) if form == shiviz.NAME else WRITERS[form]
             text = "".join(write(read))
             for note in dict.fromkeys(note for trace in read for note in trace.notes):
@@ -60,7 +60,7 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
             problem = unreadable(error)
             where = f"{problem.file}:{problem.line}" if problem.line else problem.file
             chosen = f" (read as {problem.chosen})" if problem.chosen else ""
-            raise Complaint(f"{where}: {problem.message}{chosen}", problem.help) from error
+            raise UserError(f"{where}: {problem.message}{chosen}", problem.help) from error
         write_output(text, target)
     return EXIT_MET
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.spelling import hint
 
 KEYS = (
@@ -29,7 +29,7 @@ def defaults_for(command: click.Command) -> dict[str, str]:
     """Return the configured defaults that apply to `command`, by parameter name.
 
     Raises:
-        Complaint: the file cannot be parsed, or the table has an invalid key or value.
+        UserError: the file cannot be parsed, or the table has an invalid key or value.
     """
     options = {key: parameter for parameter in command.params for key in KEYS if f"--{key}" in parameter.opts}
     try:
@@ -48,17 +48,17 @@ def defaults_for(command: click.Command) -> dict[str, str]:
     try:
         table = dict(tomllib.loads(text).get("tool", {}).get("dscheck", {}))
     except (ValueError, TypeError, AttributeError) as error:
-        raise Complaint(f"{path}: {error}", "dscheck reads this file for the defaults in [tool.dscheck]") from None
+        raise UserError(f"{path}: {error}", "dscheck reads this file for the defaults in [tool.dscheck]") from None
     for key, value in table.items():
         if key not in KEYS:
-            raise Complaint(
+            raise UserError(
                 f"{path}: [tool.dscheck] has no key `{key}`", hint(key, KEYS, f"the keys are {', '.join(KEYS)}")
             )
         try:
             if key in options:
                 options[key].process_value(click.Context(command), str(value))
         except click.BadParameter as error:
-            raise Complaint(
+            raise UserError(
                 f"{path}: `{key}` in [tool.dscheck]: {error.message}", f"it accepts the same values as --{key}"
             ) from None
     return {str(options[key].name): str(value) for key, value in table.items() if key in options}

@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from dscheck.cli.console import os_error_text, write_stdout
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
 from dscheck.source import examples_folder
@@ -62,7 +62,7 @@ def _files_of(name: str) -> list[Path]:
     if name not in _names():
         similar = closest(name, _names())
         remedy = f"did you mean `{similar}`?" if similar else "run `dscheck examples` to list them"
-        raise Complaint(f"there is no example `{name}`", remedy)
+        raise UserError(f"there is no example `{name}`", remedy)
     paths = (examples_folder() / f"{name}.dsc", examples_folder() / f"{name}.proofs.json")
     return [path for path in paths if path.exists()]
 
@@ -72,12 +72,12 @@ def _copy_here(files: list[Path]) -> None:
     with ExitStack() as undo:
         for file in files:
             if os.path.lexists(file.name):
-                raise Complaint(f"{file.name} already exists", "rename it or use another folder; nothing was written")
+                raise UserError(f"{file.name} already exists", "rename it or use another folder; nothing was written")
             target = Path(file.name)
             try:
                 with target.open("xb") as copy:
                     undo.callback(target.unlink)
                     copy.write(file.read_bytes())
             except OSError as error:
-                raise Complaint(f"cannot write {target}: {os_error_text(error)}") from error
+                raise UserError(f"cannot write {target}: {os_error_text(error)}") from error
         undo.pop_all()

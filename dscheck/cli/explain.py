@@ -6,7 +6,7 @@ from importlib.resources import files
 import click
 
 from dscheck.cli.console import write_stdout
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
 from dscheck.spelling import closest
 
@@ -40,7 +40,7 @@ def explain(code: str | None) -> int:
         return EXIT_MET
     close = closest(name, known)
     hint = f"did you mean {close}?" if close else "`dscheck explain` lists all codes"
-    raise Complaint(f"there is no error code {code}", hint)
+    raise UserError(f"there is no error code {code}", hint)
 
 
 def pages() -> dict[str, str]:

@@ -13,7 +13,7 @@ import click
 from dscheck.cli.check_runner import SET_OPTION, timeout_option
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import os_error_text, print_error, reading, write_stderr, write_stdout
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.terminal import Terminal
@@ -71,7 +71,7 @@ def explore(
     try:
         server = ExplorerServer(file, limits, port)
     except OSError as error:
-        raise Complaint(
+        raise UserError(
             f"port {port} cannot be used: {os_error_text(error)}", "omit --port to use any free port"
         ) from None
     with server, suppress(KeyboardInterrupt):
@@ -104,7 +104,7 @@ def _run_terminal(position: Position, limits: Limits) -> int:
             return EXIT_MET
         try:
             lines = list(terminal.execute(line))
-        except Complaint as error:
+        except UserError as error:
             print_error(str(error), help=error.help)
             if not prompt:
                 return EXIT_INVALID_INPUT

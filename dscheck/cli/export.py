@@ -8,7 +8,7 @@ import click
 from dscheck.cli.check_runner import SET_OPTION
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import os_error_text, reading, write_stderr, write_stdout
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.options import CheckOptions
 from dscheck.results.verdict import EXIT_MET
 from dscheck.source import SourceFile
@@ -52,7 +52,7 @@ def export(file: str, checks: tuple[str, ...], constants: Mapping[str, str], dir
             path = exported.write(directory)
         except OSError as error:
             message = f"cannot write to {directory}: {os_error_text(error)}"
-            raise Complaint(message, "choose another directory with -o") from error
+            raise UserError(message, "choose another directory with -o") from error
         write_stdout(f"{path}\n")
     for note in dict.fromkeys(note for exported in exports for note in exported.notes):
         names = [exported.name for exported in exports if note in exported.notes]

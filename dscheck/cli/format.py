@@ -8,7 +8,7 @@ import click
 
 from dscheck.cli.console import print_error, reading, style_for, write_stderr, write_stdout
 from dscheck.cli.output_file import OutputFile
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.inputs import find_specs
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
@@ -46,7 +46,7 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
             write_stderr(diagnostics_as_text(error.source, error.diagnostics, style=style_for(sys.stderr)) + "\n")
             code = EXIT_INVALID_INPUT
             continue
-        except Complaint as error:
+        except UserError as error:
             print_error(str(error))
             code = EXIT_INVALID_INPUT
             continue
@@ -68,7 +68,7 @@ def _read(name: str) -> SourceFile:
     if name == STANDARD_INPUT:
         return SourceFile.of_bytes("<stdin>", sys.stdin.buffer.read())
     if Path(name).is_dir():
-        raise Complaint(f"there is no readable spec (*.dsc) in {name}")
+        raise UserError(f"there is no readable spec (*.dsc) in {name}")
     return SourceFile.read(Path(name))
 
 

@@ -9,7 +9,7 @@ from dscheck.cli.check_runner import SET_OPTION, single_option, with_options
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.report.text.status import count
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
@@ -76,7 +76,7 @@ def generate(
     names = list(dict.fromkeys(rule.name for rule in runs.system.rules))
     unknown = [name for name in left_out if name not in names]
     if unknown:
-        raise Complaint(f"there is no step `{unknown[0]}`", f"the steps are {', '.join(names)}")
+        raise UserError(f"there is no step `{unknown[0]}`", f"the steps are {', '.join(names)}")
     rules = [rule for rule in runs.system.rules if rule.name not in left_out]
     spontaneous = [rule.name for rule in rules if settled and rule.kind in _SPONTANEOUS_KINDS]
     torn = ["torn"] if any(rule.torn for rule in runs.system.rules) else []  # No adapter can crash in mid-step.
@@ -85,14 +85,14 @@ def generate(
         try:
             coverage = find_cover(runs, limit=max_states, spontaneous=spontaneous, left_out=left_out)
         except TooLarge as error:
-            raise Complaint(
+            raise UserError(
                 f"{file} has more than {max_states:,} states",
                 "select a smaller model with --check or --set, or raise --max-states",
             ) from error
         if not coverage.cases:  # pytest would skip a file without cases.
             reason = _unsettled_text(coverage) if coverage.unsettled else "no step is enabled in an initial state"
             remedy = _SETTLING_HELP if coverage.unsettled else "check the settings and the steps given to --left-out"
-            raise Complaint(f"no test can be generated from {file}: {reason}", remedy)
+            raise UserError(f"no test can be generated from {file}: {reason}", remedy)
         text = tests_as_text(
             coverage.cases,
             spec=path_relative_to(Path(output).parent if output is not None else Path(), file),

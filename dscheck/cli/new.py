@@ -6,7 +6,7 @@ from pathlib import Path
 import click
 
 from dscheck.cli.console import os_error_text, write_stdout
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
 
@@ -98,9 +98,9 @@ def new(name: str, worksheet: bool) -> int:
         with path.open("x", encoding="utf-8", newline="\n") as file:
             file.write(spec_text(path, stem, worksheet=worksheet))
     except FileExistsError as error:
-        raise Complaint(f"{error.filename} already exists", "choose another name; nothing was written") from error
+        raise UserError(f"{error.filename} already exists", "choose another name; nothing was written") from error
     except OSError as error:
-        raise Complaint(f"cannot write {path}: {os_error_text(error)}") from error
+        raise UserError(f"cannot write {path}: {os_error_text(error)}") from error
     what, command = ("a worksheet on clocks", "schedule") if worksheet else ("a lock server with one bug", "check")
     write_stdout(f"wrote {path}: {what}\nnext:  {dscheck_command(command, [path])}\n")
     return EXIT_MET

@@ -79,7 +79,7 @@ def load_report(file: str) -> Report | TraceReport:
     """Load a JSON report from a file, or from standard input if the name is `-`.
 
     Raises:
-        Complaint: the file is unreadable or is not a dscheck report.
+        UserError: the file is unreadable or is not a dscheck report.
     """
     with reading(file):
         data = sys.stdin.buffer.read() if file == "-" else Path(file).read_bytes()

@@ -4,7 +4,7 @@ import sys
 from contextlib import nullcontext
 
 from dscheck.cli.console import style_for, write_stderr
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.limits import LimitReached, OutOfTime, guarded
 from dscheck.options import Limits
 from dscheck.report.diagrams.picture import figures_of
@@ -18,7 +18,7 @@ from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
 
 
-class DrawingStopped(Complaint):
+class DrawingStopped(UserError):
     """A diagram could not be drawn within the limits."""
 
 

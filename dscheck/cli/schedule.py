@@ -16,7 +16,7 @@ from dscheck.cli.check_runner import (
     with_options,
 )
 from dscheck.cli.completion import block_names
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.options import CheckOptions, Limits
 from dscheck.progress import Observer
 from dscheck.results.verdict import Report
@@ -67,7 +67,7 @@ def schedule(files: tuple[str, ...], blocks: tuple[str, ...], constants: Mapping
         report = pipeline.evaluate_blocks_in(files, options, observer=observer)
         require_names(report, blocks, pipeline.block_names, "block")
         if not report.blocks and report.ok:
-            raise Complaint(
+            raise UserError(
                 f"{', '.join(file.path for file in report.files)} has no schedule and no timing block", _EXAMPLE
             )
         return report

@@ -9,7 +9,7 @@ from dscheck import pipeline
 from dscheck.cli.check_runner import SET_OPTION
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stdout
-from dscheck.diagnostics import Complaint, Refused
+from dscheck.diagnostics import Refused, UserError
 from dscheck.options import CheckOptions
 from dscheck.results.verdict import EXIT_MET
 
@@ -48,6 +48,6 @@ def show(file: str, stage: str, constants: Mapping[str, str], name: str | None) 
                     text = pipeline.show_ir(Path(file), options)
     except Refused as error:
         hint = "this spec runs on the reference engine; use `--python` to see its code"
-        raise Complaint(f"cannot compile {file} to bytecode: {error}", hint) from error
+        raise UserError(f"cannot compile {file} to bytecode: {error}", hint) from error
     write_stdout(text if text.endswith("\n") else text + "\n", document=True)
     return EXIT_MET

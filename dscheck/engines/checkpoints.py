@@ -16,7 +16,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from dscheck.diagnostics import Complaint, Diagnostic
+from dscheck.diagnostics import Diagnostic, UserError
 from dscheck.engines.errors import CheckpointError
 from dscheck.host.files import file_lock, sync_file, sync_folder
 from dscheck.host.terminal import dscheck_command
@@ -85,7 +85,7 @@ def new_folder(path: Path, command: Mapping[str, Any]) -> Iterator[CheckpointFol
             raise CheckpointError(f"{path} is not empty; choose an empty or new folder")
         try:
             yield CheckpointFolder(path, command)
-        except Complaint:
+        except UserError:
             if not any(path.rglob(STATE)):  # Resuming would only repeat the refusal, and would save no work.
                 _clear(path)
             raise

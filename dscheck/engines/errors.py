@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from dscheck.diagnostics import Complaint, Refused
+from dscheck.diagnostics import Refused, UserError
 from dscheck.search.exploration import Exploration
 
 
@@ -10,11 +10,11 @@ class TakesLong(Refused):
     """Preparing the engine would exceed its time budget."""
 
 
-class CheckpointError(Complaint):
+class CheckpointError(UserError):
     """A checkpoint cannot be saved or resumed. The message gives the folder and the reason."""
 
 
-class PlaceError(Complaint):
+class PlaceError(UserError):
     """The disk folder or cluster of a search cannot be used."""
 
 

@@ -75,7 +75,7 @@ class InterpreterStepper:
         """See `Stepper`."""
         return bool(self._value(self._formulas.always[number], state, state))
 
-    def answer(self, number: int, state: State) -> Value:
+    def query_value(self, number: int, state: State) -> Value:
         """See `Stepper`."""
         return self._value(self._formulas.queried[number], state, state)
 

@@ -29,7 +29,7 @@ def merge(earlier: Exploration | None, later: Exploration) -> Exploration:
         outcomes={**later.outcomes, **decided},
         violations=dict(sorted(violations.items(), key=lambda item: item[1].length)),
         witnesses={**earlier.witnesses, **later.witnesses},
-        unjudged={**earlier.unjudged, **later.unjudged},
+        unevaluated={**earlier.unevaluated, **later.unevaluated},
         depths=greatest_depths(earlier, later),
     )
     if later.end in FINISHED or later.statistics.states >= earlier.statistics.states:

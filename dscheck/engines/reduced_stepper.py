@@ -33,7 +33,7 @@ class ReducedStepper:
         self.fair_edges = unreduced.fair_edges
         self.violations = unreduced.violations
         self.always = unreduced.always
-        self.answer = unreduced.answer
+        self.query_value = unreduced.query_value
         self.step_violations = unreduced.step_violations
         self.step_holds = unreduced.step_holds
 

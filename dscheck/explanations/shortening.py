@@ -111,7 +111,7 @@ class Shrinker:
                     name, self.stepper.step_holds, number, state, after, by=[Transition(rule, (), after)]
                 )
         if self._questions.final and all(self._questions.faults[edge[0]] for edge in edges):
-            yield from violations_of(DEADLOCK, self.stepper.answer, self._questions.final[0], state)
+            yield from violations_of(DEADLOCK, self.stepper.query_value, self._questions.final[0], state)
 
     def shortened(self, states: Sequence[State], known: PartialResults) -> Finding:
         """Shrink a run that ends in a new violation."""

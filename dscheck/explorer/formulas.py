@@ -3,7 +3,7 @@
 from dataclasses import replace
 from functools import lru_cache
 
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.position import Position
 from dscheck.inputs import overrides_of
@@ -24,11 +24,11 @@ def with_formula(position: Position, formula: str) -> System:
     """Return the position's system with the formula added as the `reachable` property `FORMULA`.
 
     Raises:
-        Complaint: the formula is invalid, or needs something that the check's states do not track.
+        UserError: the formula is invalid, or needs something that the check's states do not track.
     """
     system = _lowered(position.system.source, position.address.check, position.address.settings, formula)
     if system.variables != position.system.variables:
-        raise Complaint(
+        raise UserError(
             "this check does not track what the formula needs", "add it to the spec as a `reachable` property"
         )
     return system
@@ -40,14 +40,14 @@ def values_along(position: Position, text: str) -> list[str]:
     Where it has no value, for example because an index is out of range, the result gives the reason.
 
     Raises:
-        Complaint: the expression is invalid.
+        UserError: the expression is invalid.
     """
     text = " ".join(text.split())
     # A property must be Boolean, so compare the expression with itself and take one side.
     system = with_formula(position, f"({text}) == ({text})")
     comparison = next(prop.condition for prop in system.properties if prop.name == FORMULA)
     if not (isinstance(comparison, Apply) and comparison.operator == "=="):
-        raise Complaint("this is not a single expression", "check its parentheses")
+        raise UserError("this is not a single expression", "check its parentheses")
     expression = comparison.arguments[0]
     layout = layout_of(system)
     values = []
@@ -74,4 +74,4 @@ def _lowered(source: SourceFile, check: str, overrides: tuple[tuple[str, str], .
         return lower(checked, settings if settings.only is None else replace(settings, only=settings.only | {FORMULA}))
     except SpecError as error:
         first = error.diagnostics[0]
-        raise Complaint(first.message, first.help or first.label) from None
+        raise UserError(first.message, first.help or first.label) from None

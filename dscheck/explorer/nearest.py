@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.engines.strategy import explore_system
 from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.formulas import FORMULA, with_formula
@@ -32,28 +32,28 @@ def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str
         limits: the search limits.
 
     Raises:
-        Complaint: the goal is invalid or unreachable, or a limit was reached.
+        UserError: the goal is invalid or unreachable, or a limit was reached.
     """
     system = _system_for_goal(position, " ".join(goal.split()))
     target = system.properties[0]
     from_start = bool(target.instances) or target.limit is not None
     if not from_start:
         if position.failed:
-            raise Complaint("the run cannot continue after a failed step", "go back")
+            raise UserError("the run cannot continue after a failed step", "go back")
         system = starting_in(system, [position.state])
     exploration = explore_system(system, limits=limits, stop_at=target.name.__eq__, reduce="none")
     violation = exploration.violations.get(target.name)
     if violation is None:
-        if target.name in exploration.unjudged:
-            raise Complaint(
-                f"the formula cannot be evaluated in some state: {failure_text(exploration.unjudged[target.name])}"
+        if target.name in exploration.unevaluated:
+            raise UserError(
+                f"the formula cannot be evaluated in some state: {failure_text(exploration.unevaluated[target.name])}"
             )
         if exploration.end is SearchEnd.EXHAUSTED:
-            raise Complaint(
+            raise UserError(
                 f"there is no match among the {exploration.statistics.states:,} states reachable"
                 + " from here" * (not from_start)
             )
-        raise Complaint(
+        raise UserError(
             f"unknown: {end_text(exploration.end, limits)}; no match in {exploration.statistics.states:,} states"
         )
     run = replay(system, violation.schedule)

@@ -6,7 +6,7 @@ from functools import cached_property, lru_cache
 from itertools import islice
 from typing import NamedTuple
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.explanations.descriptions import describe_run, describe_step, failure_text
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_steps
 from dscheck.explanations.histories import explain_history
@@ -57,7 +57,7 @@ class _Model:
         self.formats = LinkFormats(checked, plan, self.system)
         self.initial, failures = initial_states(self.system)
         if not self.initial:
-            raise Complaint(f"there is no initial state: {', '.join(map(failure_text, failures))}")
+            raise UserError(f"there is no initial state: {', '.join(map(failure_text, failures))}")
         self.taken = lru_cache(maxsize=4 * MAX_STEPS)(self._taken)
 
     def _taken(self, state: State, rule: int, index: int) -> Transition | None:
@@ -85,19 +85,19 @@ class Position:
 
         Raises:
             SpecError: the spec, check or settings are invalid.
-            Complaint: the spec does not allow this run.
+            UserError: the spec does not allow this run.
         """
         if address.steps and address.spec.removesuffix(FORMAT_2) not in {"", spec_checksum(source)}:
-            raise Complaint(
+            raise UserError(
                 "this run was taken in another version of the spec", "restore that version, or start a new run"
             )
         if len(address.steps) > MAX_STEPS:
-            raise Complaint(
+            raise UserError(
                 f"an interactive run has at most {MAX_STEPS:,} steps", "use `dscheck simulate` for longer runs"
             )
         model = _cached_model(source, address.check, address.settings)
         if address.start >= len(model.initial):
-            raise Complaint(f"there are only {len(model.initial)} initial states")
+            raise UserError(f"there are only {len(model.initial)} initial states")
         if address.spec == spec_checksum(source) != model.formats.checksum:
             start, moves = model.formats.migrated(address.start, address.steps)
             address = replace(address, start=start, steps=moves)
@@ -106,7 +106,7 @@ class Position:
         for number, move in enumerate(address.steps, start=1):
             taken = None if state is None else model.taken(state, *move)
             if taken is None:
-                raise Complaint(
+                raise UserError(
                     f"step {number} of this run cannot be taken", "make sure that the whole link was copied"
                 )
             steps.append(taken)

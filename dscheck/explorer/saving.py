@@ -4,7 +4,7 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.explanations.descriptions import describe_run
 from dscheck.explorer.position import Position
 from dscheck.host.terminal import dscheck_command
@@ -40,7 +40,7 @@ def export_run(position: Position, suffix: str, folder: Path) -> str:
     """Return the contents of a file for `folder`. It refers to the spec by a relative path.
 
     Raises:
-        Complaint: the suffix is unsupported, or the run ends in a failed step, which a trace or test cannot hold.
+        UserError: the suffix is unsupported, or the run ends in a failed step, which a trace or test cannot hold.
     """
     system = position.system
     address = position.address
@@ -48,7 +48,7 @@ def export_run(position: Position, suffix: str, folder: Path) -> str:
     spec_file = Path(system.source.path)
     spec = relative_path(spec_file, folder)
     if suffix not in SUFFIXES:
-        raise Complaint(
+        raise UserError(
             "unsupported file extension",
             "use .jsonl for a trace, .py for a test, .scenario for a scenario or .svg for a diagram",
         )
@@ -57,7 +57,7 @@ def export_run(position: Position, suffix: str, folder: Path) -> str:
     if suffix == ".scenario":
         return scenario_text("explored", system.settings, _scenario_lines(position))
     if position.failed:
-        raise Complaint("the last step fails, so it cannot be part of a trace or test", "go back, or save a diagram")
+        raise UserError("the last step fails, so it cannot be part of a trace or test", "go back, or save a diagram")
     if suffix == ".py":
         runs = SpecRuns(system)
         labels = tuple(

@@ -16,7 +16,7 @@ from string import Template
 from typing import Any
 from urllib.parse import parse_qsl
 
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import export_run, relative_path
@@ -92,7 +92,7 @@ class ExplorerServer(ThreadingTCPServer):
                 }
             except SpecError as error:
                 return {"error": diagnostics_as_text(error.source, error.diagnostics)}
-            except Complaint as error:
+            except UserError as error:
                 return {"error": "; ".join(filter(None, [str(error), error.help]))}
             except OSError as error:
                 return {"error": f"{self._spec} cannot be read: {error.strerror}"}

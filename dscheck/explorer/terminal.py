@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.nearest import nearest
@@ -57,7 +57,7 @@ class Terminal:
         """Execute one command and return its output lines.
 
         Raises:
-            Complaint: the command is invalid here. The session is unchanged.
+            UserError: the command is invalid here. The session is unchanged.
         """
         position = self._position
         address = self._position.address
@@ -112,7 +112,7 @@ class Terminal:
                 return [HELP]
             case []:
                 return self.offered()
-        raise Complaint(f"`{printable(line.strip())}` is not a valid command here", "type `help` for the commands")
+        raise UserError(f"`{printable(line.strip())}` is not a valid command here", "type `help` for the commands")
 
     def _go(self, address: RunLink, ahead: tuple[Move, ...] = ()) -> list[str]:
         self._position = Position(self._position.system.source, address)
@@ -137,5 +137,5 @@ def _save(position: Position, path: Path) -> str:
         with path.open("x", encoding="utf-8") as file:
             file.write(text)
     except OSError as error:
-        raise Complaint(f"{path} cannot be written: {error.strerror}", "choose another name") from None
+        raise UserError(f"{path} cannot be written: {error.strerror}", "choose another name") from None
     return f"written to {path}"

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position
@@ -84,5 +84,5 @@ def expression_data(position: Position, text: str) -> dict[str, Any]:
     """Return a watched expression with its value in each state of the run, or with the reason why it is invalid."""
     try:
         return {"text": text, "values": values_along(position, text)}
-    except Complaint as error:
+    except UserError as error:
         return {"text": text, "error": "; ".join(filter(None, [str(error), error.help]))}

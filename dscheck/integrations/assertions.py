@@ -19,7 +19,7 @@ from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, O
 from dscheck.source import contents_with_references
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
-from dscheck.traces.runner import verification as trace_answers
+from dscheck.traces.runner import verification as trace_verification
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 
@@ -272,7 +272,7 @@ def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
     sources, _ = trace_sources(trace, options.reading)
     if len(sources) > 1:
         options = replace(options, reading=replace(options.reading, merge=True))
-    report = trace_answers.verify(sources, options)
+    report = trace_verification.verify(sources, options)
     if report.interrupted:
         raise KeyboardInterrupt
     text = traces_as_text(report).rstrip("\n")

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.language.keywords import WORDS
@@ -33,16 +33,16 @@ def rename_spans(document: Document, named: ResolvedName, new: str) -> list[Span
     """Return the spans to replace in order to rename a symbol to `new`.
 
     Raises:
-        Complaint: The rename could introduce an error or change the meaning of the spec.
+        UserError: The rename could introduce an error or change the meaning of the spec.
     """
     parsed = document.parsed
     text = document.source.text
     if parsed is None or parsed.checked is None or parsed.source.text != text:
-        raise Complaint("fix the errors first: names cannot be resolved reliably until then")
+        raise UserError("fix the errors first: names cannot be resolved reliably until then")
     if named.declared is None:
-        raise Complaint(f"`{named.word}` is built in and cannot be renamed")
+        raise UserError(f"`{named.word}` is built in and cannot be renamed")
     if not re.fullmatch(_NAME, new):
-        raise Complaint(f"`{new}` is not a valid name")
+        raise UserError(f"`{new}` is not a valid name")
     _require_no_use_as_text(parsed, named)
     spans = references(parsed, named)
     for span in reversed(spans):
@@ -50,11 +50,11 @@ def rename_spans(document: Document, named: ResolvedName, new: str) -> list[Span
     try:
         checked = read_spec(SourceFile(document.source.path, text))
     except SpecError as error:
-        raise Complaint(f"renaming to `{new}` would cause an error: {error.diagnostics[0].message}") from None
+        raise UserError(f"renaming to `{new}` would cause an error: {error.diagnostics[0].message}") from None
     after = ParsedDocument(checked.source, checked.spec, checked)
     again = name_at(after, spans[0].start)
     if again is None or len(references(after, again)) != len(spans):
-        raise Complaint(f"`{new}` is already in use")
+        raise UserError(f"`{new}` is already in use")
     return spans
 
 
@@ -68,7 +68,7 @@ def _require_no_use_as_text(parsed: ParsedDocument, named: ResolvedName) -> None
             is_binding = use[1] and not isinstance(node, syntax.ScenarioGiven)
             if is_binding or (named.kind in ("local", "field") and name_at(parsed, use.start()) is None):
                 line = source.line_of(node.span)
-                raise Complaint(f"the scenario in line {line} names `{named.word}`: rename it in both places manually")
+                raise UserError(f"the scenario in line {line} names `{named.word}`: rename it in both places manually")
 
 
 def completions(document: Document, offset: int) -> dict[str, str]:

@@ -11,7 +11,7 @@ from pygls.exceptions import JsonRpcException
 from pygls.lsp.server import LanguageServer
 from pygls.workspace import PositionCodec, TextDocument
 
-from dscheck.diagnostics import Complaint, Diagnostic, SpecError
+from dscheck.diagnostics import Diagnostic, SpecError, UserError
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.language.parser import is_another_tools
 from dscheck.lsp.conversions import offset_of, range_of, to_lsp_diagnostic, to_lsp_symbols
@@ -134,7 +134,7 @@ def make_server() -> SpecServer:
             return None
         try:
             occurrences = rename_spans(lookup[0], lookup[2], params.new_name)
-        except Complaint as error:
+        except UserError as error:
             raise JsonRpcException(str(error), types.LSPErrorCodes.RequestFailed) from None
         edits = [
             types.TextEdit(range_of(lookup[0].source, span, server.codec(uri)), params.new_name) for span in occurrences

@@ -1,7 +1,7 @@
 """Errors raised while rendering a report."""
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 
 
-class NoSuchResult(Complaint):
+class NoSuchResult(UserError):
     """The report lacks the requested check or run, or has nothing that the format can show."""

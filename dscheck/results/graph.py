@@ -3,11 +3,11 @@
 from collections.abc import Mapping
 from dataclasses import field
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.record import record
 
 
-class GraphTooLarge(Complaint, ValueError):
+class GraphTooLarge(UserError, ValueError):
     """The model has more states than the limit for a state graph."""
 
 

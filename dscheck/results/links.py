@@ -4,7 +4,7 @@ import re
 from urllib.parse import parse_qsl, urlencode
 from zlib import crc32
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.record import record
 from dscheck.source import SourceFile
 
@@ -43,14 +43,14 @@ def parse_link(text: str) -> RunLink:
     """Parse a link, given as a whole URL or as the part after the `#`.
 
     Raises:
-        Complaint: the link is malformed.
+        UserError: the link is malformed.
     """
     parts = parse_qsl(text.strip().rpartition("#")[2], keep_blank_values=True)
     fields = {"check": "", "set": "", "spec": "", "start": "0", "steps": ""}
     keys_are_known = dict(parts).keys() <= fields.keys()
     fields |= parts
     if not (keys_are_known and _STEPS.fullmatch(fields["steps"]) and re.fullmatch("[0-9]{1,9}", fields["start"])):
-        raise Complaint("this is not a valid link to a run", "copy everything after the # in the URL, and quote it")
+        raise UserError("this is not a valid link to a run", "copy everything after the # in the URL, and quote it")
     steps = tuple((int(rule), int(index)) for rule, index in re.findall(r"(\d+)-(\d+)", fields["steps"]))
     settings = tuple(value.partition("=")[::2] for key, value in parts if key == "set")
     return RunLink(fields["check"], settings, int(fields["start"]), steps, fields["spec"])

@@ -89,7 +89,7 @@ class Rounds:
     def __init__(self, query: BoundQuery, graph: Graph, store: Store, stepper: Stepper) -> None:
         """Run round 0. `store` must contain exactly the initial states."""
         self.query = query
-        self.answer: BoundResult | None = None
+        self.result: BoundResult | None = None
         self._graph = graph
         self._store = store
         self._stepper = stepper
@@ -132,11 +132,11 @@ class Rounds:
         self._check_new_states()
         relevant = self._relevant = _leading_to([limit is not None for limit in self._limits], self._graph)
         self._frontier = [arrival for arrival in self._frontier if relevant[arrival[0] >> 1]]
-        while self._frontier and self.answer is None:
+        while self._frontier and self.result is None:
             poll()
             self.advance()
-        if self.answer is None:
-            self.answer = BoundResult(None)
+        if self.result is None:
+            self.result = BoundResult(None)
 
     def _keep(self) -> None:
         """Check the frontier against the limits, and record its weights as the best so far."""
@@ -152,11 +152,11 @@ class Rounds:
             if limit is not None and weight >= limit:
                 beyond = beyond or weight > limit
                 if (node & 1 and weight == limit) if tight else weight > limit:
-                    self.answer = BoundResult(_schedule(arrival, self._graph, self._store))
+                    self.result = BoundResult(_schedule(arrival, self._graph, self._store))
                     return
         if beyond:
             # The maximum exceeds the limit, so it is unknown whether another execution meets it exactly.
-            self.answer = BoundResult(None, settled=False)
+            self.result = BoundResult(None, settled=False)
 
     def _weigh_new_increments(self) -> None:
         coefficients = self.query.coefficients
@@ -167,7 +167,7 @@ class Rounds:
 
     def _check_new_states(self) -> None:
         """Evaluate the limit in the states that were stored since the last call."""
-        evaluate = self._stepper.answer
+        evaluate = self._stepper.query_value
         states = self._store.states
         limits = self._limits
         item = self.query
@@ -183,7 +183,7 @@ class PendingBounds:
 
     def __init__(self, results: PartialResults) -> None:
         """Report results and evaluation failures to `results`."""
-        self._answers = results
+        self._results = results
         self._open: list[Rounds] = []
 
     def begin(self, queries: Sequence[BoundQuery], graph: Graph, store: Store, stepper: Stepper) -> None:
@@ -192,7 +192,7 @@ class PendingBounds:
             try:
                 rounds = Rounds(query, graph, store, stepper)
             except StepFailed as stopped:
-                self._answers.unjudged.setdefault(query.property.name, stopped.failed)
+                self._results.unevaluated.setdefault(query.property.name, stopped.failed)
                 continue
             self._keep_open(rounds)
 
@@ -204,16 +204,16 @@ class PendingBounds:
             try:
                 step(rounds)
             except StepFailed as stopped:
-                self._answers.unjudged.setdefault(rounds.query.property.name, stopped.failed)
+                self._results.unevaluated.setdefault(rounds.query.property.name, stopped.failed)
                 continue
             self._keep_open(rounds)
 
     def _keep_open(self, rounds: Rounds) -> None:
-        result = rounds.answer
+        result = rounds.result
         if result is None:
             self._open.append(rounds)
         elif result.settled:
-            self._answers.settled(rounds.query.property, result.schedule)
+            self._results.settled(rounds.query.property, result.schedule)
 
 
 def _leading_to(goals: list[bool], graph: Graph) -> list[bool]:

@@ -256,7 +256,7 @@ class _Search:
         if self.pending:
             for name, number in tuple(self.pending.items()):
                 try:
-                    reached = stepper.answer(number, state)
+                    reached = stepper.query_value(number, state)
                 except StepFailed as stopped:
                     self.results.without_value(name, schedule(position), stopped.failed)
                     continue
@@ -265,7 +265,7 @@ class _Search:
         if self.unexercised:
             for left, number in tuple(self.unexercised.items()):
                 try:
-                    true = stepper.answer(number, state)
+                    true = stepper.query_value(number, state)
                 except StepFailed:
                     continue  # The enclosing property reports the failure.
                 if true:
@@ -309,7 +309,7 @@ class _Search:
         if known is not None and known.length < self.depth:
             return
         try:
-            right = all(self.stepper.answer(number, state) for number in self.queries.final)
+            right = all(self.stepper.query_value(number, state) for number in self.queries.final)
         except StepFailed as stopped:
             self.results.without_value(DEADLOCK, self.store.schedule(position), stopped.failed)
             return

@@ -75,7 +75,7 @@ class Exploration:
         branches: One byte for each branch outcome (2 × number, plus one for `otherwise`), which is 1 if it was
             taken.
         unexercised: The (property, left side) pairs of implications whose left side was never true.
-        unjudged: The failure for each property whose formula had no value in some state.
+        unevaluated: The failure for each property whose formula had no value in some state.
         engine: The name of the engine that ran the search, if known.
         notes: Sentences about how the search ran, such as the reason for a fallback to another engine.
         assumptions: Assumptions that the search method adds to the outcomes.
@@ -93,7 +93,7 @@ class Exploration:
     fired: tuple[int, ...]
     branches: bytes
     unexercised: tuple[tuple[str, str], ...]
-    unjudged: Mapping[str, Failed]
+    unevaluated: Mapping[str, Failed]
     engine: str = ""
     notes: tuple[str, ...] = ()
     assumptions: tuple[str, ...] = ()
@@ -126,7 +126,7 @@ class PartialResults:
     violations: dict[str, Violation] = field(default_factory=dict)
     witnesses: dict[str, Schedule] = field(default_factory=dict)
     unexercised: tuple[tuple[str, str], ...] = ()
-    unjudged: dict[str, Failed] = field(default_factory=dict)
+    unevaluated: dict[str, Failed] = field(default_factory=dict)
     run_outcomes: dict[str, Outcome] = field(default_factory=dict)
     depths: dict[str, int] = field(default_factory=dict)
 
@@ -148,7 +148,7 @@ class PartialResults:
 
     def without_value(self, name: str, schedule: Schedule, failed: Failed) -> None:
         """Record that a formula has no value in a reachable state. This is a failure, and its property is unknown."""
-        self.unjudged.setdefault(name, failed)
+        self.unevaluated.setdefault(name, failed)
         self.violated(failed.failure.property, "failure", schedule, failed, name)
 
     def settled(self, prop: Property, schedule: Schedule | None) -> None:
@@ -172,7 +172,7 @@ class PartialResults:
             violation = self.violations.get(name)
             steps = _checked_steps(kind, end, depth)
             if violation is None:
-                if steps >= 0 and name not in self.unjudged and end is not SearchEnd.EXHAUSTED:
+                if steps >= 0 and name not in self.unevaluated and end is not SearchEnd.EXHAUSTED:
                     self.depths[name] = steps
             elif violation.loop is None:
                 # The rounds of a bound find its shortest counterexample first, however the search ends.
@@ -189,7 +189,7 @@ class PartialResults:
                 return Outcome.VIOLATED
             if name in self.witnesses:
                 return Outcome.HOLDS
-            if name in self.unjudged:
+            if name in self.unevaluated:
                 return Outcome.UNKNOWN
             if KINDS[kind].method is Method.COUNTERS:
                 return self.run_outcomes.get(name, Outcome.UNKNOWN)
@@ -205,7 +205,7 @@ class PartialResults:
             violations=self.violations,
             witnesses=self.witnesses,
             unexercised=self.unexercised,
-            unjudged=self.unjudged,
+            unevaluated=self.unevaluated,
             depths=self.depths,
             **fields,
         )

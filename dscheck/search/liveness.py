@@ -55,12 +55,12 @@ class _LivenessChecker:
     def check(self, query: LivenessQuery) -> None:
         """Record a lasso that violates this instance, unless another instance has a shorter one."""
         name = query.property.name
-        if name in self.results.unjudged:
+        if name in self.results.unevaluated:
             return
         graph = self.record.graph
         try:
-            right = list(self._answers(name, query.right))
-            left = bytes(self._answers(name, query.left))
+            right = list(self._truth_values(name, query.right))
+            left = bytes(self._truth_values(name, query.left))
         except _FormulaFailed:
             self.results.violations.pop(name, None)
             return
@@ -111,12 +111,12 @@ class _LivenessChecker:
                     worklist.append(predecessor)
         return next((state for state in range(unexpanded) if applies[state] and not escapes[state]), None)
 
-    def _answers(self, name: str, number: int) -> Iterator[bool]:
+    def _truth_values(self, name: str, number: int) -> Iterator[bool]:
         for position in range(len(self.record.graph)):
             if position % _POLL_INTERVAL == 0:
                 self.poll()
             try:
-                yield bool(self.stepper.answer(number, self.store.states[position]))
+                yield bool(self.stepper.query_value(number, self.store.states[position]))
             except StepFailed as stopped:
                 self.results.without_value(name, self.store.schedule(position), stopped.failed)
                 raise _FormulaFailed from None

@@ -72,7 +72,7 @@ class Stepper(Protocol):
     def always(self, number: int, state: State) -> bool:
         """Evaluate one invariant."""
 
-    def answer(self, number: int, state: State) -> Value:
+    def query_value(self, number: int, state: State) -> Value:
         """Evaluate one expression of `Formulas.queried`."""
 
     def step_holds(self, number: int, before: State, after: State) -> bool:

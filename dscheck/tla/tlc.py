@@ -7,7 +7,7 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.host.processes import run_dependent
 from dscheck.record import record
 
@@ -69,23 +69,23 @@ class Tlc:
         """Locate TLC through `TLA2TOOLS_JAR`, and Java through `JAVA_HOME` or the `PATH`.
 
         Raises:
-            Complaint: one of them is missing.
+            UserError: one of them is missing.
         """
         jar = os.environ.get(JAR_VARIABLE)
         if not jar:
-            raise Complaint(f"cannot find TLC: {JAR_VARIABLE} is not set", f"install Java 11 or later, {_GET_TLC}")
+            raise UserError(f"cannot find TLC: {JAR_VARIABLE} is not set", f"install Java 11 or later, {_GET_TLC}")
         try:
             with zipfile.ZipFile(jar) as archive:
                 archive.getinfo("tlc2/TLC.class")
         except (OSError, zipfile.BadZipFile, KeyError) as error:
-            raise Complaint(f"{JAR_VARIABLE} is {jar}, which is not a jar file that contains TLC", _GET_TLC) from error
+            raise UserError(f"{JAR_VARIABLE} is {jar}, which is not a jar file that contains TLC", _GET_TLC) from error
         home = os.environ.get("JAVA_HOME")
         java = (home and shutil.which("java", path=Path(home) / "bin")) or shutil.which("java")
         if not java:
             remedy = (
                 "install Java 11 or later (on Debian, default-jre-headless), and put it on the PATH or set JAVA_HOME"
             )
-            raise Complaint("cannot run TLC: Java was not found", remedy)
+            raise UserError("cannot run TLC: Java was not found", remedy)
         return Tlc(str(Path(java).absolute()), Path(jar).absolute())
 
     def run(self, module: Path, *, is_small: bool, timeout: float | None = None) -> Output:

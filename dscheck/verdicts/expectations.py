@@ -131,7 +131,7 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
     note = ""
     depth = None
     if outcome is Outcome.UNKNOWN:
-        depth = None if name in exploration.unjudged else exploration.depths.get(name)
+        depth = None if name in exploration.unevaluated else exploration.depths.get(name)
         if within is not None and depth is not None and depth >= within:
             outcome = Outcome.HOLDS_WITHIN
         elif exploration.statistics.pruned and KINDS[kind].claim is not Claim.SAFETY:
@@ -165,8 +165,8 @@ def _evaluate_holds(
         return Judgement(Outcome.HOLDS, True, "the search was exhaustive", properties)
     if exploration.statistics.pruned and undecided:
         return Judgement(Outcome.UNKNOWN, None, _PRUNED, properties)
-    if exploration.unjudged:
-        return Judgement(Outcome.UNKNOWN, None, _unjudged_text(exploration), properties)
+    if exploration.unevaluated:
+        return Judgement(Outcome.UNKNOWN, None, _unevaluated_text(exploration), properties)
     # A witness may lie beyond the bound, so missing it only produces a remark.
     undecided = [result for result in undecided if KINDS[result.kind].claim is not Claim.WITNESS]
     if names := ", ".join(result.name for result in undecided if KINDS[result.kind].depth is Depth.NONE):
@@ -221,12 +221,12 @@ def stop_text(exploration: Exploration, limits: Limits) -> str:
     if exploration.end is SearchEnd.EXHAUSTED and exploration.statistics.pruned:
         return _PRUNED
     if exploration.end is SearchEnd.EXHAUSTED:
-        return _unjudged_text(exploration)
+        return _unevaluated_text(exploration)
     return end_text(exploration.end, limits)
 
 
-def _unjudged_text(exploration: Exploration) -> str:
-    return f"{', '.join(exploration.unjudged) or 'a property'} could not be evaluated in every state"
+def _unevaluated_text(exploration: Exploration) -> str:
+    return f"{', '.join(exploration.unevaluated) or 'a property'} could not be evaluated in every state"
 
 
 def end_text(end: SearchEnd, limits: Limits) -> str:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import islice
 
-from dscheck.diagnostics import Complaint, SpecError
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lower import lower
@@ -54,19 +54,19 @@ class LinkFormats:
         """Translate the index of the initial state and the moves of a run from format 1.
 
         Raises:
-            Complaint: A move cannot be taken.
+            UserError: A move cannot be taken.
         """
         first, second = self._first, self._system
         firsts, seconds = initial_states(first)[0], initial_states(second)[0]
         if start >= len(firsts):
-            raise Complaint(f"there are only {len(firsts)} initial states")
+            raise UserError(f"there are only {len(firsts)} initial states")
         before: State | None = firsts[start]
         wanted = self._visible(first, before)
         start = next(at for at in (start, *range(len(seconds))) if self._visible(second, seconds[at]) == wanted)
         state: State | None = seconds[start]
         result = []
         for number, (rule, index) in enumerate(moves, start=1):
-            refusal = Complaint(
+            refusal = UserError(
                 f"step {number} of this run cannot be taken", "make sure that the whole link was copied"
             )
             if before is None or state is None or rule >= len(first.rules):

@@ -16,7 +16,7 @@ def after_pruning(system: System, exploration: Exploration) -> Exploration:
     *fired, pruned = exploration.fired
     kinds = {name: kind for name, kind in exploration.kinds.items() if name != CONSTRAINT}
     has_run = {*exploration.violations, *exploration.witnesses}
-    is_whole = not pruned and CONSTRAINT not in exploration.unjudged
+    is_whole = not pruned and CONSTRAINT not in exploration.unevaluated
     # Only a safety property can hold under a constraint. All others depend on the whole state graph.
     valid = {name for name, kind in kinds.items() if is_whole or KINDS[kind].claim is Claim.SAFETY or name in has_run}
     outcomes = {name: exploration.outcomes[name] if name in valid else Outcome.UNKNOWN for name in kinds}

@@ -80,7 +80,7 @@ def at_random(system: System, budget: RandomRuns, limits: Limits, stop_at: Calla
     return results.exploration(kinds, end, statistics, engine="native", notes=notes, **coverage)
 
 
-def without_unjudged_length(
+def without_unevaluated_length(
     expectation: syntax.Expectation, exploration: Exploration
 ) -> tuple[syntax.Expectation, Exploration]:
     """Remove `in n steps` with a note, unless a shorter run refutes it. Random runs prove no minimum length."""

@@ -231,10 +231,10 @@ def _run_to_recurring_delay(system: System, timers: Sequence[_Timer]) -> Schedul
 
     traps: set[State] = set()
     for number in range(0, len(formulas), 2):
-        delayed = {state for state in states if stepper.answer(number, state)}
+        delayed = {state for state in states if stepper.query_value(number, state)}
         recurring = leading_to(delayed)
         traps |= delayed - leading_to(
-            state for state in states if state not in recurring or stepper.answer(number + 1, state)
+            state for state in states if state not in recurring or stepper.query_value(number + 1, state)
         )
     last = next((state for state in states if state in traps), None)
     if last is None:

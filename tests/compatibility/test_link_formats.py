@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.explorer.position import Position
 from dscheck.results.links import parse_link
 from dscheck.source import SourceFile
@@ -36,7 +36,7 @@ def test_a_link_of_format_1_shows_its_run_and_is_migrated_once(saved):
 
 @pytest.mark.parametrize("move", [(999, 0), (0, 999)])
 def test_an_impossible_move_of_format_1_is_refused(move):
-    with pytest.raises(Complaint, match="step 1 of this run cannot be taken"):
+    with pytest.raises(UserError, match="step 1 of this run cannot be taken"):
         opened(SAVED[-1], replace(parse_link(SAVED[-1]["run"]), steps=(move,)))
 
 

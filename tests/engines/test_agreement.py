@@ -33,7 +33,7 @@ def found(exploration: Exploration) -> dict[str, object]:
         "fired": exploration.fired,
         "branches": exploration.branches,
         "unexercised": exploration.unexercised,
-        "unjudged": dict(exploration.unjudged),
+        "unevaluated": dict(exploration.unevaluated),
     }
 
 

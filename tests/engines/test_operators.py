@@ -178,7 +178,7 @@ def agree(expression: Expression, of: System, states: Iterator[tuple[Value, ...]
     evaluated = 0
     for state in states:
         defined = outcome(lambda: evaluate(expression, scope_of(of, state)))  # noqa: B023
-        assert outcome(lambda: stepper.answer(0, state)) == defined, state  # noqa: B023
+        assert outcome(lambda: stepper.query_value(0, state)) == defined, state  # noqa: B023
         evaluated += 1
     assert evaluated
 

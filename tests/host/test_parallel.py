@@ -49,10 +49,10 @@ from dscheck.options import CheckOptions
 from dscheck.report.text.as_text import report_as_text
 from dscheck.pipeline import check_paths
 
-def told(copies):
-    return re.sub(r"[0-9.]+ s\\b", "", report_as_text(check_paths(sys.argv[1:], CheckOptions(), forked_workers=copies)))
+def report(count):
+    return re.sub(r"[0-9.]+ s\\b", "", report_as_text(check_paths(sys.argv[1:], CheckOptions(), forked_workers=count)))
 
-print(told(0), told(2), sep="\\0", end="")
+print(report(0), report(2), sep="\\0", end="")
 """
 
 

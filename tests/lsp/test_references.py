@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.lsp.document import analyse_document
 from dscheck.lsp.names import name_at
 from dscheck.lsp.references import rename_spans
@@ -64,7 +64,7 @@ def test_a_rename_includes_the_scenarios(declared, lines):
 @pytest.mark.parametrize(("word", "new"), [("mode", "2x"), ("mode", "n"), ("busy", "idle"), ("mode", "and")])
 def test_a_name_that_would_change_the_spec_is_refused(word, new):
     document = analyse_document(SourceFile("x.dsc", TEXT))
-    with pytest.raises(Complaint):
+    with pytest.raises(UserError):
         rename_spans(document, name_at(document.parsed, TEXT.index(word)), new)
 
 
@@ -101,5 +101,5 @@ scenario small:
     refused Till pay (amount = 2)
 """
     document = analyse_document(SourceFile("x.dsc", text))
-    with pytest.raises(Complaint, match="the scenario in line"):
+    with pytest.raises(UserError, match="the scenario in line"):
         rename_spans(document, name_at(document.parsed, text.index("amount")), "coins")

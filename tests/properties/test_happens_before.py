@@ -126,7 +126,7 @@ class History:
                 self.sent[(*who, number)] = self.happens(who)
                 number += 1
 
-    def answer(self, operator: str, left: tuple[str, int, str], right: tuple[str, int, str]) -> bool:
+    def compare(self, operator: str, left: tuple[str, int, str], right: tuple[str, int, str]) -> bool:
         if left not in self.latest or right not in self.latest:
             return False
         a, b = self.latest[left], self.latest[right]
@@ -173,7 +173,7 @@ def compared(system: System, state: State, history: History) -> int:
         for p in range(system.processes[left_set]):
             for q in range(system.processes[right_set]):
                 scope = scope_of(system, state).bind("left!", p).bind("right!", q)
-                expected = history.answer(operator, (left_set, p, left_label), (right_set, q, right_label))
+                expected = history.compare(operator, (left_set, p, left_label), (right_set, q, right_label))
                 assert evaluate(definition.body, scope) == expected, (name, p, q)
                 true += expected
     return true

@@ -105,7 +105,7 @@ def verdicts(model, checks, **options):
 def shortest_violations(model):
     """For each declared property and for deadlock: the settings that select it, and its counterexample or None."""
     whole = explore_system(system_of(model), "reference", Limits(max_states=MAX_STATES), reduce="none")
-    has_failure = whole.unjudged or any(violation.failed for violation in whole.violations.values())
+    has_failure = whole.unevaluated or any(violation.failed for violation in whole.violations.values())
     if whole.end is not SearchEnd.EXHAUSTED or has_failure:
         return {}
     return {

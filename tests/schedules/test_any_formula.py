@@ -5,7 +5,7 @@ from hypothesis import strategies as st
 
 from dscheck.diagnostics import SpecError
 from dscheck.results.verdict import Outcome
-from tests.support.worksheet import answer
+from tests.support.worksheet import run_schedule
 
 LINES = """\
 P1: a sends m, b
@@ -73,7 +73,7 @@ def formulas(noisy):
 def outcome(formula):
     """None if the formula is refused."""
     try:
-        result = answer(f"{LINES}forall x, y, z: {formula}")
+        result = run_schedule(f"{LINES}forall x, y, z: {formula}")
     except SpecError:
         return None
     return result.outcome

@@ -10,17 +10,17 @@ from dscheck.results.spacetime import Arrow
 from dscheck.results.verdict import Outcome
 from dscheck.schedules.runner import check_schedule
 from dscheck.source import SourceFile
-from tests.support.worksheet import WORKSHEET, answer
+from tests.support.worksheet import WORKSHEET, run_schedule
 
 SPECS = Path(__file__).parents[2] / "specs"
 
 
 def last_claim(*lines):
-    return answer("\n".join((WORKSHEET, *lines))).claims[-1]
+    return run_schedule("\n".join((WORKSHEET, *lines))).claims[-1]
 
 
 def test_worksheet_claims_are_met():
-    result = answer(
+    result = run_schedule(
         "\n".join(
             (
                 WORKSHEET,
@@ -111,18 +111,18 @@ def test_a_queried_value_is_reported(line, value, json):
 
 
 def test_the_value_of_a_matrix():
-    result = answer("P1: a sends m, d\nP2: receives m as b\nclock matrix as M\nexpect M(b) == ?")
+    result = run_schedule("P1: a sends m, d\nP2: receives m as b\nclock matrix as M\nexpect M(b) == ?")
     assert (result.claims[0].value, result.claims[0].value_json) == ("[[1, 0], [1, 1]]", [[1, 0], [1, 1]])
 
 
 def test_one_false_claim_fails_the_block():
-    result = answer(f"{WORKSHEET}\nexpect a -> f\nexpect L(c) == 4\nexpect f -> a")
+    result = run_schedule(f"{WORKSHEET}\nexpect a -> f\nexpect L(c) == 4\nexpect f -> a")
     assert (result.outcome, result.met) == (Outcome.VIOLATED, False)
     assert result.reason == "`expect L(c) == 4`: L(c) = 3"
 
 
 def test_the_diagram_has_causes_first_and_the_values_of_the_clocks():
-    diagram = answer(f"{WORKSHEET}\nexpect a -> f").diagram
+    diagram = run_schedule(f"{WORKSHEET}\nexpect a -> f").diagram
     assert diagram is not None
     assert diagram.lanes == ("P1", "P2", "P3")
     assert [(event.name, event.lane, event.kind, event.values["L"]) for event in diagram.events] == [
@@ -139,7 +139,9 @@ def test_the_diagram_has_causes_first_and_the_values_of_the_clocks():
 
 
 def test_multicast_is_drawn_as_two_arrows_and_a_lost_message_has_no_end():
-    diagram = answer("P1: a sends m, b sends lost\nP2: receives m as c\nP3: receives m as d\nexpect a -> d").diagram
+    diagram = run_schedule(
+        "P1: a sends m, b sends lost\nP2: receives m as c\nP3: receives m as d\nexpect a -> d"
+    ).diagram
     assert diagram is not None
     arrows = sorted(diagram.arrows, key=lambda arrow: (arrow.start, arrow.end or 0))
     assert arrows == [Arrow("m", 0, 2), Arrow("m", 0, 3), Arrow("lost", 1, None)]
@@ -147,11 +149,14 @@ def test_multicast_is_drawn_as_two_arrows_and_a_lost_message_has_no_end():
 
 
 def test_a_lost_message_goes_towards_the_process_that_it_was_sent_to():
-    assert answer("P1: a\nP2: b sends m to P1, c sends n").diagram.arrows == (Arrow("m", 1, to=0), Arrow("n", 2))
+    assert run_schedule("P1: a\nP2: b sends m to P1, c sends n").diagram.arrows == (
+        Arrow("m", 1, to=0),
+        Arrow("n", 2),
+    )
 
 
 def test_diagram_shows_only_the_selected_clocks_in_order():
-    diagram = answer(f"{WORKSHEET}\nclock matrix as M\nshow V, L\nexpect a -> f").diagram
+    diagram = run_schedule(f"{WORKSHEET}\nclock matrix as M\nshow V, L\nexpect a -> f").diagram
     assert diagram is not None
     assert {tuple(event.values) for event in diagram.events} == {("V", "L")}
 
@@ -168,7 +173,7 @@ def test_diagram_shows_only_the_selected_clocks_in_order():
     ],
 )
 def test_a_vacuous_formula_is_a_warning(lines, text):
-    result = answer(lines)
+    result = run_schedule(lines)
     assert result.met is True
     assert [(warning.kind, warning.text) for warning in result.warnings] == [("vacuity", text)]
 

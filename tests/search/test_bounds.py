@@ -19,12 +19,12 @@ def weighed(*steps: tuple[int, int, int], condition=lambda _: True, limit=lambda
     written: dict[int, list] = {}
     for source, target, count in steps:
         written.setdefault(source, []).append((0, target, (count,)))
-    return Written([0], written, asked=[condition, limit])
+    return Written([0], written, queried=[condition, limit])
 
 
 def first_break(graph: Written, factor: int, most: int) -> int | None:
     """By the book: the greatest weight of all runs of exactly n steps to each node, n after n."""
-    condition, limit = graph.asked
+    condition, limit = graph.queried
     weights = {0: 0}
     for length in range(most):
         if any(condition(node) and weight > limit(node) for node, weight in weights.items()):
@@ -103,7 +103,7 @@ def test_equality_without_anything_counted_is_not_tight() -> None:
     still = weighed((0, 1, 0), limit=lambda _: 0)
     assert decide(still, "tight").outcomes["tight"] is Outcome.VIOLATED
     # One counter weighs against the other: equal at 0, with something counted.
-    moving = Written([0], {0: [(0, 1, (1, 1))]}, asked=[lambda _: True, lambda _: 0])
+    moving = Written([0], {0: [(0, 1, (1, 1))]}, queried=[lambda _: True, lambda _: 0])
     exploration = decide(moving, "tight", (1, -1))
     assert exploration.outcomes["tight"] is Outcome.HOLDS
     assert len(exploration.witnesses["tight"].steps) == 1
@@ -118,4 +118,4 @@ def test_a_truncated_search_finds_violations_and_proves_nothing() -> None:
 def test_an_undefined_limit_is_not_checked() -> None:
     exploration = decide(weighed((0, 1, 1), limit=no_value))
     assert exploration.outcomes["bound"] is Outcome.UNKNOWN
-    assert "bound" in exploration.unjudged
+    assert "bound" in exploration.unevaluated

@@ -90,7 +90,7 @@ def test_steps_that_fail_are_labels_without_successors() -> None:
     ],
 )
 def test_final_states_have_no_step_but_faults(last: list, deadlocks: bool) -> None:
-    graph = Written([0], {0: [(0, 1, ())], 1: last}, asked=[lambda _: False])
+    graph = Written([0], {0: [(0, 1, ())], 1: last}, queried=[lambda _: False])
     exploration = explore(graph, questions(final=(0,)))
     assert exploration.outcomes["deadlock"] is (Outcome.VIOLATED if deadlocks else Outcome.HOLDS)
     if deadlocks:
@@ -99,7 +99,7 @@ def test_final_states_have_no_step_but_faults(last: list, deadlocks: bool) -> No
 
 def test_valid_final_states_are_not_deadlocks() -> None:
     assert (
-        explore(Written([0], {}, asked=[lambda _: True]), questions(final=(0,))).outcomes["deadlock"] is Outcome.HOLDS
+        explore(Written([0], {}, queried=[lambda _: True]), questions(final=(0,))).outcomes["deadlock"] is Outcome.HOLDS
     )
 
 
@@ -111,7 +111,7 @@ def test_steps_to_visited_states_are_checked() -> None:
 
 
 def test_reachable_and_antecedent_queries_are_evaluated() -> None:
-    graph = Written([0], chain(3), asked=[lambda n: n == 2, lambda n: n == 9])
+    graph = Written([0], chain(3), queried=[lambda n: n == 2, lambda n: n == 9])
     queries = questions(reachable={"two": 0, "nine": 1}, antecedents={("p", "two"): 0, ("p", "nine"): 1})
     exploration = explore(graph, queries)
     assert exploration.outcomes["two"] is Outcome.HOLDS
@@ -149,7 +149,7 @@ def test_the_limit_of_depth(depth: int, end: SearchEnd) -> None:
 
 
 def test_a_deadlock_at_the_limit_of_depth_is_found() -> None:
-    graph = Written([0], {**chain(4), 10: []}, asked=[lambda _: False])
+    graph = Written([0], {**chain(4), 10: []}, queried=[lambda _: False])
     graph.steps[1] = [(0, 2, ()), (0, 10, ())]
     exploration = explore(graph, questions(final=(0,)), Limits(max_depth=2))
     assert exploration.violations["deadlock"].length == 2
@@ -199,6 +199,6 @@ def test_the_observer_is_notified_at_most_five_times_a_second() -> None:
 def test_an_undefined_final_condition_precedes_an_earlier_failing_step() -> None:
     """Both are found while the same level is expanded, and both are told as the failure `range`."""
     steps = {0: [(0, 1, ()), (0, 2, ())], 1: [(0, None, ())]}
-    exploration = explore(Written([0], steps, asked=[no_value]), questions(final=(0,)))
+    exploration = explore(Written([0], steps, queried=[no_value]), questions(final=(0,)))
     violation = exploration.violations["range"]
     assert (violation.length, violation.formula) == (1, "deadlock")

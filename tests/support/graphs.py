@@ -12,7 +12,7 @@ from dscheck.search.stepper import Edge, Formulas
 from dscheck.semantics.evaluate import Failed, StepFailed
 from tests.support.systems import BOOL
 
-ASKED = Read("node", (), BOOL)  # what it stands for is asked of the stepper
+QUERIED = Read("node", (), BOOL)  # the stepper supplies its value
 BROKEN = Failed(Failure("range", "left its range"), "")
 Test = Callable[[int], Value]
 
@@ -25,14 +25,14 @@ class Written:
         starts: initial nodes.
         steps: per node, (rule, target or None for a step that fails, increments).
         always: tests that should be true of every node.
-        asked: other expressions over nodes.
+        queried: other expressions over nodes.
         along: tests that should be true of every step.
     """
 
     starts: list[int]
     steps: dict[int, list[tuple[int, int | None, tuple[int, ...]]]]
     always_true: list[Test] = field(default_factory=list)
-    asked: list[Test] = field(default_factory=list)
+    queried: list[Test] = field(default_factory=list)
     along: list[Callable[[int, int], bool]] = field(default_factory=list)
     expanded: int = 0
     shifts: bool = False
@@ -59,8 +59,8 @@ class Written:
     def always(self, number: int, state: State) -> bool:
         return bool(self.always_true[number](state[0]))
 
-    def answer(self, number: int, state: State) -> Value:
-        return self.asked[number](state[0])
+    def query_value(self, number: int, state: State) -> Value:
+        return self.queried[number](state[0])
 
     def step_holds(self, number: int, before: State, after: State) -> bool:
         return self.along[number](before[0], after[0])
@@ -96,5 +96,5 @@ def questions(
 
 
 def run_question(kind: str, coefficients: tuple[int, ...], *, condition: int = 0, limit: int = 1) -> BoundQuery:
-    """Build a bound or tightness query. Its condition and limit are indices into `Written.asked`."""
-    return BoundQuery(Property(kind, kind, ASKED, limit=ASKED), condition, limit, coefficients)
+    """Build a bound or tightness query. Its condition and limit are indices into `Written.queried`."""
+    return BoundQuery(Property(kind, kind, QUERIED, limit=QUERIED), condition, limit, coefficients)

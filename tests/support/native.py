@@ -112,7 +112,7 @@ def summary(exploration: Exploration) -> dict[str, object]:
         "fired": exploration.fired,
         "branches": exploration.branches,
         "unexercised": exploration.unexercised,
-        "unjudged": dict(exploration.unjudged),
+        "unevaluated": dict(exploration.unevaluated),
     }
 
 
@@ -120,7 +120,7 @@ def same(native: Exploration, reference: Exploration) -> None:
     """Compare two results. Only the kind of a failure is compared, since its state depends on the engine."""
     ours, theirs = summary(native), summary(reference)
     for exploration in (ours, theirs):
-        exploration["unjudged"] = {name: failed.failure for name, failed in exploration["unjudged"].items()}
+        exploration["unevaluated"] = {name: failed.failure for name, failed in exploration["unevaluated"].items()}
     assert ours == theirs
 
 

@@ -100,7 +100,7 @@ class Grid(ctypes.Structure):
 
 
 @dataclass
-class Asked:
+class SearchRequest:
     """The queries of a test, numbered as in search.h."""
 
     stops: Sequence[int] = ()
@@ -172,8 +172,8 @@ class Runtime:
 class Search:
     """A search of the grid of `runtime` as it is set."""
 
-    def __init__(self, runtime: Runtime, request: Asked) -> None:
-        self.runtime, self.c, self.asked = runtime, runtime.c, request
+    def __init__(self, runtime: Runtime, request: SearchRequest) -> None:
+        self.runtime, self.c, self.request = runtime, runtime.c, request
         questions, options = request.structures()
         model = ctypes.byref(ctypes.c_uint8.in_dll(self.c, "grid_model"))
         self.handle = ctypes.c_void_p(self.c.search_new(model, ctypes.byref(questions), ctypes.byref(options)))

@@ -72,7 +72,7 @@ BUGS = [
 ]
 
 
-def told(spec, check, line, wrong):
+def report_text(spec, check, line, wrong):
     """Return the text report of the shortest run that the bug causes."""
     text = (SPECS / f"{spec}.dsc").read_text("utf-8")
     assert f" {line}\n" in text
@@ -84,4 +84,4 @@ def told(spec, check, line, wrong):
 
 
 if __name__ == "__main__":
-    print("\n".join(told(*bug) for bug in BUGS))
+    print("\n".join(report_text(*bug) for bug in BUGS))

@@ -18,7 +18,7 @@ def block_of(lines: str) -> tuple[SourceFile, syntax.Timing]:
     return SourceFile("<text>", text), block
 
 
-def answered(lines: str, *, timeout: float | None = None, constants: Mapping[str, int] | None = None) -> BlockResult:
+def solve_block(lines: str, *, timeout: float | None = None, constants: Mapping[str, int] | None = None) -> BlockResult:
     """Return the result of the block with these lines."""
     source, block = block_of(lines)
     return check_timing(source, block, constants or {}, Limits(timeout=timeout))

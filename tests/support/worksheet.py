@@ -32,6 +32,6 @@ def sheet_from(lines: str) -> Execution:
     return execution_of(schedule_of(lines))
 
 
-def answer(lines: str) -> BlockResult:
+def run_schedule(lines: str) -> BlockResult:
     """Return the result of the schedule with these lines."""
     return check_schedule(source_of(lines), schedule_of(lines), Limits())

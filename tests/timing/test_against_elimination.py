@@ -13,7 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.results.verdict import BlockResult
-from tests.support.timing_blocks import answered, claim
+from tests.support.timing_blocks import claim, solve_block
 
 Delay = tuple[int, int, int, int | None]
 """From an event to another, at least and at most."""
@@ -81,7 +81,7 @@ def test_delay_only_optima_equal_shortest_paths(data: st.DataObject) -> None:
     expected = greatest_differences(events, bounds)
     text = block_with(events, after)
     text += "".join(f"given T(e{other}) - T(e{one}) <= {limit}\n" for one, other, limit in givens)
-    result = answered(text + f"query q = max T(e{y}) - T(e{x})")
+    result = solve_block(text + f"query q = max T(e{y}) - T(e{x})")
     if expected is None:
         assert result.claims[0].kind == "given"
         assert result.met is False
@@ -101,7 +101,7 @@ def check_core(text: str, result: BlockResult) -> None:
             line if number in kept else line.partition(" after")[0] if line.startswith("at") else ""
             for number, line in enumerate(lines, start=4)
         ]
-        return answered("\n".join(facts)).met is False
+        return solve_block("\n".join(facts)).met is False
 
     assert contradict(core)
     assert not any(contradict(core - {line}) for line in core)
@@ -204,7 +204,7 @@ def test_drift_optima_agree_with_enumerating_event_orders(data: st.DataObject) -
     text = f"clock C drift [{low - 1}, {high - 1}]\n" + block_with(events, after)
     text += "".join(f"given {clock}(e{y}) - {clock}(e{x}) <= {limit}\n" for clock, (x, y), limit in differences)
     text += "let all = C(e0) + C(e1) + C(e2)\n"  # all of them count
-    result = answered(text + f"query q = max {kind}(e{other}) - {kind}(e{one})")
+    result = solve_block(text + f"query q = max {kind}(e{other}) - {kind}(e{one})")
     if not best:
         assert result.met is False
     else:

@@ -4,7 +4,7 @@ from fractions import Fraction
 
 import pytest
 
-from tests.support.timing_blocks import answered, claim, values
+from tests.support.timing_blocks import claim, solve_block, values
 
 CRISTIAN = """
     param dmin = 4
@@ -43,7 +43,7 @@ LEASE = """
 
 
 def test_cristian_error_is_at_most_half_the_round_trip_minus_the_minimum_delay() -> None:
-    result = answered(CRISTIAN.format(drift=0) + "expect worst == rtt / 2 - dmin and best == 0 - (rtt / 2 - dmin)")
+    result = solve_block(CRISTIAN.format(drift=0) + "expect worst == rtt / 2 - dmin and best == 0 - (rtt / 2 - dmin)")
     assert result.met is True
     assert values(result) == {"worst": "6", "slow": "6", "best": "-6", "unsafe": "impossible"}
     assert claim(result, "worst").value_json == 6
@@ -51,7 +51,7 @@ def test_cristian_error_is_at_most_half_the_round_trip_minus_the_minimum_delay()
 
 
 def test_one_per_cent_of_drift_breaks_the_bound_of_cristian() -> None:
-    result = answered(CRISTIAN.format(drift=0.01))
+    result = solve_block(CRISTIAN.format(drift=0.01))
     assert values(result) == {"worst": "6", "slow": "614/99", "best": "-614/99", "unsafe": "possible"}
     slow = claim(result, "slow")
     assert slow.value_json == "614/99"
@@ -63,7 +63,7 @@ def test_one_per_cent_of_drift_breaks_the_bound_of_cristian() -> None:
 
 
 def test_a_lease_is_safe_up_to_the_ratio_of_the_rates() -> None:
-    result = answered(LEASE)
+    result = solve_block(LEASE)
     limit = Fraction(12) * Fraction(99, 101)
     assert limit == Fraction(1188, 101)
     safe = f"LC <= {limit}"
@@ -87,6 +87,6 @@ def averaging(processes: int) -> str:
 
 @pytest.mark.parametrize(("processes", "skew"), [(2, "5"), (3, "20/3"), (4, "15/2"), (5, "8")])
 def test_clock_averaging_achieves_the_optimal_skew(processes: int, skew: str) -> None:
-    result = answered(averaging(processes))
+    result = solve_block(averaging(processes))
     assert values(result) == {"skew": skew}
     assert result.met is True

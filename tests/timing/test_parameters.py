@@ -9,13 +9,13 @@ from hypothesis import strategies as st
 from dscheck.timing.elimination import roots_of
 from dscheck.timing.polynomial import Polynomial
 from dscheck.timing.quantities import Undecided
-from tests.support.timing_blocks import answered, claim
+from tests.support.timing_blocks import claim, solve_block
 
 TRIED = [Fraction(number, 12) for number in range(7)]
 
 
 def is_in(text: str, value: Fraction) -> bool:
-    """Does the condition on `r`, as it is told, hold for `value`?"""
+    """Does the condition on `r`, as it is reported, hold for `value`?"""
     if text.startswith("for "):
         return not text.startswith("for no")
 
@@ -54,12 +54,12 @@ def test_the_parameter_set_agrees_with_substituting_each_value(
         at c after a by [0, {other}]
         given C(b) - C(a) == {shown}
     """
-    family = claim(answered(f"param r = 1 / 10 in [0, 0.5]\n{lines}query q = {kind} {condition} for r"), "q")
+    family = claim(solve_block(f"param r = 1 / 10 in [0, 0.5]\n{lines}query q = {kind} {condition} for r"), "q")
     if family.met is None:
         assert family.note.startswith(("the set of values", "timed out", "skipped")), family.note
         return
     for value in TRIED:
-        single = answered(f"param r = {value}\n{lines}query q = {kind} {condition}")
+        single = solve_block(f"param r = {value}\n{lines}query q = {kind} {condition}")
         contradictory = single.claims[0].kind == "given"
         expected = kind == "always" if contradictory else claim(single, "q").value_json
         assert is_in(family.value, value) == expected, (family.value, value)

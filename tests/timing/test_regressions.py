@@ -6,12 +6,12 @@ import sys
 import pytest
 
 from dscheck import check_text
-from tests.support.timing_blocks import answered, claim, values
+from tests.support.timing_blocks import claim, solve_block, values
 
 
 def lines_of(lines: str, query: str) -> list[str]:
     """What the core of a query names."""
-    return [reason.name for reason in claim(answered(lines), query).reasons]
+    return [reason.name for reason in claim(solve_block(lines), query).reasons]
 
 
 def test_a_clock_rate_is_not_blamed_for_an_order_given_elsewhere() -> None:
@@ -58,13 +58,13 @@ def test_a_core_has_no_line_that_only_reads_the_clocks_in_it() -> None:
 
 @pytest.mark.parametrize("reading", ["", "given C(a) <= 100", "let shown = C(a)"])
 def test_a_clock_that_cannot_keep_its_offset_is_blamed_alone(reading: str) -> None:
-    result = answered(f"clock C drift 0.1 offset [5, 5 - N]\nat a\n{reading}", constants={"N": 1})
+    result = solve_block(f"clock C drift 0.1 offset [5, 5 - N]\nat a\n{reading}", constants={"N": 1})
     assert result.met is False
     assert [reason.name for reason in result.claims[0].reasons] == ["clock C"]
 
 
 def test_a_schedule_near_an_unattained_bound_is_valid() -> None:
-    result = answered("""
+    result = solve_block("""
         at ask
         at got after ask by [1, 5]
         at other
@@ -80,7 +80,7 @@ def test_a_schedule_near_an_unattained_bound_is_valid() -> None:
 
 
 def test_unbounded_result_can_be_used_in_arithmetic() -> None:
-    result = answered("""
+    result = solve_block("""
         at a
         at b after a
         query w = max T(b) - T(a)
@@ -93,14 +93,14 @@ def test_unbounded_result_can_be_used_in_arithmetic() -> None:
 
 
 def test_an_irrational_optimum_is_unknown() -> None:
-    result = answered("at a\ngiven T(a) * T(a) <= 2\nquery w = max T(a)")
+    result = solve_block("at a\ngiven T(a) * T(a) <= 2\nquery w = max T(a)")
     assert result.met is None
     assert "nonlinear" in claim(result, "w").note
 
 
 @pytest.mark.parametrize("name", ["sum", "any", "all"])
 def test_a_clock_may_have_the_name_of_a_function_that_blocks_do_not_have(name: str) -> None:
-    result = answered(f"clock {name} perfect\nat a\ngiven {name}(a) >= 2\nquery w = min T(a)")
+    result = solve_block(f"clock {name} perfect\nat a\ngiven {name}(a) >= 2\nquery w = min T(a)")
     assert values(result) == {"w": "2"}
 
 
@@ -113,15 +113,15 @@ def test_boolean_constants_can_be_referenced(value: bool, least: str) -> None:
 
 def test_a_constant_cannot_move_a_param_out_of_its_bounds() -> None:
     lines = "param p = N in [0, 5]\nat a\nat b after a by p\nquery w = max T(b) - T(a)"
-    assert values(answered(lines, constants={"N": 3})) == {"w": "3"}
-    result = answered(lines, constants={"N": 9})
+    assert values(solve_block(lines, constants={"N": 3})) == {"w": "3"}
+    result = solve_block(lines, constants={"N": 9})
     assert result.met is False
     assert [reason.name for reason in result.claims[0].reasons] == ["param p"]
 
 
 @pytest.mark.parametrize("condition", ["max(n, 2) <= 3", "abs(n) > 3", "(n if n > 3 else 7) == 5"])
 def test_parameter_dependent_result_inside_a_function_is_unknown(condition: str) -> None:
-    result = answered(f"""
+    result = solve_block(f"""
         param p = 1 in [0, 5]
         at a
         at b after a by [p, 5]
@@ -134,7 +134,7 @@ def test_parameter_dependent_result_inside_a_function_is_unknown(condition: str)
 
 @pytest.mark.parametrize("sign", ["<=", ">=", "==", "<", ">"])
 def test_a_contradiction_is_found_under_every_comparison(sign: str) -> None:
-    result = answered(f"""
+    result = solve_block(f"""
         param p = 1 in [0, 5]
         at a
         at b after a by [p, 2]
@@ -150,7 +150,7 @@ def test_repeated_subconditions_do_not_blow_up() -> None:
     lines = [*(f"at e{number}" for number in range(count)), "let x0 = T(e0) <= 0"]
     lines += [f"let x{number} = x{number - 1} iff T(e{number}) <= {number}" for number in range(1, count)]
     lines += [f"query w = possible x{count - 1}", f"query v = always x{count - 1}"]
-    assert values(answered("\n".join(lines))) == {"w": "possible", "v": "not always"}
+    assert values(solve_block("\n".join(lines))) == {"w": "possible", "v": "not always"}
 
 
 @pytest.mark.parametrize("count", [10, pytest.param(30, marks=pytest.mark.slow)])
@@ -164,7 +164,7 @@ def test_the_extremes_of_a_sum_of_many_cases_are_found(count: int) -> None:
         for kind in ("max", "min")
     ]
     farthest = sum(max(4 - number % 3, number + 1) for number in range(count))
-    assert values(answered("\n".join(lines))) == {
+    assert values(solve_block("\n".join(lines))) == {
         "max_far": str(farthest), "min_far": "0", "max_late": "6", "min_late": "1"
     }  # fmt: skip
 
@@ -174,7 +174,7 @@ def test_summand_may_be_unbounded_or_not_attain_its_bound() -> None:
     lines += [f"given T(e{number}) - T(s) < {number}" for number in range(1, 14)]
     near = " + ".join(f"abs(T(e{number}) - T(s))" for number in range(1, 14))
     lines += [f"query near = max {near}", f"query far = max {near} + abs(T(e0) - T(s))", f"query least = min -({near})"]
-    result = answered("\n".join(lines))
+    result = solve_block("\n".join(lines))
     assert values(result) == {"near": "91", "far": "unbounded", "least": "-91"}
     assert claim(result, "near").note == "the least upper bound, not attained"
 
@@ -197,7 +197,7 @@ NESTED = """
     [("longest <= 3", "0 <= d <= 2"), ("spread <= 3", ""), ("hidden <= 6", ""), ("endless < top", "")],
 )
 def test_a_for_query_over_other_queries_is_right_or_unknown(condition: str, value: str) -> None:
-    result = claim(answered(f"{NESTED}query narrow = always {condition} for d"), "narrow")
+    result = claim(solve_block(f"{NESTED}query narrow = always {condition} for d"), "narrow")
     assert (result.value, result.met) == (value, True if value else None)
 
 
@@ -212,7 +212,7 @@ def test_a_for_query_over_other_queries_is_right_or_unknown(condition: str, valu
     ],
 )
 def test_an_impossible_antecedent_is_vacuous(line: str, is_vacuous: bool) -> None:
-    result = answered(f"at a\nat b after a by [1, 2]\nlet gap = T(b) - T(a)\n{line}", constants={"MODE": 1})
+    result = solve_block(f"at a\nat b after a by [1, 2]\nlet gap = T(b) - T(a)\n{line}", constants={"MODE": 1})
     assert result.met
     assert [warning.kind for warning in result.warnings] == ["vacuity"] * is_vacuous
 

@@ -12,7 +12,7 @@ from dscheck.results.verdict import Outcome
 from dscheck.timing.confirm import bindings_of, confirm, run_of
 from dscheck.timing.quantities import Undecided
 from dscheck.timing.unsat_cores import minimal_core
-from tests.support.timing_blocks import answered, block_of, claim, values
+from tests.support.timing_blocks import block_of, claim, solve_block, values
 
 QUERIES = [
     ("a bound that is reached", "at a\nat b after a by [1, 5]", "max T(b) - T(a)", "5", 5, ""),
@@ -65,7 +65,7 @@ QUERIES = [
     ("lines", "query", "value", "value_json", "note"), [case[1:] for case in QUERIES], ids=[case[0] for case in QUERIES]
 )
 def test_query_has_its_exact_result(lines: str, query: str, value: str, value_json: object, note: str) -> None:
-    found = claim(answered(f"{lines}\nquery q = {query}"), "q")
+    found = claim(solve_block(f"{lines}\nquery q = {query}"), "q")
     assert (found.value, found.value_json, found.outcome, found.met) == (value, value_json, Outcome.HOLDS, True)
     assert type(found.value_json) is type(value_json)
     assert note in found.note
@@ -92,7 +92,7 @@ FAMILIES = [
 
 @pytest.mark.parametrize(("param", "query", "value"), FAMILIES, ids=[case[1] for case in FAMILIES])
 def test_a_query_for_a_parameter_has_the_exact_set_of_its_values(param: str, query: str, value: str) -> None:
-    result = answered(
+    result = solve_block(
         f"{param}\nat a\nat b after a by [0, 2]\nquery most = max T(b) - T(a)\nquery least = min T(b) - T(a)\n"
         f"query q = {query} for x"
     )
@@ -100,7 +100,7 @@ def test_a_query_for_a_parameter_has_the_exact_set_of_its_values(param: str, que
 
 
 def test_an_optimum_that_depends_on_the_parameter_is_found_for_each_of_its_values() -> None:
-    result = answered("""
+    result = solve_block("""
         param x = 1 in [0, inf]
         at a
         at b after a by [x, 2 * x + 1]
@@ -115,7 +115,7 @@ def test_an_optimum_that_depends_on_the_parameter_is_found_for_each_of_its_value
 @pytest.mark.parametrize("more", ["and T(a) < T(c)", "and T(a) == T(c)", ""])
 def test_a_bound_unattained_in_one_case_may_be_attained_in_another(parts: tuple[str, str], more: str) -> None:
     one, other = parts
-    result = answered(f"at a\nat b after a\nat c after a\ngiven {one} {more} or {other}\nquery q = max T(b) - T(a)")
+    result = solve_block(f"at a\nat b after a\nat c after a\ngiven {one} {more} or {other}\nquery q = max T(b) - T(a)")
     found = claim(result, "q")
     assert (found.value, found.note) == ("5", "")
     assert found.diagrams[0].title == "q = 5"
@@ -143,7 +143,7 @@ def test_core_is_returned_unminimised_on_timeout() -> None:
 
 
 def test_contradictory_facts_are_reported_with_their_lines() -> None:
-    result = answered("""
+    result = solve_block("""
         clock C drift 0.01
         at a
         at b after a by [3, 5]
@@ -182,7 +182,7 @@ def test_contradictory_facts_are_reported_with_their_lines() -> None:
     ],
 )
 def test_expectation_applies_to_query_results_and_all_schedules(expect: str, met: bool) -> None:
-    result = answered(
+    result = solve_block(
         f"""
         param x = 1
         at a
@@ -217,7 +217,7 @@ def test_expectation_applies_to_query_results_and_all_schedules(expect: str, met
     ],
 )
 def test_query_without_an_exact_result_is_unknown_with_a_reason(query: str, why: str) -> None:
-    result = answered(f"""
+    result = solve_block(f"""
         param x = 1
         at a
         at b after a
@@ -236,7 +236,7 @@ def test_query_without_an_exact_result_is_unknown_with_a_reason(query: str, why:
 
 
 def test_a_query_that_times_out_is_unknown_and_named() -> None:
-    result = answered("at a\nquery q = max T(a)\nexpect q == inf", timeout=0)
+    result = solve_block("at a\nquery q = max T(a)\nexpect q == inf", timeout=0)
     assert (result.met, result.outcome) == (None, Outcome.UNKNOWN)
     assert "after 0 s" in result.claims[0].note
     assert "contradict" in result.claims[0].note
@@ -278,7 +278,7 @@ def test_an_invalid_schedule_is_not_confirmed(wrong: dict[str, int], line: str) 
 def test_optimum_of_a_product_is_deterministic(goal, value, seed):
     z3.set_param("smt.random_seed", seed)
     try:
-        found = answered(f"at a\nat b after a by [0, 2]\nlet x = T(b) - T(a)\nquery q = {goal}")
+        found = solve_block(f"at a\nat b after a by [0, 2]\nlet x = T(b) - T(a)\nquery q = {goal}")
     finally:
         z3.set_param("smt.random_seed", 0)
     assert claim(found, "q").value == value

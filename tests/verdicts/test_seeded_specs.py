@@ -5,12 +5,12 @@ import json
 import pytest
 
 from dscheck.cli.commands import run
-from tests.support.seeded_specs import BUGS, SPECS, told
+from tests.support.seeded_specs import BUGS, SPECS, report_text
 
 
 @pytest.mark.parametrize("number", range(len(BUGS)))
 def test_seeded_bug_matches_its_golden_report(number, golden):
-    golden(f"causes/spec-{number + 1:02}.txt", told(*BUGS[number]))
+    golden(f"causes/spec-{number + 1:02}.txt", report_text(*BUGS[number]))
 
 
 def run_check(capsys, *words):

@@ -26,7 +26,7 @@ def _compiled(system: System, formulas: Formulas) -> tuple[str, dict[str, Any]]:
     parts = [_slots(system), emit_edges(names, fair=formulas.fair), emit_normalise(names)]
     parts.append(emit_violations(names, "violations", formulas.always))
     parts.append(emit_violations(names, "step_violations", formulas.steps))
-    for kind, expressions in (("always", formulas.always), ("answer", formulas.queried), ("step", formulas.steps)):
+    for kind, expressions in (("always", formulas.always), ("queried", formulas.queried), ("step", formulas.steps)):
         parts += [emit_formula(names, f"{kind}_{number}", expression) for number, expression in enumerate(expressions)]
     return "\n\n".join(parts), names.namespace
 
@@ -88,7 +88,7 @@ class GeneratedStepper:
         self.violations = namespace["violations"]
         self._step_violations = namespace["step_violations"]
         self._always = [namespace[f"always_{number}"] for number in range(len(formulas.always))]
-        self._answers = [namespace[f"answer_{number}"] for number in range(len(formulas.queried))]
+        self._queried = [namespace[f"queried_{number}"] for number in range(len(formulas.queried))]
         self._steps = [namespace[f"step_{number}"] for number in range(len(formulas.steps))]
 
     def initial(self) -> tuple[list[State], list[Failed]]:
@@ -105,9 +105,9 @@ class GeneratedStepper:
         """Evaluate one invariant."""
         return bool(self._always[number](state))
 
-    def answer(self, number: int, state: State) -> Value:
+    def query_value(self, number: int, state: State) -> Value:
         """Evaluate one of the other state formulas."""
-        return self._answers[number](state)
+        return self._queried[number](state)
 
     def step_violations(self, before: State, after: State) -> int:
         """Return the bit mask of the step properties that a transition violates."""

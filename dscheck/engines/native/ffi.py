@@ -34,7 +34,7 @@ class Overflow(IntEnum):
     CHANNEL = 3
 
 
-class Answer(IntEnum):
+class QueryValue(IntEnum):
     """`enum answer`"""
 
     FAILED = -2

@@ -121,7 +121,7 @@ class _Reader:
                 continue
             for formula in owners:
                 _, failed = self._undefined(finding, formula, _FAILURES[finding.failure])
-                self.results.unjudged.setdefault(formula.name, failed)
+                self.results.unevaluated.setdefault(formula.name, failed)
         for finding, name in zip(self.findings[self.at.by_failure :], FAILURES, strict=True):
             if finding is not None:
                 formula = formulas[finding.failure][0]
@@ -206,7 +206,7 @@ class _Reader:
             case BoundStatus.NO_RUN:
                 self.results.settled(query.property, None)
             case BoundStatus.UNDEFINED:
-                self.results.unjudged[query.property.name] = self._bound_failure(query)
+                self.results.unevaluated[query.property.name] = self._bound_failure(query)
             case BoundStatus.OPEN | BoundStatus.UNDECIDABLE:
                 pass
 
@@ -215,7 +215,7 @@ class _Reader:
         name = query.property.name
         for number in (query.right, query.left):
             finding = self.findings[self.at.queried_failed + number]
-            if finding is not None and name not in self.results.unjudged:
+            if finding is not None and name not in self.results.unevaluated:
                 schedule, state = self.schedules.to(finding.position)
                 self.results.without_value(name, schedule, self._failure(self.queries.formulas.queried[number], state))
 

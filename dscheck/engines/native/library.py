@@ -306,7 +306,7 @@ class NativeSearch:
         return graph
 
     def evaluate(self, formula: int, positions: range) -> bytes:
-        """Return an `Answer`, as a signed byte, for a queried formula in each state. There must be only one worker."""
+        """Return the `QueryValue` of a queried formula in each state, as a signed byte. It needs a single worker."""
         values = ctypes.create_string_buffer(len(positions))
         self._c.search_evaluate(self._open(), formula, positions.start, len(positions), values)
         return values.raw

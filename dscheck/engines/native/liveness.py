@@ -56,7 +56,7 @@ class LivenessChecker:
         try:
             recorded = _FairnessData(self.model, self.search, self._check_limits)
             for query in self.model.queries.progress:
-                if query.property.name not in results.unjudged:
+                if query.property.name not in results.unevaluated:
                     self._check_query(query, recorded, results)
         except KeyboardInterrupt as interrupt:
             return end_of(interrupt)

@@ -12,7 +12,7 @@ import numpy as np
 
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled, compile_system
-from dscheck.engines.native.ffi import Answer
+from dscheck.engines.native.ffi import QueryValue
 from dscheck.engines.native.library import NativeSearch
 from dscheck.engines.native.model import NativeModel
 from dscheck.engines.probabilistic.decision_process import Numbers, offsets
@@ -86,15 +86,15 @@ class NativeRecording:
         blocks = (states[first : first + _STATES_PER_CALL] for first in states[::_STATES_PER_CALL])
         formula = self._goal_formulas[prop.name]
         values = np.frombuffer(b"".join(self.search.evaluate(formula, block) for block in blocks), np.int8)
-        if (values == Answer.OVERFLOW).any():
+        if (values == QueryValue.OVERFLOW).any():
             raise InterpreterLimit(f"the condition of {prop.name} exceeds a limit of the interpreter")
         graph = self.search.graph()
         degrees = _view(graph.degree, len(states), np.uint32)
         first = offsets(degrees)
         assert np.array_equal(_view(graph.first, len(states), np.int64), first[:-1]), "the edges are in order"
         edges = _view(graph.edges, 2 * int(first[-1]), np.uint32)
-        goals = values == Answer.TRUE
-        undefined = values == Answer.FAILED
+        goals = values == QueryValue.TRUE
+        undefined = values == QueryValue.FAILED
         return RecordedGraph(
             len(self._model.initial), degrees, edges[::2], edges[1::2], self._labels, goals, undefined, self._state
         )

@@ -102,7 +102,7 @@ def record_in_python(
     for number, state in enumerate(states):  # the list grows during the loop
         if number % _REPORT_INTERVAL == 0:
             report(len(states), len(states) - number)
-        goals.append(bool(stepper.answer(0, (*state, ()))))
+        goals.append(bool(stepper.query_value(0, (*state, ()))))
         edges, obligations = ([], []) if goals[-1] else stepper.fair_edges((*state, ()))
         degrees.append(len(edges))
         for (rule, raw, counts, _), its_obligations in zip(edges, obligations, strict=True):

@@ -353,7 +353,7 @@ class DeadMessageElimination:
         """See `Reduction`."""
         system = self.problem.system
         auxiliary = {name for name in result.outcomes if name.startswith(STUTTER_PREFIX)}
-        if auxiliary & (result.violations.keys() | result.unjudged.keys()):
+        if auxiliary & (result.violations.keys() | result.unevaluated.keys()):
             return explore(self.problem)  # An omitted delivery may violate a step property.
         if DEADLOCK in result.violations:
             # The original system must deliver the dead messages first, so its shortest deadlock may be a different one,

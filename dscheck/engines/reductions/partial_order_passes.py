@@ -103,7 +103,7 @@ class PartialOrderReduction:
                 branches=bytes(map(max, result.branches, careful.branches)),
                 notes=result.notes,
             )
-            if result.unjudged:
+            if result.unevaluated:
                 return _explore_unreduced(self.unreduced, explore, "a formula cannot be evaluated in some state")
             if result.end is not SearchEnd.EXHAUSTED:
                 return _note_not_shortest(result)
@@ -160,7 +160,7 @@ def _with_witnesses(unreduced: Problem, result: Exploration, explore: Explore) -
     for name, goal in goals.items():
         if whole is None or not _shows(whole, name):
             sought = explore(replace(_with_properties(unreduced, [goal]), stop_at=lambda name: name == _GOAL))
-            if sought.unjudged:
+            if sought.unevaluated:
                 return _explore_unreduced(unreduced, explore, "a formula cannot be evaluated in some state")
             whole = _without(sought, [goal])
             if whole.end is SearchEnd.FOUND:
@@ -217,5 +217,5 @@ def _without(result: Exploration, added: Sequence[Property]) -> Exploration:
             for name, violation in result.violations.items()
             if names.isdisjoint({name, violation.formula})
         },
-        unjudged={name: failed for name, failed in result.unjudged.items() if name not in names},
+        unevaluated={name: failed for name, failed in result.unevaluated.items() if name not in names},
     )

@@ -157,7 +157,7 @@ def with_strict_failures(system: System, sets: Collection[str]) -> System:
 
 def refuse_order_dependent_failure(system: System, sets: Collection[str], result: Exploration) -> None:
     """Raise `Refused` if a search of `with_strict_failures(system, sets)` has a failure that `system` may not have."""
-    fails = result.unjudged or any(violation.failed is not None for violation in result.violations.values())
+    fails = result.unevaluated or any(violation.failed is not None for violation in result.violations.values())
     if fails and _failures_depend_on_order(system, sets):
         raise Refused("a failure may depend on the order of the processes")
 

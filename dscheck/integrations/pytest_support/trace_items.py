@@ -17,7 +17,7 @@ from dscheck.integrations.pytest_support.trace_detection import is_plain_telemet
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.source import contents_with_references
 from dscheck.traces.checks import WrongQuestion
-from dscheck.traces.runner import verification as trace_answers
+from dscheck.traces.runner import verification as trace_verification
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -63,7 +63,7 @@ class TraceItem(CheckItem):
     def run_check(self) -> dict[str, int]:
         """Verify the trace and return its statistics if the expectation is met."""
         try:
-            report = trace_answers.verify(map(str, self.expected.traces), self.expected.question)
+            report = trace_verification.verify(map(str, self.expected.traces), self.expected.question)
         except WrongQuestion as error:
             raise NotMet(f"{error}\n{error.help}".rstrip()) from None
         if report.interrupted:

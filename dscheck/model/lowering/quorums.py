@@ -92,7 +92,7 @@ class _Quorum:
         self.handler = handler
         self.kind = handler.message.name
         self.role = lowering.checked.sender_of.get(id(handler), info.name)
-        self.may_lie = self.role in lowering.configuration.byzantine
+        self.may_be_byzantine = self.role in lowering.configuration.byzantine
         self.mail = mailbox_of(lowering, self.kind, (self.role, info.name))
         self.receipts = self.mail.quorums[id(handler)]
         self.scope = handler_scope(lowering, info)
@@ -111,7 +111,7 @@ class _Quorum:
             if name not in handler.varying
         }
         self.named = self._senders(as_interval(wanted.domain).low)
-        self.said = self._said() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
+        self.vote = self._vote() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
 
     def _parameter(self, name: str, over: Expression, *, shown: bool = True) -> Expression:
         assert isinstance(over.domain, Set)
@@ -122,7 +122,7 @@ class _Quorum:
     def _values(self, at: int) -> Expression:
         """Return the values of a field for which a quorum may exist."""
         of = Set(self.fields[at])
-        if self.may_lie:
+        if self.may_be_byzantine:
             return Literal(frozenset(message[1 + at] for message in every_message(self.lowering, self.kind).value), of)
         if cardinality(of.element) <= _MAX_ENUMERATED_VALUES:
             return Literal(frozenset(members(of.element)), of)
@@ -142,7 +142,7 @@ class _Quorum:
         name = "senders" if handler.sender is None else handler.sender.name
         is_read = handler.varying or (handler.sender is not None and syntax.Name(name) in walk(handler))
         # Which votes were delivered is irrelevant if they form a quorum for every later step that counts them.
-        is_reused = len(self.mail.quorums) > 1 or self.may_lie or bool(reads_in(self.threshold))
+        is_reused = len(self.mail.quorums) > 1 or self.may_be_byzantine or bool(reads_in(self.threshold))
         if not is_read and not (self.mail.counted.stored and is_reused):
             return None
         if size > MAX_SENDERS and not is_read:
@@ -161,7 +161,7 @@ class _Quorum:
         every = (frozenset(subset) for size in sizes for subset in combinations(range(len(self.everybody)), size))
         return Literal(frozenset(every), Set(Set(self.voter.domain)))
 
-    def _said(self) -> Expression:
+    def _vote(self) -> Expression:
         """Return the current voter's message, and bind each `each` field to a map from senders to values."""
         assert self.named is not None
         one = Bound("one·", self.of)
@@ -173,7 +173,7 @@ class _Quorum:
         vote: Expression = Literal(blank, self.of)
         for sender in self.everybody:
             sent = self.mail.tally.at((sender, self.own))
-            if self.may_lie:
+            if self.may_be_byzantine:
                 forgeable = every_message(self.lowering, self.kind)
                 sent = Conditional(self.lowering.is_honest(sender), sent, forgeable, messages)
             fitting = Collected("set", one.name, sent, agrees, one, messages)
@@ -208,27 +208,27 @@ class _Quorum:
     # These formulas and effects are about the message `said` of the current voter.
 
     def _has_sent(self) -> Expression:
-        return self.mail.tally.has(self.ends, self.said)
+        return self.mail.tally.has(self.ends, self.vote)
 
     def _can_arrive(self) -> Expression:
         return is_linked(self.lowering, *self.ends) if self.mail.kept.stored else TRUE
 
     def _is_new(self) -> Expression:
-        return conjunction(self.receipts.due.has(self.ends, self.said), self._can_arrive())
+        return conjunction(self.receipts.due.has(self.ends, self.vote), self._can_arrive())
 
     def _is_certain(self) -> Expression:
         if not self.mail.counted.stored:
             return self._has_sent()
-        return disjunction(self.mail.counted.has(self.ends, self.said), self._is_new())
+        return disjunction(self.mail.counted.has(self.ends, self.vote), self._is_new())
 
     def _comes_again(self) -> Expression:
-        return conjunction(self._has_sent(), may_repeat(self.receipts, self.ends, self.said))
+        return conjunction(self._has_sent(), may_repeat(self.receipts, self.ends, self.vote))
 
     def _hearing(self, counts: Expression) -> Effects:
         """Use the votes that satisfy `counts`."""
-        ends, vote = self.ends, self.said
+        ends, vote = self.ends, self.vote
         counted = self.mail.counted.put(ends, vote)
-        if counted and self.may_lie:
+        if counted and self.may_be_byzantine:
             counted = (If(self._has_sent(), counted, ()),)
         return self._for_voters(counts, (Note("heard", vote, *ends), *self.receipts.due.take(ends, vote), *counted))
 
@@ -240,7 +240,7 @@ class _Quorum:
             return self._enough(self._has_sent())
         available = self._has_sent()
         if self.mail.counted.stored:
-            available = disjunction(self.mail.counted.has(self.ends, self.said), self._comes_again())
+            available = disjunction(self.mail.counted.has(self.ends, self.vote), self._comes_again())
         return conjunction(self._enough(available), self._some(self._comes_again()))
 
     def steps(self) -> Iterator[ProcessStep]:
@@ -250,7 +250,7 @@ class _Quorum:
             self.lowering.listeners[self.receipts.due.variable.name] = list(self._listeners(steps[0].rule))
         for step in steps:
             yield from self._honest_steps(step)
-        if self.may_lie:
+        if self.may_be_byzantine:
             yield from self._byzantine_steps(steps)
 
     def _honest_steps(self, step: ProcessStep) -> Iterator[ProcessStep]:
@@ -262,7 +262,7 @@ class _Quorum:
         if self.lowering.link_format_1:
             is_fair = self._enough(self._is_new())
         yield step.varied(is_fair, hearing, "")
-        repeated = self._for_voters(self._comes_again(), self.receipts.repeated.put(self.ends, self.said))
+        repeated = self._for_voters(self._comes_again(), self.receipts.repeated.put(self.ends, self.vote))
         mark = if_effective(self.lowering, step, repeated)
         yield step.varied(conjunction(self._can_repeat(), negation(is_fair)), (*hearing, *mark), "repeat")
 
@@ -279,7 +279,7 @@ class _Quorum:
 
         is_used = conjunction(
             TRUE if self.named is None else Apply("in", (sender, self.named), BOOL),
-            of_sender(conjunction(Apply("==", (self.said, message), BOOL), self._can_arrive())),
+            of_sender(conjunction(Apply("==", (self.vote, message), BOOL), self._can_arrive())),
             self._enough(self._is_certain()),
         )
         yield replace(rule, guard=conjunction(is_used, rule.guard))
@@ -290,7 +290,7 @@ class _Quorum:
     def _byzantine_steps(self, steps: list[ProcessStep]) -> Iterator[ProcessStep]:
         lowering = self.lowering
         is_byzantine = negation(lowering.is_honest(self.voter))
-        recorded = record_byzantine_message(lowering, self.kind, self.said, self.voter)
+        recorded = record_byzantine_message(lowering, self.kind, self.vote, self.voter)
         # A Byzantine process that is not needed may stay silent, and `said` is then false for it.
         if recorded and self.named is None:
             sizes = range(1, lowering.configuration.byzantine[self.role] + 1)

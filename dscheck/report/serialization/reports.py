@@ -2,14 +2,14 @@
 
 import json
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.report.serialization.forms import MalformedReport
 from dscheck.report.serialization.records import from_json, to_json
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
 
 
-class SavedError(Complaint):
+class SavedError(UserError):
     """A saved report cannot be read."""
 
 

@@ -165,7 +165,7 @@ def _in_flight(run: Counterexample, messages: list[MessageEvent]) -> str:
     for message in messages:
         down = " (down)" if last.get(f"{message.receiver} up") == "false" else ""
         receivers.setdefault(f"{message.message} from {message.sender}", []).append(message.receiver + down)
-    return " · ".join(f"{sent} to {_listed(names)}" for sent, names in receivers.items())
+    return " · ".join(f"{sent} to {_process_range(names)}" for sent, names in receivers.items())
 
 
 def _causes(run: Counterexample, style: Style) -> Iterator[str]:
@@ -278,10 +278,10 @@ def _messages(events: Iterable[MessageEvent]) -> Iterator[str]:
     for (message, kind), same in groupby(events, key=lambda event: (event.message, event.kind)):
         verb, preposition = _VERB.get(kind, (kind, "to"))
         others = [event.sender if preposition == "from" else event.receiver for event in same]
-        yield f"{verb} {message} {preposition} {_listed(others)}"
+        yield f"{verb} {message} {preposition} {_process_range(others)}"
 
 
-def _listed(processes: list[str]) -> str:
+def _process_range(processes: list[str]) -> str:
     """Join process names, abbreviating three or more consecutive ones as `Node[1..3]`."""
     first = _ENTRY.fullmatch(processes[0])
     if first is not None and len(processes) > 2:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from types import ModuleType
 
-from dscheck.diagnostics import Complaint
+from dscheck.diagnostics import UserError
 from dscheck.record import record
 from dscheck.spelling import hint
 from dscheck.traces.causality.history_order import (
@@ -57,7 +57,7 @@ MODELS = tuple(entry.name for entry in OBJECTS)
 _LOCKS = (LOCK.name, OWNED_LOCK.name)
 
 
-class WrongQuestion(Complaint):
+class WrongQuestion(UserError):
     """An option of trace verification is invalid, such as an unknown check or model, or a malformed duration."""
 
 

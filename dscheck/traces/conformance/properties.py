@@ -36,8 +36,8 @@ class Properties:
     def __init__(self, system: System, make: StepperFactory | None = None) -> None:
         """Compile the properties with the engine `make`, or use the reference semantics if it is None."""
         self._system = system
-        self._asked = tuple(declared for declared in system.properties if KINDS[declared.kind].is_monitored)
-        conditions = tuple(declared.condition for declared in self._asked)
+        self._monitored = tuple(declared for declared in system.properties if KINDS[declared.kind].is_monitored)
+        conditions = tuple(declared.condition for declared in self._monitored)
         self._stepper = None if make is None else make(replace(system, rules=()), Formulas(steps=conditions))
         slots = layout_of(system).slots
         variables = [read_by(system, condition) for condition in conditions]
@@ -45,9 +45,9 @@ class Properties:
             _slot_getter([slot for slot, (variable, _) in enumerate(slots) if variable.name in names])
             for names in variables
         )
-        self.count = len(self._asked)
+        self.count = len(self._monitored)
         # The variables whose changes can affect a verdict. A step property can fail even on a step without changes.
-        has_step_property = any(declared.method is Method.STEPS for declared in self._asked)
+        has_step_property = any(declared.method is Method.STEPS for declared in self._monitored)
         self.watched = (
             frozenset(variable.name for variable in system.variables)
             if has_step_property
@@ -60,7 +60,7 @@ class Properties:
         Args:
             before: the previous state, which satisfies the invariants; None if `after` is an initial state.
         """
-        for number, (declared, read) in enumerate(zip(self._asked, self._read, strict=True)):
+        for number, (declared, read) in enumerate(zip(self._monitored, self._read, strict=True)):
             if before is None and declared.method is Method.STEPS:
                 continue
             if before is not None and declared.method is Method.STATES and read(before) == read(after):
@@ -73,7 +73,7 @@ class Properties:
         try:
             if self._stepper is not None:
                 return self._stepper.step_holds(number, before, after)
-            return bool(evaluate(self._asked[number].condition, scope_of(self._system, after, before)))
+            return bool(evaluate(self._monitored[number].condition, scope_of(self._system, after, before)))
         except StepFailed:
             return False
 

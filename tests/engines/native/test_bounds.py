@@ -84,7 +84,7 @@ def by_definition(case: Case) -> Outcome:
             states[k], results[k] = WITHOUT_VALUE, list(where)
             going.pop(k, None)
             return
-        found = rounds.answer
+        found = rounds.result
         going[k] = rounds
         if found is not None:
             del going[k]

@@ -173,7 +173,7 @@ def test_an_undefined_formula_is_reported_regardless_of_its_level(engine: str, f
     exploration = explore_system(system, engine)
     assert exploration.engine == engine
     assert {name: len(run.steps) for name, run in exploration.witnesses.items()} == {"early": 1, "late": 1}
-    assert set(exploration.unjudged) == {"early", "late"} | ({"deadlock"} if final else set())
+    assert set(exploration.unevaluated) == {"early", "late"} | ({"deadlock"} if final else set())
     assert exploration.violations["division"].length == 1
     assert ("deadlock" in exploration.violations) == bool(final)
 

@@ -45,7 +45,7 @@ def summary(exploration: Exploration) -> dict[str, object]:
             name: (violation.kind, violation.length, violation.loop)
             for name, violation in exploration.violations.items()
         },
-        "unjudged": {name: failed.failure for name, failed in exploration.unjudged.items()},
+        "unevaluated": {name: failed.failure for name, failed in exploration.unevaluated.items()},
     }
 
 

@@ -12,12 +12,12 @@ import pytest
 from tests.support.runtime_library import (
     NOWHERE,
     QUIET,
-    Asked,
     Copy,
     Failure,
     Group,
     Runtime,
     Search,
+    SearchRequest,
     Status,
     Store,
     compile_all,
@@ -60,7 +60,7 @@ def counts(search: Search) -> tuple[int, int, int, int]:
 @pytest.mark.parametrize("wraps", [False, True])
 def test_counts(runtimes: dict[int, Runtime], words: int, store: int, workers: int, wraps: bool) -> None:
     runtimes[words].set_grid(6, 5, wraps)
-    with Search(runtimes[words], Asked(store=store, workers=workers)) as search:
+    with Search(runtimes[words], SearchRequest(store=store, workers=workers)) as search:
         assert search.seed() == Status.RUNNING
         assert search.run() == Status.EXHAUSTED
         per_dimension = 5**6 if wraps else 4 * 5**5
@@ -73,7 +73,7 @@ def test_counts(runtimes: dict[int, Runtime], words: int, store: int, workers: i
 @WORKERS
 def test_parents_lead_to_the_initial_state_by_shortest_runs(runtime: Runtime, workers: int) -> None:
     runtime.set_grid(6, 6, wraps=True, false_at=17)
-    with Search(runtime, Asked(workers=workers)) as search:
+    with Search(runtime, SearchRequest(workers=workers)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         position = search.findings[Group.ALWAYS_FALSE].position
@@ -91,7 +91,7 @@ def test_parents_lead_to_the_initial_state_by_shortest_runs(runtime: Runtime, wo
 @STORES
 def test_one_worker_stores_every_state_in_the_order_of_levels(runtime: Runtime, store: int) -> None:
     runtime.set_grid(5, 4, wraps=True)
-    with Search(runtime, Asked(store=store)) as search:
+    with Search(runtime, SearchRequest(store=store)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         found = [search.state(position) for position in range(search.report.states)]
@@ -109,7 +109,7 @@ def test_index_growth_keeps_all_states(runtime: Runtime) -> None:
         (7, 1 << 32, 3, True),
     ):
         runtime.set_grid(dimensions, 8, wraps=False)
-        with Search(runtime, Asked(workers=workers, max_bytes=max_bytes, small=small)) as search:
+        with Search(runtime, SearchRequest(workers=workers, max_bytes=max_bytes, small=small)) as search:
             search.seed()
             slots = search.report.slots
             assert search.run() == Status.EXHAUSTED
@@ -121,13 +121,13 @@ def test_many_initial_states(runtime: Runtime) -> None:
     runtime.set_grid(3, 100, wraps=False, false_at=0)
     initial = [(x, y, z) for x in range(20) for y in range(20) for z in range(20)]
     words = (ctypes.c_uint64 * (3 * len(initial)))(*(value for state in initial for value in state))
-    with Search(runtime, Asked(max_depth=0)) as search:
+    with Search(runtime, SearchRequest(max_depth=0)) as search:
         assert search.c.search_seed(search.handle, words, ctypes.c_size_t(len(initial))) == Status.RUNNING
         assert search.run() == Status.MAX_DEPTH
         assert [search.state(position) for position in range(len(initial))] == initial
         assert counts(search)[:3] == (len(initial), 0, 0)
         assert search.findings[Group.ALWAYS_FALSE].position == 0
-    with Search(runtime, Asked(max_states=len(initial) - 1)) as search:
+    with Search(runtime, SearchRequest(max_states=len(initial) - 1)) as search:
         assert search.c.search_seed(search.handle, words, ctypes.c_size_t(len(initial))) == Status.MAX_STATES
         assert search.report.states == len(initial) - 1
 
@@ -140,7 +140,7 @@ def test_many_initial_states(runtime: Runtime) -> None:
 def test_a_finding_ends_the_search_after_its_level(runtime: Runtime, store: int, workers: int) -> None:
     runtime.set_grid(6, 6, wraps=False, false_at=9)
     sizes = levels(6, 6)
-    with Search(runtime, Asked(store=store, workers=workers, stops=[Group.ALWAYS_FALSE])) as search:
+    with Search(runtime, SearchRequest(store=store, workers=workers, stops=[Group.ALWAYS_FALSE])) as search:
         search.seed()
         assert search.run() == Status.FOUND
         assert counts(search)[:1] == (sum(sizes[:10]),)
@@ -156,7 +156,7 @@ def test_findings_of_every_kind(runtime: Runtime, workers: int) -> None:
         3, 5, wraps=False, fails_at=2, step_false_at=3, step_failed_at=4, false_at=5, failed_at=6, goal_at=7,
         asked_failed_at=4,
     )  # fmt: skip
-    request = Asked(workers=workers, pending=[0, 3], final=[3], checks_final=True)
+    request = SearchRequest(workers=workers, pending=[0, 3], final=[3], checks_final=True)
     with Search(runtime, request) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
@@ -185,7 +185,7 @@ def test_findings_of_every_kind(runtime: Runtime, workers: int) -> None:
 @pytest.mark.parametrize(("fails_at", "stop"), [("failed_at", Failure.RANGE), ("asked_failed_at", Failure.CHOICE)])
 def test_an_undefined_formula_stops_the_search_by_its_failure(runtime: Runtime, fails_at: str, stop: int) -> None:
     runtime.set_grid(3, 5, wraps=False, **{fails_at: 3})
-    with Search(runtime, Asked(pending=[0], stops=[stop])) as search:
+    with Search(runtime, SearchRequest(pending=[0], stops=[stop])) as search:
         search.seed()
         assert search.run() == Status.FOUND
         assert search.report.depth == 3
@@ -193,7 +193,7 @@ def test_an_undefined_formula_stops_the_search_by_its_failure(runtime: Runtime, 
 
 def test_a_quiet_query_is_not_reported_as_undefined(runtime: Runtime) -> None:
     runtime.set_grid(3, 5, wraps=False, asked_failed_at=3, goal_at=4)
-    with Search(runtime, Asked(pending=[QUIET], stops=[Failure.CHOICE, Group.ASKED_FAILED])) as search:
+    with Search(runtime, SearchRequest(pending=[QUIET], stops=[Failure.CHOICE, Group.ASKED_FAILED])) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         assert set(search.findings) == {Group.ASKED_TRUE}
@@ -201,7 +201,7 @@ def test_a_quiet_query_is_not_reported_as_undefined(runtime: Runtime) -> None:
 
 def test_states_with_only_faults_are_final(runtime: Runtime) -> None:
     runtime.set_grid(3, 5, wraps=True, faults_from=4)
-    with Search(runtime, Asked(final=[3], checks_final=True)) as search:
+    with Search(runtime, SearchRequest(final=[3], checks_final=True)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         assert {number: finding.depth for number, finding in search.findings.items()} == {Group.FINAL: 4}
@@ -215,7 +215,7 @@ def test_weights_of_runs(
     runtime: Runtime, workers: int, limit: int, tight: bool, state: int, length: int | None
 ) -> None:
     runtime.set_grid(4, 7, wraps=False, limit=limit)
-    with Search(runtime, Asked(workers=workers, runs=[(tight, (1, 0))])) as search:
+    with Search(runtime, SearchRequest(workers=workers, runs=[(tight, (1, 0))])) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         known, positions, added = search.run_of(0)
@@ -236,7 +236,7 @@ def test_max_states_is_exact(runtime: Runtime, store: int, workers: int) -> None
     everything = 5**6
     for limit in (1, 700, everything - 1, everything):
         status = Status.EXHAUSTED if limit == everything else Status.MAX_STATES
-        with Search(runtime, Asked(store=store, workers=workers, max_states=limit)) as search:
+        with Search(runtime, SearchRequest(store=store, workers=workers, max_states=limit)) as search:
             search.seed()
             assert search.run() == status
             assert search.report.states == limit
@@ -248,7 +248,7 @@ def test_max_states_is_exact(runtime: Runtime, store: int, workers: int) -> None
 )
 def test_max_depth(runtime: Runtime, workers: int, depth: int, status: int) -> None:
     runtime.set_grid(5, 4, wraps=False, fails_at=7, step_false_at=3, faults_from=6)
-    with Search(runtime, Asked(workers=workers, max_depth=depth, final=[3], checks_final=True)) as search:
+    with Search(runtime, SearchRequest(workers=workers, max_depth=depth, final=[3], checks_final=True)) as search:
         search.seed()
         assert search.run() == status
         states = sum(levels(5, 4)[: depth + 1])
@@ -265,7 +265,7 @@ def test_max_depth(runtime: Runtime, workers: int, depth: int, status: int) -> N
 def test_max_bytes_is_respected(runtime: Runtime, store: int, limit: int) -> None:
     runtime.set_grid(18, 200, wraps=False)
     for workers in (1, 3):
-        with Search(runtime, Asked(store=store, workers=workers, max_bytes=limit)) as search:
+        with Search(runtime, SearchRequest(store=store, workers=workers, max_bytes=limit)) as search:
             status = search.seed()
             assert (search.run() if status == Status.RUNNING else status) == Status.MAX_MEMORY
             own = 4_000_000 if limit < 4_000_000 else 0  # batches are needed anyway
@@ -274,7 +274,7 @@ def test_max_bytes_is_respected(runtime: Runtime, store: int, limit: int) -> Non
 
 def test_the_remaining_memory_is_used_for_states(runtime: Runtime) -> None:
     runtime.set_grid(6, 10, wraps=False)
-    with Search(runtime, Asked(max_bytes=10**6 * (24 + 4) + 10**6 * 8 * 5 // 4 + 2_000_000)) as search:
+    with Search(runtime, SearchRequest(max_bytes=10**6 * (24 + 4) + 10**6 * 8 * 5 // 4 + 2_000_000)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         assert search.report.states == 10**6
@@ -282,7 +282,7 @@ def test_the_remaining_memory_is_used_for_states(runtime: Runtime) -> None:
 
 def test_fingerprints_keep_the_states_of_two_levels(runtime: Runtime) -> None:
     runtime.set_grid(6, 10, wraps=False)
-    with Search(runtime, Asked(store=Store.FINGERPRINT)) as search:
+    with Search(runtime, SearchRequest(store=Store.FINGERPRINT)) as search:
         search.seed()
         assert search.run() == Status.EXHAUSTED
         assert search.report.states == 10**6
@@ -297,7 +297,7 @@ def test_fingerprints_keep_the_states_of_two_levels(runtime: Runtime) -> None:
 @WORKERS
 def test_search_can_be_stopped(runtime: Runtime, workers: int) -> None:
     runtime.set_grid(20, 100, wraps=True)
-    with Search(runtime, Asked(workers=workers)) as search:
+    with Search(runtime, SearchRequest(workers=workers)) as search:
         search.seed()
         assert search.c.search_start(search.handle) == Status.RUNNING
         time.sleep(0.02)
@@ -308,7 +308,7 @@ def test_search_can_be_stopped(runtime: Runtime, workers: int) -> None:
 
 def test_an_overflow_of_the_model_ends_the_search(runtime: Runtime) -> None:
     runtime.set_grid(4, 9, wraps=True, overflow_at=5)
-    with Search(runtime, Asked()) as search:
+    with Search(runtime, SearchRequest()) as search:
         search.seed()
         assert search.run() == Status.OVERFLOW
         assert search.report.overflow == 2
@@ -325,9 +325,9 @@ def test_a_restored_search_gives_the_same_result(
 ) -> None:
     runtime.set_grid(6, 6, wraps=False, fails_at=4, false_at=20, goal_at=6, limit=4)
 
-    def request_for(workers: int, pause: bool) -> Asked:
+    def request_for(workers: int, pause: bool) -> SearchRequest:
         runs = [(False, (1, 0)), (True, (0, 1))] if weighs else []
-        return Asked(workers=workers, store=store, pause=pause, pending=[0, 3], runs=runs)
+        return SearchRequest(workers=workers, store=store, pause=pause, pending=[0, 3], runs=runs)
 
     def results_of(search: Search) -> object:
         found = {number: (finding.depth, finding.failure) for number, finding in search.findings.items()}
@@ -361,26 +361,26 @@ def test_a_restored_search_gives_the_same_result(
 def test_parts_of_another_search_are_refused(runtime: Runtime) -> None:
     runtime.set_grid(4, 4, wraps=False)
     copy = Copy()
-    with Search(runtime, Asked(pause=True)) as search:
+    with Search(runtime, SearchRequest(pause=True)) as search:
         search.seed()
         search.c.search_start(search.handle)
         assert search.next_level() == Status.AT_LEVEL
         copy.update(search.parts())
     parts = copy.as_parts()
     for other in (
-        Asked(store=Store.FINGERPRINT),
-        Asked(pending=[0]),
-        Asked(runs=[(False, (1, 0))]),
-        Asked(max_states=2),
+        SearchRequest(store=Store.FINGERPRINT),
+        SearchRequest(pending=[0]),
+        SearchRequest(runs=[(False, (1, 0))]),
+        SearchRequest(max_states=2),
     ):
         with Search(runtime, other) as search:
             assert search.restore(parts) == 0
     for missing in range(len(parts)):
-        with Search(runtime, Asked()) as search:
+        with Search(runtime, SearchRequest()) as search:
             assert search.restore(parts[:missing] + parts[missing + 1 :]) == 0
     short = copy.as_parts()
     short[0].items -= 1
-    with Search(runtime, Asked()) as search:
+    with Search(runtime, SearchRequest()) as search:
         assert search.restore(short) == 0
 
 

@@ -68,7 +68,7 @@ process B:
         got = true
 network:
     order {order}
-{asked}
+{claim}
 """
 
 # A property, and the reason why it prevents the reduction; empty if it does not.
@@ -166,7 +166,7 @@ def test_every_engine_eliminates_the_same_messages(name, options):
 @pytest.mark.parametrize("order", ["unordered", "fifo"])
 @pytest.mark.parametrize(("claim", "reason"), REASONS.items())
 def test_an_observed_delivery_is_kept(claim, reason, order):
-    (system,) = systems(ONE_WAY.format(order=order, asked=claim))
+    (system,) = systems(ONE_WAY.format(order=order, claim=claim))
     whole, less = compared(system, "dead")
     if order == "fifo" and "eventually" not in claim:
         reason = "in a FIFO network, a message delays those behind it"

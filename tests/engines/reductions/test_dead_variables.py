@@ -21,7 +21,7 @@ process P:
     on M(n): pass
     {more}
 final: true
-{asked}
+{claim}
 """
 BOTH = "when mode == idle or mode == done"
 CASES = [
@@ -42,7 +42,7 @@ CASES = [
 
 @pytest.mark.parametrize(("more", "claim", "note", "states"), CASES)
 def test_dead_variable_is_reset(more, claim, note, states):
-    (system,) = systems(TEMPLATE.format(more=more, asked=claim))
+    (system,) = systems(TEMPLATE.format(more=more, claim=claim))
     _, less = compared(system, "values")
     assert less.notes[-1].endswith(note)
     assert less.statistics.states == states
@@ -50,12 +50,12 @@ def test_dead_variable_is_reset(more, claim, note, states):
 
 @pytest.mark.parametrize("engine", ["definition", "reference", "native"])
 def test_every_engine_resets_the_same_variables(engine):
-    (system,) = systems(TEMPLATE.format(more="", asked=""))
+    (system,) = systems(TEMPLATE.format(more="", claim=""))
     assert explore_system(system, engine, reduce="values").statistics.states == 5
 
 
 def test_each_variable_is_listed_with_its_reason():
-    (system,) = systems(TEMPLATE.format(more="", asked="reachable ends: P.mode == done"))
+    (system,) = systems(TEMPLATE.format(more="", claim="reachable ends: P.mode == done"))
     assert list(describe_reductions(system))[:3] == [
         "dead variables",
         "  P.mode is kept: ends reads it",

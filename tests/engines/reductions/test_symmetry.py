@@ -123,7 +123,7 @@ process Node[2]:
     action write(v in {0, 1}) when len(log) == 0:
         log += [v]
 final: true
-invariant ones: forall p in Node: ASKED
+invariant ones: forall p in Node: CLAIM
 """
 
 
@@ -132,7 +132,7 @@ invariant ones: forall p in Node: ASKED
 )
 def test_an_order_dependent_failure_disables_symmetry(claim, kept):
     """The quantifier stops at the first deciding process, and would have failed in another order."""
-    (system,) = systems(FAILS.replace("ASKED", claim))
+    (system,) = systems(FAILS.replace("CLAIM", claim))
     _, less = compared(system, "symmetry")
     assert ("may depend on the order of the processes" in less.notes[0]) == kept
 
@@ -217,7 +217,7 @@ def test_the_order_of_start_hooks_can_break_symmetry(keeps):
 )
 def test_order_dependent_constructs_are_shown(claim, expected, tmp_path):
     spec = tmp_path / "ordered.dsc"
-    spec.write_text(FAILS.replace("[2]", "[2] ordered").replace("ASKED", claim))
+    spec.write_text(FAILS.replace("[2]", "[2] ordered").replace("CLAIM", claim))
     assert expected in show_reductions(spec, CheckOptions())
 
 

@@ -136,7 +136,7 @@ def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):
         system = system_of(random_spec(seed, list(FEATURE_SETS.values())[seed % len(FEATURE_SETS)]))
         system = replace(system, properties=tuple(prop for prop in system.properties if prop.limit is None))
         expected = explore_system(system, limits=Limits(max_states=3_000), reduce=reduce)
-        if not expected.statistics.complete or "reachable" in map(expected.kinds.get, expected.unjudged):
+        if not expected.statistics.complete or "reachable" in map(expected.kinds.get, expected.unevaluated):
             continue
         alone = Guide(SearchMode("guided", seed), system, Limits(), lambda _: False)
         request = Request(

@@ -8,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events import packed_events
-from dscheck.traces.runner import verification as trace_answers
+from dscheck.traces.runner import verification as trace_verification
 
 LOCK = "specs/centralized_lock.dsc"
 A = [{"node": "a", "kind": "send", "msg": "m", "peer": "b"}, {"node": "a", "kind": "recv", "msg": "n"}]
@@ -93,7 +93,7 @@ def test_packed_files_are_one_trace_too(written, monkeypatch):
     plain = dscheck.read_trace(names)
     merged = dscheck.verify(names)
     seen = []
-    monkeypatch.setattr(trace_answers, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
+    monkeypatch.setattr(trace_verification, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     for limit in (1, 4, 9):
         monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
         packed = dscheck.verify(names)
@@ -129,7 +129,7 @@ RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node"
 def test_node_may_continue_in_another_file(files, numbers, note, limit, written, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
     seen = []
-    monkeypatch.setattr(trace_answers, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
+    monkeypatch.setattr(trace_verification, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     report = dscheck.verify(written(**files), merge=True)
     assert note in report.traces[0].notes[-1]
     assert not any(finding.outcome == "rejected" for finding in report.traces[0].findings), str(report)
