@@ -19,7 +19,7 @@ MUTANTS = [
     (QUORUM._enough, '">=", (number', '">", (number', ORACLE),
     (QUORUM._enough, '">=", (number', '"==", (number', TALLIES),
     (QUORUM._senders, "size + 1", "least + 1", ORACLE),
-    (QUORUM._said, "if self.may_be_byzantine", "if False", ORACLE),
+    (QUORUM._vote, "if self.may_be_byzantine", "if False", ORACLE),
     (QUORUM.steps, "disjunction(has_sent, lies)", "lies", ORACLE),
     (QUORUM.steps, "disjunction(has_sent, lies)", "TRUE", ORACLE),
     (QUORUM.steps, 'is_fair, hearing(has_sent), ""', 'is_fair, hearing(has_sent), "repeat"', TALLIES),
