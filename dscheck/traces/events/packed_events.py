@@ -198,6 +198,7 @@ class PackedEvents(Sequence[Event]):
         self._counts = array("q")
         self._first_count = array("q")
         self._more: dict[int, dict[str, Any]] = {}
+        self._named: tuple[object, int, frozenset[str]] = (None, 0, frozenset())  # the cache of `_names_in_more`
         self._unread = unread
         self._set_aside: dict[int, dict[str, Any]] | None = {}  # the unread fields; None once any was dropped
         self.extend(events)
@@ -515,8 +516,15 @@ class PackedEvents(Sequence[Event]):
             mask: Marks = self._spread([row[at] is not None for row in self._shared.known], bool)
             return mask
         mask = np.zeros(len(self), bool)
-        mask[[at for at, more in self._more.items() if attribute in more]] = True
+        if attribute in self._names_in_more():
+            mask[[at for at, more in self._more.items() if attribute in more]] = True
         return mask
+
+    def _names_in_more(self) -> frozenset[str]:
+        """Return the fields without a column that some event has. `_more` changes in place only on an append."""
+        if self._named[0] is not self._more or self._named[1] != len(self):
+            self._named = (self._more, len(self), frozenset[str]().union(*self._more.values()))
+        return self._named[2]
 
     def kinds(self) -> tuple[tuple[str, ...], Numbers]:
         """Return the kinds that occur, and each event's index into them."""
