@@ -64,6 +64,20 @@ HIDING = {
             "e: its left side `A.x > v` is never true",
         ],
     ),
+    "one of two left sides that call the same function": (
+        (
+            "process A[1]:\n    var x: 0..1 = 0\ndef has(p, v) = p.x == v\n"
+            "invariant i: forall p in A: (has(p, 0) implies true) and (has(p, 1) implies false)\n"
+        ),
+        ["i: its left side `has(p, 1)` is never true"],
+    ),
+    "a built-in as a left side": (
+        (
+            "process A[1]:\n    var x: 0..1 = 0\nfaults:\n    crash up to 1 of A\n"
+            "step s: forall p in A: old(crashed(p)) implies false\n"
+        ),
+        ["s: its left side `old(crashed(p))` is never true"],
+    ),
     "progress that is asked for nothing": (
         (
             "process A[2]:\n    var x: 0..1 = 0\n    fair action go when x == 0:\n        x = 1\n"
