@@ -10,7 +10,7 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.overrides import Override, command_line_overrides, constants_under
-from dscheck.model.settings import Configuration, configure
+from dscheck.model.settings import Configuration, configure, full_key
 from dscheck.record import record
 
 IMPLICIT = "everything"
@@ -183,7 +183,8 @@ def unused_override_warnings(
     selected = [_with_inherited_settings(checked, check) for check in declared if check.name.name in names]
     if len(selected) < len(names):  # The implicit check uses every setting.
         return ()
-    unused = [key for key in overrides if selected and all(key in map(_key, check.settings) for check in selected)]
+    own_keys = [{full_key(checked, _key(setting)) for setting in check.settings} for check in selected]
+    unused = [key for key in overrides if selected and all(full_key(checked, key) in keys for keys in own_keys)]
     _, problems = configure(checked, command_line_overrides({key: overrides[key] for key in unused}))
     if problems:
         raise SpecError(checked.source, tuple(problems))

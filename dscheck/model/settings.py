@@ -177,6 +177,21 @@ def referenced_configuration(
     return replace(configuration, only=frozenset(), deadlock=False)
 
 
+def full_key(checked: CheckedSpec, key: str) -> str:
+    """Return the key of a setting with the process set that it implies: `faults.crash.Node` for `faults.crash`."""
+    group, _, budget = key.partition(".")
+    roles = _candidate_roles(checked, budget) if group == "faults" and budget in FAULT_BUDGETS else []
+    return f"{key}.{roles[0]}" if len(roles) == 1 else key
+
+
+def _candidate_roles(checked: CheckedSpec, budget: str) -> list[str]:
+    """Return the process sets to which a budget without a process name could apply."""
+    words = ("byzantine",) if budget == "byzantine" else ("crash", "down")
+    options = checked.faults.options if checked.faults else ()
+    declared = {option.process.name for option in options if option.process is not None and option.name.name in words}
+    return [name for name in checked.processes if name in declared] or list(checked.processes)
+
+
 class _ConfigurationBuilder:
     """Builds a configuration and collects errors."""
 
@@ -288,7 +303,11 @@ class _ConfigurationBuilder:
                 settings["total"] = self._amount(option.amount, option.span)
             elif name in FAULT_BUDGETS and option.word is None:
                 role = option.process.name if option.process else self._only_role(name, option.span)
-                if role is not None and self._role(role, option.span) is not None:
+                if role in budgets[name]:
+                    message = f"the option `{name}` is given twice for `{role}`"
+                    advice = "name the process of each budget with `of`"
+                    self.errors.append(Diagnostic("DS0502", message, option.span, help=advice))
+                elif role is not None and self._role(role, option.span) is not None:
                     budgets[name][role] = self._amount(option.amount, option.span, bare=Unlimited)
             else:
                 self._unknown_option(option, (*FAULT_BUDGETS, "total", "torn"))
@@ -311,21 +330,17 @@ class _ConfigurationBuilder:
         return settings | _effective_budgets(declared, budgets, keeps_zeros=self.link_format_1)
 
     def _only_role(self, budget: str, span: Span | None) -> str | None:
-        words = ("byzantine",) if budget == "byzantine" else ("crash", "down")
-        options = self.checked.faults.options if self.checked.faults else ()
-        declared = {
-            option.process.name for option in options if option.process is not None and option.name.name in words
-        }
-        candidates = [name for name in self.checked.processes if name in declared] or list(self.checked.processes)
+        candidates = _candidate_roles(self.checked, budget)
         if len(candidates) == 1:
             return candidates[0]
         choices = ", ".join(f"`{name}`" for name in candidates)
+        word = "byzantine" if budget == "byzantine" else "crash"
         self.errors.append(
             Diagnostic(
                 "DS0504",
                 f"this budget needs a process name; the candidates are {choices}",
                 span,
-                help=f"name the process, as in `faults.{words[0]}.{candidates[0]} = 1`",
+                help=f"name the process, as in `faults.{word}.{candidates[0]} = 1`",
             )
         )
         return None

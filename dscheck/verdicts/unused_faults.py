@@ -17,7 +17,8 @@ from dscheck.model.system import Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.search.exploration import Exploration
 
-_NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "faults.total"})
+_NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full"})
+_IN_TOTAL = frozenset({"byzantine", "crash", "down", "cut", "loss", "duplicate"})
 _NEEDS = {"recover": "crash", "torn": "crash", "reset": "crash", "down": "crash", "crash": "down", "heal": "cut"}
 
 
@@ -50,7 +51,8 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
             continue
         use = _use_of(fault, checked, plan, system, fired)
         blocker = _NEEDS.get(fault.partition(".")[0], "")
-        if plan.configuration.total == 0 and (fault, plan.configuration.duplicate) != ("duplicate", None):
+        is_limited = fault != "total" and (fault, plan.configuration.duplicate) != ("duplicate", None)
+        if plan.configuration.total == 0 and is_limited:
             use, blocker = _Use(False, "faults.total is 0", is_excused=True), "total"
         if use.occurs or (use.is_excused and not _is_requested(fault, blocker, plan)):
             continue
@@ -124,6 +126,16 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
         case "reset":
             ends = {end for traffic in checked.senders.values() for pair in traffic for end in pair}
             return _Use(not crashing.isdisjoint(ends), "no process that crashes sends or receives messages")
+        case "total":  # It only limits other budgets, and each of those has its own warning.
+            limited = (settings.loss, settings.duplicate, settings.cut, settings.byzantine)
+            is_used = settings.total == 0 or any(limited) or any(budget != 0 for budget in settings.crash.values())
+            blocks = (
+                checked.network.options if checked.network else (),
+                checked.faults.options if checked.faults else (),
+            )
+            declared = {option.name.name for block in blocks for option in block}
+            reason = "it only limits other faults, and none has a budget"
+            return _Use(is_used or not _IN_TOTAL.isdisjoint(overridden), reason, not _IN_TOTAL.isdisjoint(declared))
         case "byzantine":  # Staying silent is a fault too, so choosing the process is enough.
             return _Use(system.processes[process] > 0, f"there is no {process}")
         case _:

@@ -41,6 +41,10 @@ def result_of(declared, settings):
         ("", "network.cut = 1, network.heal = 1", ["network.cut"]),
         ("", "network.heal = 1", ["network.heal"]),
         ("", "network.loss = 1, faults.total = 0", []),
+        ("", "faults.total = 2", ["faults.total"]),
+        ("", "faults.total = 2, faults.crash = 0", []),
+        ("", "faults.total = 0", []),
+        ("total up to 2", "", []),
     ],
 )
 def test_an_unused_fault_gets_a_warning(declared, settings, unused):
@@ -66,3 +70,26 @@ def test_a_total_that_would_limit_more_than_it_says_is_an_error(declared, settin
     (file,) = dscheck.check_text(f"{SPEC}    {declared}\ncheck c: {settings} expect holds\n").files
     assert bool(file.checks) == (error is None)
     assert error is None or any(error in diagnostic.message for diagnostic in file.diagnostics)
+
+
+def test_a_budget_that_is_declared_with_and_without_its_process_is_an_error():
+    (file,) = dscheck.check_text(f"{SPEC}    crash up to 1\ncheck c: expect holds\n").files
+    assert not file.checks
+    assert "the option `crash` is given twice for `Server`" in [diagnostic.message for diagnostic in file.diagnostics]
+
+
+@pytest.mark.parametrize("first", ["faults.crash = 1", "faults.crash in 0..1"])
+def test_a_setting_that_a_later_one_replaces_gets_a_warning(first):
+    report = dscheck.check_text(f"{SPEC}check c: {first}, faults.crash = 0 expect holds\n")
+    messages = [diagnostic.message for diagnostic in report.files[0].diagnostics]
+    assert "this setting has no effect, because `faults.crash` is set again" in messages
+    assert report.exit_code() == 0
+
+
+@pytest.mark.parametrize(
+    ("given", "own", "is_lost"),
+    [("crash", "crash.Server", True), ("crash.Server", "crash", True), ("crash.Spare", "crash", False)],
+)
+def test_an_override_that_every_check_replaces_under_another_name_gets_a_warning(given, own, is_lost):
+    report = dscheck.check_text(f"{SPEC}check c: faults.{own} = 0 expect holds\n", constants={f"faults.{given}": 1})
+    assert any("has no effect" in diagnostic.message for diagnostic in report.files[0].diagnostics) is is_lost
