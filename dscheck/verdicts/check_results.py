@@ -26,6 +26,7 @@ from dscheck.verdicts.vacuity import cautions
 if TYPE_CHECKING:
     from dscheck.verdicts.near_misses import NearMisses
 
+VACUITY = "vacuity and unused faults"
 _MIN_BREAKDOWN_STATES = 1_000
 
 
@@ -51,6 +52,8 @@ def result_of(
     """
     growth = None
     notes = (*exploration.notes, *_shipped_references(checked))
+    if judgement.outcome is Outcome.HOLDS_WITHIN and exploration.end is not SearchEnd.EXHAUSTED:
+        notes += (f"not checked: {VACUITY}, which need a complete search",)
     if judgement.met is None and exploration.end is not SearchEnd.EXHAUSTED and options.at_random is None:
         from dscheck.engines.growth import growth_of
 

@@ -30,7 +30,7 @@ from dscheck.options import CheckOptions
 from dscheck.progress import Observer
 from dscheck.results.verdict import CheckResult, Outcome
 from dscheck.search.exploration import Exploration
-from dscheck.verdicts.check_results import result_of, skipped_result
+from dscheck.verdicts.check_results import VACUITY, result_of, skipped_result
 from dscheck.verdicts.expectations import awaited, evaluate_expectation, expected_property
 
 LONGEST = 120.0  # CPU seconds to look for a proof where no limit is given
@@ -156,6 +156,7 @@ class _Check:
         every = " and ".join(f"every {name} from {least}" for name, least in self._least.items())
         notes = [*self._notes, f"the statistics count {how_much} states with {instance}"]
         if proof is not None:
+            notes.append(f"not checked: {VACUITY}, which need a fixed size")
             notes += [f"proved for {every}, using {len(proof)} auxiliary invariants", *map(in_words, proof)]
             reason = f"proved for {every}" if result.met else result.reason
         known = {name: value for name, value in result.settings.items() if name not in self._varying_settings()}

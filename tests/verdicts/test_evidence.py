@@ -130,3 +130,19 @@ def test_a_torn_step_that_loses_a_message_stays_within_the_total(total, states):
     )
     (result,) = dscheck.check_text(spec, reduce="none").checks
     assert result.statistics.states == states
+
+
+@pytest.mark.parametrize(("depth", "notes"), [(3, 1), (30, 0)])
+def test_a_search_that_stops_at_its_depth_says_that_vacuity_is_not_checked(depth, notes):
+    spec = COUNTER.replace("Sender.n < 8", "Sender.n < 10")
+    (result,) = dscheck.check_text(f"{spec}check c: expect holds within {depth} steps\n").checks
+    assert result.met
+    assert sum(note.startswith("not checked: vacuity and unused faults") for note in result.notes) == notes
+
+
+def test_a_tight_bound_without_a_witness_within_the_depth_gets_a_remark():
+    report = checked("bound jobs: sent(Job) <= 9\ntight jobs", "holds within 3 steps")
+    assert report.exit_code(strict=True) == 0
+    assert [(warning.kind, warning.text) for warning in report.checks[0].warnings] == [
+        ("remark", "tight jobs was not reached in the part explored")
+    ]
