@@ -191,6 +191,7 @@ class Tables:
         event: The resolution of each operand of a `syntax.EventOrder`.
         core: For each derived form, such as `get(m, k, d)`, the expression that it abbreviates. Later stages
             translate that expression instead. It shares the operands of the derived form.
+        ghost_updates: The assignments, branches, loops and helper calls that do nothing but change ghost variables.
     """
 
     type_of: dict[int, types.Type] = field(default_factory=dict)
@@ -201,6 +202,7 @@ class Tables:
     send_to: dict[int, tuple[str, Literal["one", "many"]]] = field(default_factory=dict)
     event: dict[int, EventMeaning] = field(default_factory=dict)
     core: dict[int, syntax.Expression] = field(default_factory=dict)
+    ghost_updates: set[int] = field(default_factory=set)
 
 
 def walk_with_callees(root: object, tables: Tables) -> Iterator[tuple[object, Tables]]:

@@ -5,10 +5,11 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.language import syntax
+from dscheck.language.clock_ticks import ticks_clock
 from dscheck.tla import formulas as tla
 from dscheck.tla import network
 from dscheck.tla.context import Context
-from dscheck.tla.features import NOW, contents
+from dscheck.tla.features import contents
 from dscheck.tla.flow import Choice, Flow, as_action
 from dscheck.tla.scope import OUTBOX, ExportScope
 from dscheck.tla.statements import Body, deliverable, guarded
@@ -35,12 +36,9 @@ def retain(scope: ExportScope, variable: str, condition: str) -> ExportScope:
 
 def tick(scope: ExportScope, block: syntax.Block) -> ExportScope:
     """Advance the clock of the process if its body can send, emit an event or read `now`."""
-    if scope.role not in scope.context.clocks:
+    if scope.role not in scope.context.clocks or not ticks_clock(block, scope.tables):
         return scope
-    ticks = any(
-        isinstance(part, syntax.Send | syntax.EmitEvent) or part == NOW for part in contents(block, scope.tables)
-    )
-    return advance_clock(scope, scope.read(scope.context.clocks[scope.role].own)) if ticks else scope
+    return advance_clock(scope, scope.read(scope.context.clocks[scope.role].own))
 
 
 def advance_clock(scope: ExportScope, time: str) -> ExportScope:

@@ -23,6 +23,7 @@ from dscheck.engines.parameterized.updates import StateUpdate
 from dscheck.engines.parameterized.values import Maybe, Queue, SymbolicMap, Value, filtered, maybe
 from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.language import checked, syntax, types
+from dscheck.language.clock_ticks import ticks_clock
 from dscheck.language.syntax.traversal import walk
 from dscheck.model import domains
 
@@ -103,7 +104,7 @@ class SymbolicStep(StateUpdate):
             ticks = less(before, after)
         self.reads_clock, failed = False, len(self.fails)
         self.block(body, self.env, "true")
-        if self.reads_clock:
+        if self.reads_clock and (heard is not None or ticks_clock(body, self.env.tables)):
             self.fails[failed:] = [and_(ticks, failure) for failure in self.fails[failed:]]
             self.require(ticks)
         return self

@@ -26,6 +26,8 @@ def check_assign(ctx: Context, node: syntax.Assign) -> None:
     because = Label(variable.name.span, f"`{variable.name.name}` is declared here")
     if variable.kind != "ghost":
         refuse_in_crash(ctx, node.span, f"writes `{variable.name.name}`, which is not a ghost variable", (because,))
+    else:
+        ctx.tables.ghost_updates.add(id(node))
     inner = ctx.with_ghosts() if variable.kind == "ghost" else ctx
     wanted = _target_type(inner, node.target)
     if node.operator == "=":

@@ -23,28 +23,29 @@ from dscheck.language.typechecking.operations import check_invoke, check_respond
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Id, Int, List, Map, Set, Unknown
 
-_ALLOWED_IN_GHOST_CODE = (
-    syntax.Assignments | syntax.If | syntax.For | syntax.CallHelper | syntax.LocalValue | syntax.Assert | syntax.Pass
-    | syntax.InvokeOperation | syntax.Respond
-)  # fmt: skip
+_GHOST_UPDATES = (syntax.Assignments, syntax.If, syntax.For, syntax.CallHelper, syntax.LocalValue, syntax.Pass)
+_GHOST_CODE = (*_GHOST_UPDATES, syntax.Assert, syntax.InvokeOperation, syntax.Respond)
 
 
 def check_block(ctx: Context, block: syntax.Block) -> None:
     """Check every statement of `block`."""
     for statement in block:
         is_compound = isinstance(statement, syntax.If | syntax.For | syntax.CallHelper)
-        check_statement(ctx.with_ghosts() if is_compound and _is_ghost_code(ctx, statement) else ctx, statement)
+        is_ghost_code = is_compound and _is_ghost_code(ctx, statement, _GHOST_CODE)
+        if is_ghost_code and _is_ghost_code(ctx, statement, _GHOST_UPDATES):
+            ctx.tables.ghost_updates.add(id(statement))
+        check_statement(ctx.with_ghosts() if is_ghost_code else ctx, statement)
         if isinstance(statement, syntax.LocalValue):
             ctx = ctx.bind(statement.name, ctx.tables.type_of[id(statement.value)], "a value named by `let`")
 
 
-def _is_ghost_code(ctx: Context, statement: syntax.Statement) -> bool:
-    """Return whether a statement and its helpers cannot affect the protocol, and so may read ghost variables."""
+def _is_ghost_code(ctx: Context, statement: syntax.Statement, allowed: tuple[type, ...]) -> bool:
+    """Return whether a statement and its helpers consist of `allowed` statements and assign only to ghosts."""
     unvisited = dict(ctx.declarations.helpers[ctx.scope.process])
     bodies: list[object] = [statement]
     for body in bodies:
         for node in walk(body):
-            if isinstance(node, syntax.Statement) and not isinstance(node, _ALLOWED_IN_GHOST_CODE):
+            if isinstance(node, syntax.Statement) and not isinstance(node, allowed):
                 return False
             if isinstance(node, syntax.Assign) and not assigns_ghost(ctx, node):
                 return False

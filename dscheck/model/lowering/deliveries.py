@@ -138,7 +138,6 @@ def _delivery(
     if handler.sender is not None:
         scope = scope.with_local(handler.sender.name, sender)
     when = lower_condition(lowering, handler.when, scope)
-    scope.notes.needs_tick = False
     body = bodies(lowering, handler.body, scope)
     names = [name for name, _ in fields]
     stamps = {of: payload(message, names.index(name), of) for of, name in lowering.carried_clocks(*pair).items()}

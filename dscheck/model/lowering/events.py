@@ -17,7 +17,6 @@ from dscheck.model.lowering.sending import ONE, channel, channels
 def lower_event(lowering: Lowering, label: str, scope: LoweringScope) -> Effects:
     """Lower an `event` statement. If no checked property compares its label, it is only counted."""
     assert scope.process is not None
-    scope.notes.needs_tick = True
     event = EventMeaning(scope.process, label)
     own = scope.local["self"]
     return (Count(EVENT + label, ONE), *_keep_past(lowering, event, own), *_forget(lowering, event, own))

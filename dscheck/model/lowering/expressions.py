@@ -255,7 +255,6 @@ def _word(lowering: Lowering, word: str, expression: syntax.Name, scope: Lowerin
             return Apply("difference", (everyone, own), everyone.domain, span=span)
         case "now":
             assert scope.process is not None
-            scope.notes.needs_tick = True
             clock = lowering.live_clocks[scope.process]
             return Read(f"{scope.process}.clock", (scope.local["self"],), clock, span=span)
         case _ if scope.old:

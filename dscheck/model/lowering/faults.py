@@ -6,6 +6,7 @@ from typing import Literal as OneOf
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
+from dscheck.language.clock_ticks import ticks_clock
 from dscheck.model import domains
 from dscheck.model.analysis.read_sets import writes_in
 from dscheck.model.domains import Id, Int, element_of
@@ -209,7 +210,7 @@ def _hook_bodies(lowering: Lowering, info: ProcessInfo, kind: OneOf["start", "re
     scope.notes.may_wait = kind != "start"
     own = scope.local["self"]
     plain, torn = bodies(lowering, info.hooks[kind].body, scope)
-    prelude = tick(lowering, info.name, own) if scope.notes.needs_tick else ()
+    prelude = tick(lowering, info.name, own) if ticks_clock(info.hooks[kind].body, scope.tables) else ()
     if scope.notes.sends > 1:
         lowering.broadcasting_hooks.add(info.name)
     saved = _undoable_variables(lowering, info, torn)

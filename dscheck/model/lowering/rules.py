@@ -10,6 +10,7 @@ from itertools import takewhile
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
+from dscheck.language.clock_ticks import ticks_clock
 from dscheck.model import domains
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.traversal import conjuncts, has_requirement, parts_of
@@ -192,10 +193,9 @@ def action_step(lowering: Lowering, info: ProcessInfo, action: syntax.Action) ->
         scope, name = scope.bind_statement(binder.name.name, of)
         parameters.append(Parameter(name, over, of))
     when = lower_condition(lowering, action.when, scope)
-    scope.notes.needs_tick = False  # Reading the clock in a guard does not advance it.
     plain, torn = bodies(lowering, action.body, scope)
     prelude: Effects = fired(lowering, f"fired {info.name}.{action.name.name}")
-    if scope.notes.needs_tick:
+    if ticks_clock(action.body, scope.tables):
         prelude += tick(lowering, info.name, own)
     derived, torn_derived = derived_guards(lowering, prelude, plain, action.span)
     rule = Rule(
@@ -218,12 +218,11 @@ def timeout_step(lowering: Lowering, info: ProcessInfo, timeout: syntax.Timeout)
     own = scope.local["self"]
     name = timeout.timer.name
     when = lower_condition(lowering, timeout.when, scope)
-    scope.notes.needs_tick = False
     plain, torn = bodies(lowering, timeout.body, scope)
     running = Read(f"{info.name}.{name}", (own,), BOOL)
     due = _due(lowering, info, info.timers[name])
     prelude: Effects = (Write(f"{info.name}.{name}", (own,), FALSE),)
-    if scope.notes.needs_tick:
+    if ticks_clock(timeout.body, scope.tables):
         prelude += tick(lowering, info.name, own)
     if (info.name, name) in assumed(lowering) and has_requirement(plain):
         # A timeout that an assumption delays must not fail. A block keeps its requirements out of the `when`.

@@ -15,13 +15,11 @@ class RuleNotes:
     """Facts about the rule that is being lowered.
 
     Attributes:
-        needs_tick: Whether the body sends, emits an event or reads the clock.
         sends: The number of messages that the body can send. Only 0, 1 and more than 1 are distinguished.
         may_wait: Whether the step can block on a full channel.
         names: The names bound by statements so far. They are unique, so that labels can distinguish choices.
     """
 
-    needs_tick: bool = False
     sends: int = 0
     may_wait: bool = True
     names: set[str] = field(default_factory=set)

@@ -151,7 +151,6 @@ def lower_send(lowering: Lowering, statement: syntax.Send, scope: LoweringScope,
     """Lower a `send` statement."""
     assert scope.process is not None
     receiver_role, many = scope.tables.send_to[id(statement)]
-    scope.notes.needs_tick = True
     scope.notes.sends += 2 if many == "many" else 1
     message = _message(lowering, statement, (scope.process, receiver_role), scope)
     target = lower_expression(lowering, statement.target, scope)

@@ -169,5 +169,23 @@ def test_a_constraint_is_rejected(answer):
 def test_always_reachable_is_never_reported_as_proved(answer, monkeypatch):
     blindfold(monkeypatch, 1)
     parts = {"claim": "true\nalways reachable again: all(p.x == 0 for p in Node)"}
-    assert "not checked: again, deadlock" in answer(spec(parts))["notes"]
+    notes = answer(spec(parts))["notes"]
+    assert "not checked: again, deadlock" in notes
+    assert "not checked: vacuity and unused faults, which need a fixed size" in notes
     assert answer(spec(parts | {"settings": ", only = again"}))["outcome"] == "unknown"
+
+
+def test_a_proof_does_not_assume_that_a_ghost_update_ticks_the_clock(answer, monkeypatch):
+    blindfold(monkeypatch, 1)
+    text = """protocol P
+const N = 2
+process Node[N]:
+    clock lamport
+    ghost var earlier: stamp? = none
+    ghost var later: stamp? = none
+    action note(q in others):
+        earlier = later, later = now
+invariant advances: forall p in Node: p.earlier != none implies p.earlier != p.later
+check all: N = every expect holds
+"""
+    assert answer(text)["outcome"] != "holds"

@@ -36,6 +36,7 @@ class Program:
         self.options = [option for block in self.declared(syntax.Network | syntax.Faults) for option in block.options]
         self.members = cache(self.members)
         self.budget = cache(self.budget)
+        self.ticks = cache(self.ticks)
         self._expansions = {}
         self.ids = {}
         for name, process in self.processes.items():
@@ -66,6 +67,43 @@ class Program:
 
     def constant(self, expression):
         return Evaluator(self, {}).value(expression)
+
+    def ticks(self, process, body):
+        """Whether a body can send, emit an event, or read `now` other than to update a ghost."""
+        for statement in body:
+            if self._updates_only_ghosts(process, statement):
+                continue
+            if isinstance(statement, syntax.Send | syntax.EmitEvent):
+                return True
+            nested, read = [], [statement]
+            match statement:
+                case syntax.Assignments(items):
+                    nested, read = [items], []
+                case syntax.If(branches, otherwise):
+                    nested, read = [otherwise or (), *(block for _, block in branches)], [test for test, _ in branches]
+                case syntax.For() | syntax.Choose():
+                    nested, read = [statement.body], [statement.binder]
+                case syntax.CallHelper():
+                    nested, read = (
+                        [self.member(process, syntax.Helper, statement.helper.name).body],
+                        statement.arguments,
+                    )
+            if any(syntax.Name("now") in self.expansion(process, part) for part in read):
+                return True
+            if any(self.ticks(process, block) for block in nested):
+                return True
+        return False
+
+    def _updates_only_ghosts(self, process, statement):
+        inert = syntax.Assignments | syntax.If | syntax.For | syntax.CallHelper | syntax.LocalValue | syntax.Pass
+        for node in self.expansion(process, statement):
+            if isinstance(node, syntax.Assign):
+                name = next(part.name for part in walk(node.target) if isinstance(part, syntax.Name))
+                if (self.member(process, syntax.Variable, name) or self.shared[name]).kind != "ghost":
+                    return False
+            elif isinstance(node, syntax.Statement) and not isinstance(node, inert):
+                return False
+        return not isinstance(statement, syntax.LocalValue)
 
     def expansion(self, process, body):
         """All nodes of a body and of the helpers that it calls."""

@@ -102,7 +102,7 @@ class System:
             key = clock_key(pid, timestamp.process)
             path = path.updated({key: path.state[key].combine(max, timestamp)})
         clock = path.state.get(("clock", pid))
-        if clock is None or not (received or any(map(_causes_tick, self.program.expansion(pid.process, body)))):
+        if clock is None or not (received or self.program.ticks(pid.process, body)):
             return path
         components = list(clock.components)
         components[pid if clock.process else 0] += 1
@@ -295,10 +295,6 @@ def _own_fairness(executor, member):
         yield "takes", (member.fairness, executor.pid, member.name.name, tuple(executor.names.values()))
     elif isinstance(member, syntax.Timeout):
         yield "takes", ("timer", executor.pid, member.timer.name)
-
-
-def _causes_tick(node):
-    return isinstance(node, syntax.Send | syntax.EmitEvent) or node == syntax.Name("now")
 
 
 def _has_running_timer(state):

@@ -1,0 +1,24 @@
+"""Decides whether a step that receives no message ticks the logical clock of its process."""
+
+from dscheck.language import syntax
+from dscheck.language.checked import Expansion, Tables, WordMeaning
+from dscheck.language.syntax.traversal import walk
+
+
+def ticks_clock(block: syntax.Block, tables: Tables) -> bool:
+    """Return whether a body or its callees can send, emit an event or read `now`, once ghost updates are erased."""
+    bodies: list[tuple[object, Tables]] = [(block, tables)]
+    visited = set()
+    for body, meanings in bodies:
+        erased: set[int] = set()
+        for node in walk(body):
+            if id(node) in erased:
+                continue
+            if id(node) in meanings.ghost_updates:
+                erased.update(map(id, walk(node)))
+            elif isinstance(node, syntax.Send | syntax.EmitEvent) or meanings.name.get(id(node)) == WordMeaning("now"):
+                return True
+            elif isinstance(callee := meanings.call.get(id(node)), Expansion) and id(callee) not in visited:
+                visited.add(id(callee))
+                bodies.append((callee.declaration.body, callee.tables))
+    return False
