@@ -26,9 +26,9 @@ from dscheck.asyncio_simulation.watchdog import Watchdog
 from dscheck.host.failed_assertions import module_names
 from dscheck.host.patching import CannotPatch
 from dscheck.options import setting_texts
-from dscheck.report.text.status import count
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.wording import counted
 
 _REPEAT_INTERVAL = 25  # odd, so that both kinds of sample are repeated
 
@@ -204,7 +204,7 @@ class _Exploration:
         summary = Summary(default)
         for run in chain([default], further_runs(runner, default, bound, samples)):
             if self._is_out_of_time() and run.passed:
-                runs = count(summary.runs, "run")
+                runs = counted(summary.runs, "run")
                 raise SimulationUnknown(f"unknown: the timeout expired after {runs} without a failure")
             checked = run if run.failure is None else shrink(runner, run, self._is_out_of_time)
             if run.failure is not None or summary.has_new_deviation(run) or summary.runs % _REPEAT_INTERVAL == 0:

@@ -5,7 +5,7 @@ import sys
 from dscheck.asyncio_simulation.output import Output
 from dscheck.asyncio_simulation.runner import Run, Runner
 from dscheck.record import record
-from dscheck.report.text.status import count
+from dscheck.wording import counted
 
 
 @record
@@ -81,8 +81,8 @@ class Summary:
         schedules = len(self._interleavings)
         lines = [
             (
-                f"no failure in {count(self.runs, 'run')}: all schedules with up to {count(bound, 'deviation')}, "
-                f"and {count(samples, 'sample')} (seed {seed}); {count(schedules, 'distinct schedule')}"
+                f"no failure in {counted(self.runs, 'run')}: all schedules with up to {counted(bound, 'deviation')}, "
+                f"and {counted(samples, 'sample')} (seed {seed}); {counted(schedules, 'distinct schedule')}"
             ),
             f"faults: {runner.limits.describe_faults(self._verbs)}",
             f"faults off: {runner.limits.describe_missing_faults(self._traffic)}",

@@ -12,9 +12,9 @@ from dscheck.diagnostics import SpecError, UserError
 from dscheck.inputs import find_specs
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
-from dscheck.report.text.status import count
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET, EXIT_NOT_MET
 from dscheck.source import SourceFile
+from dscheck.wording import counted
 
 STANDARD_INPUT = "-"
 
@@ -36,7 +36,7 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
     code = EXIT_MET
     found, skipped = find_specs(files)
     if skipped:
-        write_stderr(f"{count(len(skipped), 'file')} of other tools skipped")
+        write_stderr(f"{counted(len(skipped), 'file')} of other tools skipped")
     for name in map(str, found):
         try:
             with reading(name):

@@ -11,11 +11,11 @@ from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
 from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
-from dscheck.report.text.status import count
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
 from dscheck.runs.covering import MAX_STATES, Covering, TooLarge, cover_actions, cover_transitions
 from dscheck.runs.labelled import SpecRuns
 from dscheck.runs.pytest_text import tests_as_text
+from dscheck.wording import counted
 
 _SPONTANEOUS_KINDS = {"arrival", "quorum", "timeout", "discard", "fade"}
 _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-out"
@@ -120,11 +120,11 @@ def _unsettled_text(coverage: Covering) -> str:
 
 def _summary(coverage: Covering, cover: str) -> str:
     steps = sum(len(case.steps) for case in coverage.cases)
-    what = count(coverage.edges, "transition") if cover == "transitions" else "every action"
-    runs = f"{count(len(coverage.cases), 'run')} with {count(steps, 'step')}"
+    what = counted(coverage.edges, "transition") if cover == "transitions" else "every action"
+    runs = f"{counted(len(coverage.cases), 'run')} with {counted(steps, 'step')}"
     if not coverage.complete or coverage.unsettled:
         return f"{runs} for {'some actions' if coverage.unreachable else what}, from a partial search"
-    return f"{runs} for {what} of {count(coverage.states, 'state')}"
+    return f"{runs} for {what} of {counted(coverage.states, 'state')}"
 
 
 def _options(

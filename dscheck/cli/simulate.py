@@ -20,12 +20,12 @@ from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
 from dscheck.language.analysis import read_spec
 from dscheck.options import CheckOptions, Limits, RandomRuns
-from dscheck.report.text.status import count
 from dscheck.results.verdict import EXIT_MET
 from dscheck.source import SourceFile
 from dscheck.traces.runner.specs import STEPPER, system_of
 from dscheck.traces.simulation import as_json_lines
 from dscheck.traces.simulation import simulate as walks
+from dscheck.wording import counted
 
 _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory until it ends.
 
@@ -109,6 +109,6 @@ def simulate(
         text = "".join(as_json_lines(system, trace, spec, name, constants) for trace in traces)
         write_output(text, target)
     if target is not None:
-        events = count(sum(len(trace.events) for trace in traces), "event")
-        write_stderr(f"{count(len(traces), 'run')} with {events}; written to {output}")
+        events = counted(sum(len(trace.events) for trace in traces), "event")
+        write_stderr(f"{counted(len(traces), 'run')} with {events}; written to {output}")
     return EXIT_MET

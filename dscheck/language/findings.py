@@ -8,6 +8,7 @@ from functools import partialmethod
 from dscheck.diagnostics import Diagnostic, Fix, Label, Severity
 from dscheck.source import Span
 from dscheck.spelling import closest
+from dscheck.wording import listed
 
 MAX_ERRORS = 20
 MAX_RELATED_LOCATIONS = 3
@@ -128,13 +129,5 @@ def did_you_mean(name: str, span: Span, candidates: Iterable[str]) -> tuple[str,
 
 
 def listing(words: Iterable[str], limit: int = 6) -> str:
-    """Format names as `a, b, c`, ending in "and N more" if there are more than `limit`."""
-    quoted = [f"`{word}`" for word in words]
-    if len(quoted) <= limit:
-        return ", ".join(quoted)
-    return f"{', '.join(quoted[:limit])} and {len(quoted) - limit} more"
-
-
-def counted(number: int, noun: str) -> str:
-    """Format a count, as in `1 argument` or `2 arguments`."""
-    return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
+    """List names in backquotes, ending in "and N more" if there are more than `limit`."""
+    return listed((f"`{word}`" for word in words), limit)

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dscheck.language import syntax
 from dscheck.language.blocks.all_schedules import extent_of
 from dscheck.language.blocks.schedules import formulas_of
-from dscheck.language.findings import counted as number_of
 from dscheck.language.syntax.traversal import walk
 from dscheck.limits import Deadline, DeadlineExceeded
 from dscheck.options import Limits
@@ -19,6 +18,7 @@ from dscheck.schedules.execution import ClockKind, Execution, clocks_of
 from dscheck.schedules.formulas import Events, Vocabulary, evaluator_of, interpret, matcher_of, vocabulary_of
 from dscheck.schedules.vacuity import Premise, premises_of
 from dscheck.source import SourceFile
+from dscheck.wording import counted
 
 Claim = syntax.ScheduleForall | syntax.Find
 
@@ -130,7 +130,7 @@ def _search(
 def _reached(limits: Limits, count: int, deadline: Deadline) -> str:
     """Describe the limit that has been reached, or return an empty string."""
     if limits.max_states is not None and count >= limits.max_states:
-        return f"the limit of {_schedules(limits.max_states)}"
+        return f"the limit of {counted(limits.max_states, 'schedule')}"
     return "" if deadline.left else _time_limit(deadline)
 
 
@@ -151,20 +151,15 @@ def _result(
         diagram = diagram_of(execution, f"{title}: {assignment(context, _names(claim), events)}", clocks)
         return result_of(source, claim, finds, note, diagrams=(diagram,))
     if search.stopped_by:
-        so_far = f"{'found in none' if finds else 'true in each'} of the first {_schedules(search.schedules)}"
-        note = f"{so_far}, of up to {number_of(search.events, 'event')}; then {search.stopped_by} ended the search"
+        so_far = f"{'found in none' if finds else 'true in each'} of the first {counted(search.schedules, 'schedule')}"
+        note = f"{so_far}, of up to {counted(search.events, 'event')}; then {search.stopped_by} ended the search"
         if not search.schedules:
             note = f"{search.stopped_by} ended the search in the first schedule"
         return result_of(source, claim, None, note)
-    seen = f"on {'none of' if finds else 'all'} {_schedules(search.schedules)}"
+    seen = f"on {'none of' if finds else 'all'} {counted(search.schedules, 'schedule')}"
     if search.schedules == 1:
         seen = f"{'not ' if finds else ''}on the only schedule"
     return result_of(source, claim, not finds, seen)
-
-
-def _schedules(count: int) -> str:
-    """Format a count, such as `1,234 schedules`."""
-    return f"{count:,} schedule{'' if count == 1 else 's'}"
 
 
 def _names(claim: Claim) -> list[str]:
@@ -173,7 +168,7 @@ def _names(claim: Claim) -> list[str]:
 
 def _size(execution: Execution) -> str:
     """Format the size of an execution, such as `3 events and 1 message`."""
-    return f"{number_of(len(execution.events), 'event')} and {number_of(len(execution.messages), 'message')}"
+    return f"{counted(len(execution.events), 'event')} and {counted(len(execution.messages), 'message')}"
 
 
 def _vacuity_warnings(source: SourceFile, claims: Sequence[Claim], search: _Search) -> Iterator[Caution]:

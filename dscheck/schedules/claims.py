@@ -5,7 +5,6 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.language import syntax
-from dscheck.language.findings import counted as number_of
 from dscheck.limits import DeadlineExceeded
 from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
@@ -24,6 +23,7 @@ from dscheck.schedules.formulas import (
 )
 from dscheck.schedules.vacuity import Claim, premises_of
 from dscheck.source import SourceFile
+from dscheck.wording import counted
 
 _TUPLES = {1: "event", 2: "pair", 3: "triple"}
 
@@ -118,7 +118,7 @@ def _forall(
     first = next(wrong, None)
     if first is None:
         return result_of(context.source, line, True, f"for all {every}")
-    more, all_of_them = _counted(wrong)
+    more, all_of_them = _count_up_to_limit(wrong)
     note = f"fails for {with_facts(context, bound, first, condition)}"
     if more:
         note += f" (and for {'' if all_of_them else 'at least '}{more} more of {every})"
@@ -134,13 +134,13 @@ def _find(
     if first is None:
         every = ways(len(bound), len(context.interpretation.events))
         return result_of(context.source, line, False, f"none of the {every}")
-    more, all_of_them = _counted(witnesses)
+    more, all_of_them = _count_up_to_limit(witnesses)
     shown = assignment(context, bound, first)
     note = f"{1 + more} witnesses, first {shown}" if more else f"1 witness, {shown}"
     return result_of(context.source, line, True, note if all_of_them else f"at least {note}")
 
 
-def _counted(bindings: Iterator[Events]) -> tuple[int, bool]:
+def _count_up_to_limit(bindings: Iterator[Events]) -> tuple[int, bool]:
     """Count the items until the deadline, and return the count and whether it is complete."""
     number = 0
     try:
@@ -155,8 +155,8 @@ def ways(names: int, events: int) -> str:
     """Describe the number of bindings, such as `42 pairs of events` or `7 events`."""
     number = choices(names, events)
     if names not in _TUPLES:
-        return f"{number_of(number, 'choice')} of {names} events"
-    return number_of(number, _TUPLES[names]) + (" of events" if names > 1 else "")
+        return f"{counted(number, 'choice')} of {names} events"
+    return counted(number, _TUPLES[names]) + (" of events" if names > 1 else "")
 
 
 def assignment(context: ClaimContext, names: Sequence[str], chosen: Events) -> str:

@@ -5,6 +5,7 @@ from typing import Any
 
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Witness
+from dscheck.wording import counted, listed
 
 _MAX_LENGTH = 60  # Two values of this length fit on one line of an explanation.
 
@@ -32,15 +33,9 @@ def entries(clock: Mapping[str, int], *, most: int = 8) -> str:
     return "{" + ", ".join(shown) + (", …" if len(clock) > most else "") + "}"
 
 
-def listed(values: Sequence[str], limit: int = 12) -> str:
-    """Join values with commas, and only count those beyond the limit."""
-    more = f" and {len(values) - limit:,} more" if len(values) > limit else ""
-    return ", ".join(map(shortened, values[:limit])) + more
-
-
-def counted(number: int, noun: str, plural: str = "") -> str:
-    """Format a count with its noun: `1 event`, `2 events`."""
-    return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
+def listed_values(values: Sequence[str], limit: int = 12) -> str:
+    """List recorded values, each shortened, and only count those beyond the limit."""
+    return listed(map(shortened, values), limit)
 
 
 def counted_with(number: int, noun: str, one: str, several: str) -> str:

@@ -7,9 +7,10 @@ from typing import Any
 
 import pytest
 
-from dscheck.traces.event_descriptions import all_of, counted, counted_with, each_of
+from dscheck.traces.event_descriptions import all_of, counted_with, each_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
+from dscheck.wording import counted
 
 
 def test_counted_uses_singular_and_plural() -> None:

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from dscheck.wording import listed
+
 SPEC_SUFFIX = ".dsc"
 SIDECAR = ".trace.toml"
 RECORDED = (".trace.jsonl", ".trace.jsonl.gz")
@@ -122,17 +124,13 @@ class Selection:
         notices = []
         if names := set(self.skipped):
             files = "1 file of another tool was" if len(names) == 1 else f"{len(names):,} files of other tools were"
-            notices.append(f"{files} skipped: {_listed(names)}")
+            notices.append(f"{files} skipped: {listed(sorted(names), _MAX_NAMED_FILES)}")
         if names := self._found.union(*(self._matched.values() if is_whole_project else ())) - self._visited:
             source = " of dscheck_paths" if self._patterns else ""
             files = f"1 file{source} was" if len(names) == 1 else f"{len(names):,} files{source} were"
-            notices.append(f"{files} not searched by pytest: {_listed(names)}")
+            notices.append(f"{files} not searched by pytest: {listed(sorted(names), _MAX_NAMED_FILES)}")
         return notices
 
 
 def _is_environment(directory: Path) -> bool:
     return any(os.path.lexists(directory / name) for name in ("pyvenv.cfg", "conda-meta"))
-
-
-def _listed(names: set[str]) -> str:
-    return ", ".join(sorted(names)[:_MAX_NAMED_FILES]) + (", ..." if len(names) > _MAX_NAMED_FILES else "")

@@ -7,13 +7,13 @@ from dscheck.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS, Builtin
 from dscheck.language.checked import BuiltinMeaning, CounterMeaning, ProcessInfo
-from dscheck.language.findings import counted
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.comparisons import check_ordered
 from dscheck.language.typechecking.derived_forms import infer_map_function, infer_with_default, refuse_counting_values
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
 from dscheck.language.typechecking.type_rules import element_of, join, phrase
 from dscheck.language.types import Bool, Id, Int, List, Map, Set, Type, Unknown
+from dscheck.wording import counted
 
 WHERE = {
     "state": "bodies and properties",

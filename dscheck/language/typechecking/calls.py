@@ -6,7 +6,7 @@ from dscheck.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import Expansion, RecordMeaning, Tables
-from dscheck.language.findings import counted, did_you_mean
+from dscheck.language.findings import did_you_mean
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.builtin_calls import infer_builtin
 from dscheck.language.typechecking.declared_types import static_type
@@ -14,6 +14,7 @@ from dscheck.language.typechecking.derived_forms import infer_named_fields
 from dscheck.language.typechecking.expectations import check
 from dscheck.language.types import Record, Type, Unknown
 from dscheck.source import Span
+from dscheck.wording import counted
 
 MAX_CALL_DEPTH = 50
 _WITHOUT_RECURSION = (

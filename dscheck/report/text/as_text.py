@@ -7,21 +7,10 @@ from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.run_ending import length_text
-from dscheck.report.text.status import (
-    KEY,
-    LEFT,
-    STATUS,
-    Line,
-    TextOptions,
-    count,
-    duration,
-    headline,
-    keyed,
-    remarks,
-    status,
-)
+from dscheck.report.text.status import KEY, LEFT, STATUS, Line, TextOptions, duration, headline, keyed, remarks, status
 from dscheck.report.text.style import Style, plain
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Outcome, PropertyResult, Report, Statistics
+from dscheck.wording import counted
 
 _MAX_NAME_WIDTH = 32
 
@@ -127,7 +116,7 @@ def _check_lines(file: FileResult, check: CheckResult) -> Iterator[Line]:
     yield from _property_lines(check)
     yield from remarks(file, check, ("assumes", check.assumptions))
     if check.expect == "scenario":
-        yield "dim", f"{count(check.statistics.depth, 'step')}, {duration(check.statistics.seconds)}"
+        yield "dim", f"{counted(check.statistics.depth, 'step')}, {duration(check.statistics.seconds)}"
     else:
         yield "dim", statistics_line(check.statistics, check.engine)
 
@@ -178,8 +167,8 @@ def _property_names(results: Sequence[PropertyResult], lengths: Mapping[str, str
 def statistics_line(statistics: Statistics, engine: str) -> str:
     """Format search statistics: `64 states, 153 transitions, depth 12, 0.01 s, native`."""
     parts = [
-        count(statistics.states, "state") + ("" if statistics.pruned is None else f" ({statistics.pruned:,} pruned)"),
-        count(statistics.transitions, "transition"),
+        counted(statistics.states, "state") + ("" if statistics.pruned is None else f" ({statistics.pruned:,} pruned)"),
+        counted(statistics.transitions, "transition"),
         f"depth {statistics.depth}",
         duration(statistics.seconds),
     ]
@@ -196,10 +185,10 @@ def summary_line(report: Report, *, style: Style = plain) -> str:
     invalid_files = sum(1 for file in report.files if any(d.severity is Severity.ERROR for d in file.diagnostics))
     texts = [f"{_result_counts(report)}: {', '.join(parts)}"] if words else []
     if invalid_files:
-        texts.append(style("bad", f"{count(invalid_files, 'file')} could not be checked"))
+        texts.append(style("bad", f"{counted(invalid_files, 'file')} could not be checked"))
     texts = texts or ["nothing to check"]
     if report.skipped:
-        texts.append(f"{count(len(report.skipped), 'file')} of other tools skipped")
+        texts.append(f"{counted(len(report.skipped), 'file')} of other tools skipped")
     return "; ".join(texts)
 
 
@@ -211,5 +200,5 @@ def _result_counts(report: Report) -> str:
         (len(report.blocks) - timings, "schedule"),
         (timings, "timing block"),
     )
-    *most, last = [count(number, noun) for number, noun in numbers if number]
+    *most, last = [counted(number, noun) for number, noun in numbers if number]
     return f"{', '.join(most)} and {last}" if most else last

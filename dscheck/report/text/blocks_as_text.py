@@ -5,10 +5,11 @@ from collections.abc import Iterator
 
 from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.spacetime_as_text import diagram_as_text
-from dscheck.report.text.status import KEY, LEFT, Line, TextOptions, count, duration, keyed, remarks
+from dscheck.report.text.status import KEY, LEFT, Line, TextOptions, duration, keyed, remarks
 from dscheck.report.text.style import Role, Style
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, ClaimResult, FileResult, Outcome
+from dscheck.wording import counted
 
 _MAX_CLAIM_WIDTH = 52
 _MAX_TIME_LINES = 2
@@ -30,7 +31,7 @@ def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> I
 def _counted(block: BlockResult) -> Iterator[str]:
     """Format `{"events": 7}` as `7 events`."""
     for plural, number in block.counted.items():
-        yield count(number, plural.removesuffix("s"))
+        yield counted(number, plural.removesuffix("s"))
 
 
 # --- Claims ---

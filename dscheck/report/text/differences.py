@@ -7,9 +7,10 @@ from dscheck.diagnostics import Severity
 from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.report.text.columns import printable
 from dscheck.report.text.run_ending import length_text
-from dscheck.report.text.status import count, status
+from dscheck.report.text.status import status
 from dscheck.results.verdict import CheckResult, Report
 from dscheck.traces.verdict import TraceReport
+from dscheck.wording import counted
 
 _GOOD = {"met", "accepted"}
 _Facts = dict[str, str]  # The compared attributes of one result. The empty key holds its verdict.
@@ -31,7 +32,7 @@ def differences_as_text(old: Report | TraceReport, new: Report | TraceReport) ->
         if name in before and name in after:
             lines += [f"    {key}: {old_facts.get(key, 'none')} → {new_facts.get(key, 'none')}" for key in keys]
     lines += map(str, caveats_of_passes(new))
-    lines.append(f"{count(len(before | after), 'result')}: {len(changed)} changed, {regressions} regressed")
+    lines.append(f"{counted(len(before | after), 'result')}: {len(changed)} changed, {regressions} regressed")
     return "".join(f"{printable(line)}\n" for line in lines), bool(regressions)
 
 

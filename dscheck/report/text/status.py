@@ -84,11 +84,6 @@ def remarks(file: FileResult, result: CheckResult | BlockResult, *first: tuple[s
         yield from keyed("", (f"  {line}" for line in sentence_lines(warning.detail, room - 2)))
 
 
-def count(number: int, noun: str) -> str:
-    """Format a number with a singular or plural noun: `1 state`, `2,345 states`."""
-    return f"{number:,} {noun}" + ("" if number == 1 else "s")
-
-
 def duration(seconds: float) -> str:
     """Format a duration: `0.04 s`, `62 min 05 s`."""
     if seconds < 60:

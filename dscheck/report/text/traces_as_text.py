@@ -8,10 +8,11 @@ from itertools import groupby
 
 from dscheck.report.text.assumptions import caveats_of_passes, separate_runs_note
 from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad, printable, sentence_lines
-from dscheck.report.text.status import TextOptions, count, duration
+from dscheck.report.text.status import TextOptions, duration
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
+from dscheck.wording import counted
 
 _LEFT = 10  # The width of the outcome column.
 _KEY = 8  # The width of keys such as `core`.
@@ -57,7 +58,7 @@ def traces_as_text(
                 blocks.append(_in_a_line(trace, style))
             after_a_line = brief
     if accepted_count > _MAX_TRACES and not (options.quiet or options.full_runs):
-        blocks.append(style("dim", f"… and {count(accepted_count - _MAX_TRACES, 'accepted trace')} (-v shows all)"))
+        blocks.append(style("dim", f"… and {counted(accepted_count - _MAX_TRACES, 'accepted trace')} (-v shows all)"))
     if options.quiet or (len(report.traces) > 1 and not options.full_runs):
         blocks += filter(None, ["\n".join(_assumptions(report, style))])
     if report.apart:
@@ -80,7 +81,7 @@ def _in_a_line(trace: TraceResult, style: Style) -> str:
     names = ", ".join(finding.check for finding in trace.answered)
     left = f"{pad('accepted', _LEFT)}{printable(trace.name)}  "
     room = WIDTH - display_width(left)
-    about = style("dim", names if len(names) <= room else count(len(trace.answered), "check"))
+    about = style("dim", names if len(names) <= room else counted(len(trace.answered), "check"))
     return style("good", "accepted") + " " * (_LEFT - 8) + style("name", printable(trace.name)) + "  " + about
 
 
@@ -91,14 +92,14 @@ def summary_of_traces(report: TraceReport, *, style: Style = plain) -> str:
         number = sum(1 for trace in report.traces if trace.outcome is outcome)
         if number:
             parts.append(style(_ROLES[outcome], f"{number:,} {outcome}"))
-    texts = [f"{count(len(report.traces), 'trace')}: {', '.join(parts)}"] if parts else []
+    texts = [f"{counted(len(report.traces), 'trace')}: {', '.join(parts)}"] if parts else []
     files = len({error.file for error in report.errors if not error.is_fault})
     if files:
-        texts.append(style("bad", f"{count(files, 'file')} could not be used"))
+        texts.append(style("bad", f"{counted(files, 'file')} could not be used"))
     if report.interrupted:
         texts.append(style("unsure", "interrupted"))
     if report.skipped:
-        texts.append(f"{count(len(report.skipped), 'other file')} skipped")
+        texts.append(f"{counted(len(report.skipped), 'other file')} skipped")
     return "; ".join(texts) if texts else "no traces to check"
 
 
@@ -118,7 +119,7 @@ def unreadable_as_text(error: Unreadable, style: Style = plain) -> str:
 
 
 def _trace(trace: TraceResult, options: TextOptions, style: Style) -> Iterator[str]:
-    about = f"{trace.format}, {count(trace.events, 'event')} of {count(trace.nodes, 'node')}"
+    about = f"{trace.format}, {counted(trace.events, 'event')} of {counted(trace.nodes, 'node')}"
     yield style("heading", printable(trace.name)) + "  " + style("dim", about)
     if options.full_runs:
         yield from _keyed("format", [printable(trace.why)], "dim", style, left=0)

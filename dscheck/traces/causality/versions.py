@@ -11,6 +11,7 @@ from dscheck.record import record
 from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
+from dscheck.wording import listed
 
 
 @record
@@ -112,10 +113,10 @@ def sibling_fault(
             if not any(at_most(version, kept) for kept in stored):
                 role = "it writes" if candidate.event is event else f"{placed(candidate.event)} has"
                 reason = (
-                    f"{subject} stores{of}: {_listed(stored)}; but {version}, which {role}, is neither among them nor "
+                    f"{subject} stores{of}: {_shown(stored)}; but {version}, which {role}, is neither among them nor "
                     "superseded by one: it is lost"
                 )
-                core = [witness(event, f"stores {_listed(stored)}")]
+                core = [witness(event, f"stores {_shown(stored)}")]
                 if candidate.event is not event:
                     core.append(witness(candidate.event, f"has {version}"))
                 return Fault(LOST, reason, tuple(core))
@@ -123,11 +124,11 @@ def sibling_fault(
     for version in stored if complete else ():
         if not any(at_most(version, candidate) and at_most(candidate, version) for candidate in known):
             reason = (
-                f"{subject} stores{of}: {_listed(stored)}; but it never held, wrote or received {version}. "
+                f"{subject} stores{of}: {_shown(stored)}; but it never held, wrote or received {version}. "
                 "If the trace does not record every merge, set `gaps` in its header"
             )
             before = [
-                witness(candidate.event, f"has {_listed(candidate.versions)}")
+                witness(candidate.event, f"has {_shown(candidate.versions)}")
                 for candidate in got
                 if candidate.event is not event
             ]
@@ -137,13 +138,12 @@ def sibling_fault(
             if not at_most(version, Version(event.context)):
                 context = Version(event.context)
                 reason = (
-                    f"{subject} stores{of}: {_listed(stored)}; but its context {context} does not include "
+                    f"{subject} stores{of}: {_shown(stored)}; but its context {context} does not include "
                     f"{version}: a write with that context would not supersede it"
                 )
                 return Fault(UNREAD, reason, (witness(event, f"{version} not in {context}"),))
     return None
 
 
-def _listed(versions: Sequence[Version]) -> str:
-    shown = ", ".join(map(str, versions[:4]))
-    return (shown + (", …" if len(versions) > 4 else "")) or "nothing"
+def _shown(versions: Sequence[Version]) -> str:
+    return listed(versions, 4) or "nothing"

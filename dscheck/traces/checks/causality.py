@@ -29,12 +29,13 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
-from dscheck.traces.event_descriptions import counted, counted_with, placed, witness
+from dscheck.traces.event_descriptions import counted_with, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.wording import counted
 
 CHECK = "causality"
 EFFECT_FIRST = "effect before cause"

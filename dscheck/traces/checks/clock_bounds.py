@@ -16,7 +16,7 @@ from typing import Any
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.event_descriptions import all_of, counted, counted_with, placed
+from dscheck.traces.event_descriptions import all_of, counted_with, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section, leases_by_lock
@@ -25,6 +25,7 @@ from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, cloc
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
 from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
+from dscheck.wording import counted
 
 CHECK = "clock-bounds"
 _MAX_OFFSETS = 3  # in the message; `data` has up to 100

@@ -19,12 +19,13 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
-from dscheck.traces.event_descriptions import counted, counted_with, described, placed, witness
+from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.wording import counted
 
 CHECK = "delivery"
 UNSENT = "received but not sent"

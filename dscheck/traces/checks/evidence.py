@@ -25,7 +25,7 @@ from dscheck.traces.checks import (
     sessions,
     single_leader,
 )
-from dscheck.traces.event_descriptions import counted, counted_with, listed
+from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
@@ -35,6 +35,7 @@ from dscheck.traces.formats.header_fields import is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
+from dscheck.wording import counted
 
 INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"
@@ -290,10 +291,10 @@ def _uncontested(uses: Collection[tuple[object, str]], subject: _Subject, eviden
     remedy = "Pass the logs of all nodes together, with --merge if necessary."
     if len(nodes) == 1:
         reason = f"The {subject.noun}s come from only one node, {nodes.pop()}, so they cannot show a conflict"
-        yield Omission(_ONE_NODE, f"{reason} (seen: {listed(evidence.values)}).", remedy)
+        yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", remedy)
     elif len({name for name, _ in uses}) == len(uses):
         reason = f"No two nodes use the same {subject.contested}, so the trace cannot show a conflict"
-        yield Omission(_ONE_NODE, f"{reason} (seen: {listed(evidence.values)}).", f"Check the names. {remedy}")
+        yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", f"Check the names. {remedy}")
 
 
 def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings: Sequence[TraceFinding]) -> bool:

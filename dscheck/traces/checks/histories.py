@@ -7,7 +7,7 @@ from typing import Any
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
-from dscheck.traces.event_descriptions import counted, listed
+from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import History, HistoryError, Operation, first_overlap
 from dscheck.traces.events.operation_list import NEVER, Groups, OperationList, bulk_history_of
@@ -22,6 +22,7 @@ from dscheck.traces.histories.models.object_type import Assumptions, ObjectType,
 from dscheck.traces.histories.models.registers import COMPARE
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import UNSET
+from dscheck.wording import counted
 
 _MALFORMED = "malformed history"
 
@@ -155,12 +156,12 @@ def _unknown_operations(functions: set[str], model: ObjectType | None) -> str:
     missing = sorted(functions - nearest.functions)
     if model is not None:
         return (
-            f"The model {model.name} has no operation {listed(missing)}. Rename it with "
+            f"The model {model.name} has no operation {listed_values(missing)}. Rename it with "
             f"--word {shell_command([missing[0]])}=OPERATION; "
             f"the model has {', '.join(sorted(model.functions))}."
         )
     return (
-        f"No built-in model has all of the operations {listed(sorted(functions))}. Rename them with --word "
+        f"No built-in model has all of the operations {listed_values(sorted(functions))}. Rename them with --word "
         f"{missing[0]}=OPERATION (read, write, cas, add, enqueue, …), or define them as actions in --model FILE.dsc."
     )
 

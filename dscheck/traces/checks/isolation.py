@@ -9,7 +9,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.history_order import order_is_uncertain, why_order_is_refuted, why_unordered
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, assumptions_of, built_in_words
-from dscheck.traces.event_descriptions import counted, listed
+from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAILED, INDETERMINATE, OK, TRANSACTION, HistoryError, OperationTable
 from dscheck.traces.events.recorded_values import frozen
@@ -22,6 +22,7 @@ from dscheck.traces.histories.isolation.observations import Observations, Untrac
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import ISOLATION_LEVELS, UNSET, IsolationLevel
+from dscheck.wording import counted
 
 CHECK = "isolation"
 UNTRACEABLE = "no dependency graph"
@@ -116,8 +117,8 @@ def _require_transactions(table: OperationTable) -> None:
     others = [name for name in table.functions() if name.lower() not in TRANSACTION]
     if others:
         raise Untraceable(
-            f"Isolation applies to transactions, but the history has {listed(others)}. Record each transaction as one "
-            f"operation `txn`, or rename it with --word {shell_command([others[0]])}=txn."
+            f"Isolation applies to transactions, but the history has {listed_values(others)}. Record each transaction "
+            f"as one operation `txn`, or rename it with --word {shell_command([others[0]])}=txn."
         )
     for operation in table.irregular_operations():
         raise Untraceable(

@@ -14,7 +14,6 @@ from typing import Any
 
 from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, PreparedHistory, bounds_exceeded, prepare
-from dscheck.traces.event_descriptions import counted
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
@@ -27,6 +26,7 @@ from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
 from dscheck.traces.histories.linearizability.timeline import TimelineBuilder, TimelineRequest
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.options import UNSET
+from dscheck.wording import counted
 
 CHECK = "linearizability"
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.event_descriptions import counted, listed, placed, witness
+from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
@@ -20,6 +20,7 @@ from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, tim
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
 from dscheck.traces.real_time.proofs import steps_of
+from dscheck.wording import counted
 
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"
@@ -45,7 +46,7 @@ def check(trace: Trace) -> TraceFinding:
 def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omission]:
     remedy = "Record each acquire as `hold: true` and each release as `hold: false`, or supply them with --mapping."
     if not any(event.holds for event in used):
-        locks = listed(sorted({str(event.lock) for event in used}))
+        locks = listed_values(sorted({str(event.lock) for event in used}))
         yield Omission("no holder", f"No node ever acquires a lock: `hold` is always false (seen: {locks}).", remedy)
     # A node may also log that it waits for a lock. That is suspicious only if it never logs an acquire or a release.
     users = {(event.node, event.lock) for event in used}

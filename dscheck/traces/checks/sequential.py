@@ -21,7 +21,6 @@ from dscheck.traces.checks.histories import (
     finish_by_program_order,
     prepare,
 )
-from dscheck.traces.event_descriptions import counted
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -38,6 +37,7 @@ from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import minimize
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.options import UNSET
+from dscheck.wording import counted
 
 CHECK = "sequential-consistency"
 NODES = 200_000

@@ -11,7 +11,7 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.checks.elections import Election, Leadership, Roles, Status, elections_in, statuses_in
 from dscheck.traces.checks.roles import is_leader, is_resignation
-from dscheck.traces.event_descriptions import counted, listed, placed, shortened, witness
+from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, exclusion
@@ -19,6 +19,7 @@ from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.service_logs.log_fields import is_role
+from dscheck.wording import counted
 
 CHECK = "single-leader"
 TWO_LEADERS = "two leaders of a term"
@@ -52,7 +53,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     omissions = (*_role_omissions(leads, checker.elections), *checker.omissions())
     others = [role for role, verdict in leads.items() if not verdict]
     if result.outcome is TraceOutcome.ACCEPTED and others:
-        result = replace(result, reason=f"{result.reason}; other roles: {listed(others)}")
+        result = replace(result, reason=f"{result.reason}; other roles: {listed_values(others)}")
     leaders = dict.fromkeys(
         (election.group, leadership.term, leadership.node)
         for election in checker.elections
@@ -90,13 +91,13 @@ def _role_omissions(leads: Mapping[str, bool | None], elections: Sequence[Electi
         role = shell_command([unclear[0].strip()])
         yield Omission(
             "unclear role",
-            f"It is unclear whether these roles denote a leader: {listed(unclear)}.",
+            f"It is unclear whether these roles denote a leader: {listed_values(unclear)}.",
             f"Pass --word {role}=leader or --word {role}=follower.",
         )
     elif not any(election.leaderships for election in elections):
         yield Omission(
             "no leader",
-            f"No role was recognised as a leader (seen: {listed(list(leads))}).",
+            f"No role was recognised as a leader (seen: {listed_values(list(leads))}).",
             "If one of them is, pass --word ROLE=leader. Otherwise include the log of the leader.",
         )
 

@@ -34,7 +34,7 @@ from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between
 from dscheck.traces.conformance.validation import Validation, undecided
-from dscheck.traces.event_descriptions import listed
+from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
@@ -134,7 +134,7 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
     plain = _validate(problem, _matcher(problem, ()), unread)
     if plain.outcome is TraceOutcome.REJECTED:
         return plain
-    fields = listed([f"`{field.partition('.')[2]}` as `{field}`" for field in matcher.flat_fields], 3)
+    fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in matcher.flat_fields], 3)
     remedy = "Record such a field under that name, or rename it if it means something else."
     return undecided(finding, f"The trace is rejected if its fields are read as the spec names them: {fields}.", remedy)
 

@@ -6,9 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.event_descriptions import counted, listed
+from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.wording import counted
 
 
 @record
@@ -60,7 +61,7 @@ class Coverage:
         elif hidden or assumed:
             names = [f"deliveries of {kind}" for kind in assumed]
             names += dict.fromkeys(system.rules[at].name for at in sorted(hidden))
-            clauses.append(f"may be unrecorded: {listed(names, 6)}")
+            clauses.append(f"may be unrecorded: {listed_values(names, 6)}")
         return "; ".join(clauses)
 
 

@@ -31,11 +31,12 @@ from dscheck.traces.conformance.nearest import matches_arguments, matches_messag
 from dscheck.traces.conformance.properties import describe_violation, reason_lines
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.event_descriptions import counted, described, witness
+from dscheck.traces.event_descriptions import described, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
+from dscheck.wording import counted
 
 NAME = "conformance"
 _MAX_LINE_LENGTH = 150  # characters per line

@@ -14,8 +14,10 @@ from dscheck.model.effects import Choose
 from dscheck.model.system import Rule, System
 from dscheck.record import record
 from dscheck.traces.conformance.steps import Actor
+from dscheck.wording import listed
 
 NETWORK = "network"  # the node of message loss, duplication and link failures
+_MAX_NAMES = 6
 _ASSIGNMENT_HINT = "Assign it with --node NODE=PROCESS"
 _NUMBERED = re.compile(r"(.*?)[\[(_:#-]*(\d+)[\])]*")
 
@@ -60,7 +62,9 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     actors: dict[str, Actor] = {NETWORK: None}
     for node, name in (given or {}).items():
         if name not in written:
-            problem = f"`{node}` is assigned to {name}, which is not a process; the spec has {_listed(written)}"
+            problem = (
+                f"`{node}` is assigned to {name}, which is not a process; the spec has {listed(written, _MAX_NAMES)}"
+            )
             raise UnknownName(f"{problem}. {_ASSIGNMENT_HINT}")
         actors[node] = written[name]
     lowered = {name.lower(): actor for name, actor in written.items()}
@@ -73,12 +77,12 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     taken = set(actors.values())
     free = [actor for actor in written.values() if actor not in taken]
     if len(open_nodes) > len(free):
-        problem = f"there are more nodes than unassigned processes; the spec has {_listed(written)}"
-        raise UnknownName(f"{_listed(open_nodes)}: {problem}. {_ASSIGNMENT_HINT}")
+        problem = f"there are more nodes than unassigned processes; the spec has {listed(written, _MAX_NAMES)}"
+        raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
     sets = {process for process, _ in free}
     if open_nodes and len(sets) > 1:
-        problem = f"the matching process is ambiguous; the spec has {_listed(written)}"
-        raise UnknownName(f"{_listed(open_nodes)}: {problem}. {_ASSIGNMENT_HINT}")
+        problem = f"the matching process is ambiguous; the spec has {listed(written, _MAX_NAMES)}"
+        raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
     actors.update(zip(open_nodes, free, strict=False))
     ids = {actor: {name, name.lower(), actor[1], str(actor[1])} for name, actor in written.items()}
     named: dict[tuple[str, int], set[Any]] = {actor: set() for actor in ids}
@@ -186,8 +190,3 @@ def _names_of_rule(name: str) -> tuple[str, ...]:
 
 def _plain(name: str) -> str:
     return re.sub(r"[^a-z0-9]", "", name.lower())
-
-
-def _listed(names: Iterable[str], most: int = 6) -> str:
-    shown = list(names)
-    return ", ".join(shown[:most]) + (", …" if len(shown) > most else "")

@@ -25,9 +25,10 @@ from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.search import ConformanceSearch, SearchLimitExceeded
 from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, one_interleaving
-from dscheck.traces.event_descriptions import counted, witness
+from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.wording import counted
 
 _TOO_MANY = "too many"
 

@@ -23,7 +23,7 @@ from dscheck.traces.causality.known_order import (
     known_order,
 )
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, truncations
-from dscheck.traces.event_descriptions import counted, placed
+from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.exclusion.sections import (
@@ -38,6 +38,7 @@ from dscheck.traces.exclusion.sections import (
 )
 from dscheck.traces.finding import TraceOutcome, Witness
 from dscheck.traces.time_formatting import format_timeline, format_timestamp
+from dscheck.wording import counted
 
 EXCLUDED = "excluded"
 NOT_ORDERED = "not ordered"

@@ -6,7 +6,7 @@ from dataclasses import replace
 from dscheck.record import record
 from dscheck.traces.causality.possible_runs import RunOutline, possible_runs
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.event_descriptions import listed
+from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.verdict import TraceResult
@@ -44,7 +44,7 @@ def revised_results(
         if all(results[run.position].outcome is TraceOutcome.UNKNOWN for run in group):
             continue
         together = verify_together([source for run in group for source in run.sources])
-        names = listed([results[run.position].name for run in group])
+        names = listed_values([results[run.position].name for run in group])
         reason = f"{names} could be one run, since they share {shared}. Together they {_describe(together)}"
         nodes = [node for run in group for node in run.outline.nodes]
         is_likely = len(set(nodes)) == len(nodes) or all(run.outline.is_dated for run in group)

@@ -16,6 +16,7 @@ from dscheck.traces.formats.header_fields import HEADER_FIELDS, OF_TRACE, UNITS,
 from dscheck.traces.formats.readers import itf, json_lines
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
+from dscheck.wording import listed
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,
@@ -96,8 +97,7 @@ def _suggestion(word: object, choices: Collection[str]) -> str:
 def unknown_key_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note on the keys of the header that mean nothing to dscheck."""
     keys = [f"`{key}`" for key in _unknown_keys(trace) if not _correction(key)]
-    more = f" and {len(keys) - _MAX_LISTED} more" if len(keys) > _MAX_LISTED else ""
-    return (f"No check reads {', '.join(keys[:_MAX_LISTED])}{more} of the header.",) if keys else ()
+    return (f"No check reads {listed(keys, _MAX_LISTED)} of the header.",) if keys else ()
 
 
 def misspelled_key_findings(trace: Trace) -> tuple[TraceFinding, ...]:

@@ -1,6 +1,6 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from itertools import compress
 from typing import Any
 
@@ -9,6 +9,7 @@ from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, TEXT_KEYS, aliases_in
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, NESTED_TIME, TIME
+from dscheck.wording import listed
 
 _SHOWN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
 PARTS_OF_LINE = {
@@ -52,7 +53,7 @@ class GuessedReading:
             unread |= {key: None for key in logged if key in other and read.isdisjoint((key, key.lower()))}
         notes = [_describe_sources(sources)] if self._examples else []
         if unread:
-            notes.append(f"Fields not read: {_listed(f'`{key}`' for key in unread)}.")
+            notes.append(f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}.")
         return tuple(notes)
 
 
@@ -60,15 +61,17 @@ def node_notes(trace: Trace) -> Iterator[str]:
     """Yield notes on the nodes of a guessed reading or a known system, and on those that may lead unseen."""
     if trace.mentioned is None:
         if trace.is_guessed:
-            yield f"Nodes found: {_listed(nodes_in(trace.events))}."
+            yield f"Nodes found: {listed(nodes_in(trace.events), _MAX_LISTED)}."
         return
     nodes = nodes_in(trace.events)
-    yield f"Read the logs of {_listed(nodes)}. Any other node is checked only as far as these report it as a leader."
+    logged = listed(nodes, _MAX_LISTED)
+    yield f"Read the logs of {logged}. Any other node is checked only as far as these report it as a leader."
     if missing := trace.mentioned.difference(nodes):
-        yield f"Mentioned, but no log of that name was found: {_listed(sorted(missing))}."
+        yield f"Mentioned, but no log of that name was found: {listed(sorted(missing), _MAX_LISTED)}."
     with_role = set(compress(column_of(trace.events, "node"), marks_of(trace.events, "role")))
     if without := [node for node in nodes if node not in with_role]:
-        yield f"No role is logged by {_listed(without)}. It is assumed that none leads since before its log begins."
+        names = listed(without, _MAX_LISTED)
+        yield f"No role is logged by {names}. It is assumed that none leads since before its log begins."
 
 
 def _describe_sources(sources: Mapping[str, Mapping[str, None]]) -> str:
@@ -80,9 +83,3 @@ def _describe_sources(sources: Mapping[str, Mapping[str, None]]) -> str:
         if keys and list(keys) != [field]
     ]
     return f"Read {'; '.join([*([', '.join(by_name)] if by_name else []), *parts])}."
-
-
-def _listed(names: Iterable[str]) -> str:
-    every = list(names)
-    more = f" and {len(every) - _MAX_LISTED:,} more" if len(every) > _MAX_LISTED else ""
-    return ", ".join(every[:_MAX_LISTED]) + more
