@@ -7,6 +7,7 @@ from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax, types
 from dscheck.language.assumptions import assumption_name, owners_of
 from dscheck.language.syntax.traversal import walk
+from dscheck.record import record
 from dscheck.tla import domains, effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard
@@ -18,13 +19,64 @@ from dscheck.tla.statements import guarded, require
 from dscheck.tla.steps import Catalogue, ExportedStep, define_step, enabled
 
 
+@record
+class _Parameters:
+    """The translated parameters of an action, preceded by the process that runs it.
+
+    Attributes:
+        scope: the scope in which all of them are bound.
+        binders: the name and the set of values of each.
+        constant_binders: the same with constant sets, over which a fairness formula can quantify.
+        in_range: the conditions that restrict `constant_binders` to `binders`.
+        choices: the instructions that choose the values, including the hazards of evaluating their sets.
+    """
+
+    scope: ExportScope
+    binders: list[tuple[str, str]]
+    constant_binders: list[tuple[str, str]]
+    in_range: list[str]
+    choices: list[Instruction]
+
+    @property
+    def names(self) -> list[str]:
+        """The parameters of the action's operator."""
+        return [name for name, _ in self.binders]
+
+
 def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax.Action) -> None:
     """Define an action, with one operator parameter for each of its parameters."""
+    parameters = _translate_parameters(context, role, action)
+    for_some_arguments = partial(_for_some_arguments, context, role, parameters)
+
+    def define(stem: str, start: ExportScope) -> ExportedStep:
+        entry = guarded(start, context.is_active(role)).then(partial(require, condition=action.when))
+        entry = entry.then(lambda scope: Flow.of(effects.tick(scope, action.body)))
+        return define_step(context, role, stem, parameters.names, entry, action)
+
+    step = define(action.name.name, parameters.scope)
+    disjunct = for_some_arguments(step.name)
+    catalogue.protocol.append(disjunct)
+    if step.torn:
+        catalogue.faults.append(for_some_arguments(step.torn))
+    progress = enabled(tla.conjunction(disjunct, "Progresses") if step.sends_kept else disjunct)
+    if step.sends_kept and _may_send_nothing_kept(context, action):
+        idle = define(f"{action.name.name}_idle", replace(parameters.scope, is_idle=True))  # It retransmits nothing.
+        progress = tla.disjunction(f"({progress})", f"({enabled(for_some_arguments(idle.name))})")
+    catalogue.progress.append(progress)
+    if action.fairness:
+        catalogue.fair_actions.append(progress)
+        taken = tla.conjunction(tla.guard(tla.conjunction(*parameters.in_range)), step.either(*parameters.names))
+        strong = action.fairness == "strong fair"
+        catalogue.add_fairness(
+            parameters.constant_binders, taken, strong=strong, is_deterministic=step.is_deterministic
+        )
+
+
+def _translate_parameters(context: Context, role: str, action: syntax.Action) -> _Parameters:
     scope = ExportScope.top(context, role)
     is_fair = bool(action.fairness) and context.features.has_liveness
-    own = context.self_binders(role)
-    binders = list(own)
-    constant_binders = list(own)
+    binders = list(context.self_binders(role))
+    constant_binders = list(binders)
     choices: list[Instruction] = []
     in_range: list[str] = []
     for parameter in action.parameters:
@@ -40,40 +92,25 @@ def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax
             constant_binders.append((name, members))
         value = Value(name, domains.element_of(collection.domain))
         scope = scope.assuming(tla.member(name, members)).bind(parameter.name.name, value)
+    return _Parameters(scope, binders, constant_binders, in_range, choices)
 
-    names = [name for name, _ in binders]
 
-    def define(stem: str, start: ExportScope) -> ExportedStep:
-        entry = guarded(start, context.is_active(role)).then(partial(require, condition=action.when))
-        entry = entry.then(lambda scope: Flow.of(effects.tick(scope, action.body)))
-        return define_step(context, role, stem, names, entry, action)
+def _for_some_arguments(context: Context, role: str, parameters: _Parameters, operator: str) -> str:
+    """Return the formula that some process takes the step `operator` with some arguments."""
+    call = tla.call(operator, *parameters.names)
+    if not any(isinstance(instruction, Hazard) for instruction in parameters.choices):
+        return effects.for_some(parameters.binders, call)
+    own = context.self_binders(role)
+    flow = Flow.of(parameters.scope, Guard(context.is_active(role)), *parameters.choices)
+    head = tla.call(context.document.derive(f"{operator}_any"), *dict(own))
+    context.document.define(head, as_action(flow, lambda _: [call]))
+    return effects.for_some(own, head)
 
-    step = define(action.name.name, scope)
 
-    def for_some_arguments(name: str) -> str:
-        if not any(isinstance(instruction, Hazard) for instruction in choices):
-            return effects.for_some(binders, tla.call(name, *names))
-        flow = Flow.of(scope, Guard(context.is_active(role)), *choices)
-        head = tla.call(context.document.derive(f"{name}_any"), *dict(own))
-        context.document.define(head, as_action(flow, lambda _: [tla.call(name, *names)]))
-        return effects.for_some(own, head)
-
-    disjunct = for_some_arguments(step.name)
-    catalogue.protocol.append(disjunct)
-    if step.torn:
-        catalogue.faults.append(for_some_arguments(step.torn))
-    progress = enabled(tla.conjunction(disjunct, "Progresses") if step.sends_kept else disjunct)
+def _may_send_nothing_kept(context: Context, action: syntax.Action) -> bool:
+    """Return whether some path through the action may send no persistent message."""
     sends = (statement.message.name for statement in action.body if isinstance(statement, syntax.Send))
-    may_return = any(isinstance(node, syntax.Return) for node in walk(action))
-    if step.sends_kept and (may_return or set(sends).isdisjoint(context.features.kept)):
-        idle = define(f"{action.name.name}_idle", replace(scope, is_idle=True))  # It retransmits nothing.
-        progress = tla.disjunction(f"({progress})", f"({enabled(for_some_arguments(idle.name))})")
-    catalogue.progress.append(progress)
-    if action.fairness:
-        catalogue.fair_actions.append(progress)
-        taken = tla.conjunction(tla.guard(tla.conjunction(*in_range)), step.either(*names))
-        strong = action.fairness == "strong fair"
-        catalogue.add_fairness(constant_binders, taken, strong=strong, is_deterministic=step.is_deterministic)
+    return any(isinstance(node, syntax.Return) for node in walk(action)) or set(sends).isdisjoint(context.features.kept)
 
 
 def constant_superset(scope: ExportScope, binder: syntax.Binder, collection: Value) -> str:
