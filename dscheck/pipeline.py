@@ -510,7 +510,7 @@ def _compare_with_expectation(check: _RunningCheck, searched: System, exploratio
     exploration = with_notes(exploration, *map(system.asymmetry_note, system.asymmetric))
     exploration = without_releases(after_pruning(system, exploration), system.assumed)
     exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
-    judgement = evaluate_expectation(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
+    verdict = evaluate_expectation(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
     alternatives: Sequence[Violation] = ()
     if options.counterexamples > 1:
         from dscheck.verdicts.alternative_counterexamples import find_alternatives
@@ -518,7 +518,7 @@ def _compare_with_expectation(check: _RunningCheck, searched: System, exploratio
         exploration, alternatives = find_alternatives(
             searched, exploration, replace(options, limits=check.limits.after(check.lowering_seconds)), check.observer
         )
-    return result_of(check.checked, plan, system, options, exploration, judgement, alternatives)
+    return result_of(check.checked, plan, system, options, exploration, verdict, alternatives)
 
 
 def _with_chances(check: _RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:

@@ -113,7 +113,7 @@ WITH_RECORDS = [path for path in MODULES if path.parent != PACKAGE / "clocks"]
 
 
 def test_a_value_with_named_fields_is_a_record() -> None:
-    """`@dataclass` takes half a millisecond of each run, `@record` and `@mutable` of dscheck/record.py hardly any."""
+    """`@dataclass` costs half a millisecond of start-up per class; `@record` and `@mutable` cost almost nothing."""
     dataclasses = [
         f"{module_name(path)}.{node.name}"
         for path in WITH_RECORDS

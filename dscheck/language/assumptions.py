@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
-from dscheck.language.findings import did_you_mean, listing
+from dscheck.language.findings import did_you_mean, quoted_names
 from dscheck.language.scopes import Context, Scope
 from dscheck.language.typechecking.expectations import check_condition
 
@@ -60,7 +60,7 @@ def _report_timer(ctx: Context, node: syntax.Assume, owners: list[str]) -> None:
         chosen = [info for name, info in processes.items() if node.process is None or name == node.process.name]
         timers = [name for info in chosen for name in info.timers]
         whose = "no process has" if node.process is None else f"`{node.process.name}` does not have"
-        advice = f"the timers are {listing(timers)}" if timers else "declare it: `timer NAME`"
+        advice = f"the timers are {quoted_names(timers)}" if timers else "declare it: `timer NAME`"
         message = f"{whose} a timer `{timer.name}`"
         ctx.findings.unknown("DS0760", message, timer.name, timer.span, timers, advice=advice)
 
@@ -98,7 +98,7 @@ def _check_because(ctx: Context, node: syntax.Assume) -> None:
     block = blocks.get(name)
     if block is None:
         timings = [name for name, block in blocks.items() if isinstance(block, syntax.Timing)]
-        advice = f"the timing blocks are {listing(timings)}" if timings else "write `timing …:`"
+        advice = f"the timing blocks are {quoted_names(timings)}" if timings else "write `timing …:`"
         ctx.findings.unknown("DS0762", f"there is no timing block `{name}`", name, span, timings, advice=advice)
         return
     if not isinstance(block, syntax.Timing):
@@ -133,7 +133,7 @@ def _check_setting(ctx: Context, setting: syntax.Setting) -> None:
                 "DS0767",
                 f"there is no assumption about a timer `{written}`",
                 value.span,
-                label or (f"the assumptions are {listing(names)}" if names else "the spec has no assumptions"),
+                label or (f"the assumptions are {quoted_names(names)}" if names else "the spec has no assumptions"),
                 fix=fix if isinstance(value, syntax.Name) else None,
             )
 

@@ -6,7 +6,7 @@ from dscheck.diagnostics import Diagnostic, Label, Severity
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.declarations import SETTING_GROUPS
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.typechecking.declared_types import check_range
 from dscheck.language.typechecking.expectations import check
@@ -70,7 +70,7 @@ def _check_block(ctx: Context, block: str, options: tuple[syntax.Option, ...], r
         row = rows.get(name.name)
         if row is None:
             message = f"a `{block}` block has no option `{name.name}`"
-            ctx.findings.unknown("DS0419", message, name.name, name.span, rows, f"the options are {listing(rows)}")
+            ctx.findings.unknown("DS0419", message, name.name, name.span, rows, f"the options are {quoted_names(rows)}")
             continue
         key = (name.name, "" if option.process is None else option.process.name)
         if key in seen:
@@ -93,14 +93,14 @@ def _check_option(ctx: Context, option: syntax.Option, row: OptionSyntax) -> Non
 
     if option.word is not None and option.word.name not in row.words:
         if row.words:
-            refuse(option.word.span, f"expected one of {listing(row.words)}")
+            refuse(option.word.span, f"expected one of {quoted_names(row.words)}")
         elif row.amount != "never":
             # A bare constant parses as a word: `capacity C`.
             check(ctx.at(CONSTANT), syntax.Name(option.word.name, span=option.word.span), Int())
         else:
             refuse(option.word.span, "this option takes no argument")
     elif option.word is None and row.words and row.amount == "never":
-        refuse(option.name.span, f"expected one of {listing(row.words)}")
+        refuse(option.name.span, f"expected one of {quoted_names(row.words)}")
     if option.amount is not None:
         if row.amount == "never":
             refuse(option.amount.span, "this option does not take a number")
@@ -301,7 +301,7 @@ def check_property_name(ctx: Context, name: str, span: Span, *, implicit: bool =
     properties = ctx.declarations.properties
     others = (*IMPLICIT, *map(assumption_name, ctx.declarations.assumes)) if implicit else ()
     if name not in properties and name not in others:
-        advice = f"the properties are {listing(properties)}" if properties else ""
+        advice = f"the properties are {quoted_names(properties)}" if properties else ""
         if name == "deadlock":
             always_checked = "deadlocks are always checked, unless `deadlock = false` is set"
             advice = "write `expect deadlock`" if implicit else always_checked

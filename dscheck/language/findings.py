@@ -128,6 +128,6 @@ def did_you_mean(name: str, span: Span, candidates: Iterable[str]) -> tuple[str,
     return f"did you mean `{candidate}`?", Fix(span, candidate, f"write `{candidate}`")
 
 
-def listing(words: Iterable[str], limit: int = 6) -> str:
+def quoted_names(words: Iterable[str], limit: int = 6) -> str:
     """List names in backquotes, ending in "and N more" if there are more than `limit`."""
     return listed((f"`{word}`" for word in words), limit)

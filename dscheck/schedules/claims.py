@@ -54,7 +54,7 @@ def result_of(source: SourceFile, line: Claim, met: bool | None, note: str = "",
     """Build the result of a line. `met` is None if it is undecided, and `fields` are passed on to `ClaimResult`."""
     kind: ClaimKind = "find" if isinstance(line, syntax.Find) else "forall"
     if isinstance(line, syntax.Expect):
-        kind = "expect" if asked_value(line.condition) is None else "ask"
+        kind = "expect" if queried_value(line.condition) is None else "ask"
     return claim_of(source, line.span, kind, met, note=note, **fields)
 
 
@@ -70,10 +70,12 @@ def _evaluate(context: ClaimContext, line: Claim) -> ClaimResult:
             return _expect(context, line, condition)
 
 
-def asked_value(condition: syntax.Expression) -> syntax.Expression | None:
+def queried_value(condition: syntax.Expression) -> syntax.Expression | None:
     """Return X for `expect X == ?` or `expect ? == X`, and None for any other condition."""
     match condition:
-        case syntax.Comparison((subject, syntax.Asked()), _) | syntax.Comparison((syntax.Asked(), subject), _):
+        case syntax.Comparison((subject, syntax.Placeholder()), _) | syntax.Comparison(
+            (syntax.Placeholder(), subject), _
+        ):
             return subject
         case _:
             return None
@@ -102,7 +104,7 @@ def block_result(
 
 
 def _expect(context: ClaimContext, line: Claim, condition: syntax.Expression) -> ClaimResult:
-    subject = asked_value(condition)
+    subject = queried_value(condition)
     value = evaluator_of(condition if subject is None else subject, (), context.vocabulary)(context.interpretation, ())
     if subject is not None:
         return result_of(context.source, line, True, value=value_text(value), value_json=value_json(value))

@@ -15,7 +15,7 @@ from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, ClaimResult, CoreLine
-from dscheck.schedules.claims import ClaimContext, asked_value, block_result, evaluate_claim, result_of
+from dscheck.schedules.claims import ClaimContext, block_result, evaluate_claim, queried_value, result_of
 from dscheck.schedules.drawing import diagram_of, shown_clocks
 from dscheck.schedules.execution import ClockKind, Execution, clocks_of, execution_of
 from dscheck.schedules.formulas import evaluator_of, interpret, vocabulary_of
@@ -146,7 +146,7 @@ def _claim(case: _Case, puzzle: Puzzle, context: ClaimContext, line: Claim, *, o
 def _in_every(case: _Case, puzzle: Puzzle, line: Claim, here: ClaimResult) -> ClaimResult:
     """Search the other explanations for a different result. A reported value is that of the explanation drawn."""
 
-    subject = asked_value(line.condition) if isinstance(line, syntax.Expect) else None
+    subject = queried_value(line.condition) if isinstance(line, syntax.Expect) else None
     same = syntax.Comparison((subject, _written(here.value_json)), ("==",)) if subject is not None else formula_of(line)
     other = explain(puzzle, negation(term_of(same, puzzle.unknowns)))
     match other:

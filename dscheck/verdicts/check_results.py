@@ -19,7 +19,7 @@ from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, Caution, CheckResult, Outcome, PropertyResult, Statistics
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.source import examples_folder
-from dscheck.verdicts.expectations import Judgement, assumption_texts, judge_without_search
+from dscheck.verdicts.expectations import CheckVerdict, assumption_texts, verdict_without_search
 from dscheck.verdicts.unused_faults import unused_faults
 from dscheck.verdicts.vacuity import cautions
 
@@ -36,7 +36,7 @@ def result_of(
     system: System,
     options: CheckOptions,
     exploration: Exploration,
-    judgement: Judgement,
+    verdict: CheckVerdict,
     more: Sequence[Violation] = (),
 ) -> CheckResult:
     """Build a check's result, confirming every counterexample in the reference semantics.
@@ -47,14 +47,14 @@ def result_of(
         system: the check's transition system.
         options: the options, which the replay command repeats.
         exploration: the search result.
-        judgement: its comparison with the expectation.
+        verdict: its comparison with the expectation.
         more: alternative counterexamples to the same properties.
     """
     growth = None
     notes = (*exploration.notes, *_shipped_references(checked))
-    if judgement.outcome is Outcome.HOLDS_WITHIN and exploration.end is not SearchEnd.EXHAUSTED:
+    if verdict.outcome is Outcome.HOLDS_WITHIN and exploration.end is not SearchEnd.EXHAUSTED:
         notes += (f"not checked: {VACUITY}, which need a complete search",)
-    if judgement.met is None and exploration.end is not SearchEnd.EXHAUSTED and options.at_random is None:
+    if verdict.met is None and exploration.end is not SearchEnd.EXHAUSTED and options.at_random is None:
         from dscheck.engines.growth import growth_of
 
         growth = growth_of(system) if system.constraint is None else None
@@ -67,7 +67,7 @@ def result_of(
     starts_from = plan.prefix[-1].name.name if plan.prefix else ""
     steering = [f"runs start at the end of scenario {starts_from}"] if starts_from else []
     steering += [f"constraint {checked.source.words(formula.span)}" for formula in plan.configuration.constraints]
-    warnings, closest = _what_never_happens(checked, plan, system, options, exploration, judgement)
+    warnings, closest = _what_never_happens(checked, plan, system, options, exploration, verdict)
     counterexamples: tuple[Counterexample, ...] = ()
     witnesses: tuple[Counterexample, ...] = ()
     reached = exploration.witnesses.items() if options.witnesses else ()
@@ -86,12 +86,12 @@ def result_of(
         name=plan.name,
         settings=system.settings,
         expect=format_node(plan.expectation),
-        outcome=judgement.outcome,
-        reason=judgement.reason,
-        met=judgement.met,
+        outcome=verdict.outcome,
+        reason=verdict.reason,
+        met=verdict.met,
         engine=exploration.engine,
         statistics=exploration.statistics,
-        properties=tuple(_with_declared_kind(checked, result) for result in judgement.properties),
+        properties=tuple(_with_declared_kind(checked, result) for result in verdict.properties),
         counterexamples=counterexamples,
         witnesses=witnesses,
         assumptions=(*steering, *system.assumptions, *exploration.assumptions),
@@ -121,11 +121,11 @@ def _what_never_happens(
     system: System,
     options: CheckOptions,
     exploration: Exploration,
-    judgement: Judgement,
+    verdict: CheckVerdict,
 ) -> tuple[tuple[Caution, ...], tuple[Counterexample, ...]]:
     """Return the vacuity warnings, and the closest run to each unreachable goal that the report will print."""
-    violated = {result.name for result in judgement.properties if result.outcome is Outcome.VIOLATED}
-    is_printed = judgement.met is not True or options.witnesses
+    violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
+    is_printed = verdict.met is not True or options.witnesses
     goals = [prop for prop in system.properties if is_printed and prop.method is Method.GOAL and prop.name in violated]
 
     @cache
@@ -179,13 +179,13 @@ def refuted_result(
     checked: CheckedSpec, plan: Plan, system: System, options: CheckOptions, proofs: Mapping[str, BlockResult]
 ) -> CheckResult:
     """Build the result of a check that is not searched, because the timing block of an assumption is violated."""
-    judgement = judge_without_search(system.assumed, proofs)
+    verdict = verdict_without_search(system.assumed, proofs)
     return replace(
-        skipped_result(checked, plan, options, judgement.reason, KeyboardInterrupt()),
+        skipped_result(checked, plan, options, verdict.reason, KeyboardInterrupt()),
         settings=system.settings,
-        outcome=judgement.outcome,
-        met=judgement.met,
-        properties=judgement.properties,
+        outcome=verdict.outcome,
+        met=verdict.met,
+        properties=verdict.properties,
         assumptions=assumption_texts(system.assumed, proofs),
         assuming=tuple(assumption.name for assumption in system.assumed),
         interrupted=False,
@@ -197,7 +197,7 @@ def with_proofs(
 ) -> CheckResult:
     """Add the timing assumptions, and the warnings of the proofs that are not among the `reported` blocks."""
     if result.met and not all(block.met for block in proofs.values()):  # A scenario is played regardless of its proofs.
-        unproved = judge_without_search(system.assumed, proofs)
+        unproved = verdict_without_search(system.assumed, proofs)
         result = replace(result, outcome=unproved.outcome, met=unproved.met, reason=unproved.reason)
     warnings = [
         replace(warning, text=f"{name}: {warning.text}")

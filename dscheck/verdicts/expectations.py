@@ -20,7 +20,7 @@ _PRUNED = (
 
 
 @record
-class Judgement:
+class CheckVerdict:
     """The verdict of a check.
 
     Attributes:
@@ -91,7 +91,7 @@ def evaluate_expectation(
     limits: Limits,
     assumed: Sequence[Assumption],
     blocks: Mapping[str, BlockResult],
-) -> Judgement:
+) -> CheckVerdict:
     """Compare a search result with the expectation.
 
     Args:
@@ -101,21 +101,21 @@ def evaluate_expectation(
         assumed: the timing assumptions.
         blocks: the results of the blocks that prove them.
     """
-    judgement = _of_search(expectation, exploration, limits)
-    if judgement.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN}:
+    verdict = _of_search(expectation, exploration, limits)
+    if verdict.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN}:
         if (pruned := exploration.statistics.pruned) is not None:
             qualified = f"holds under the constraint, which pruned {pruned:,} {'state' if pruned == 1 else 'states'}"
-            is_all = judgement.met and judgement.outcome is Outcome.HOLDS
-            judgement = replace(judgement, reason=qualified if is_all else f"{qualified}: {judgement.reason}")
+            is_all = verdict.met and verdict.outcome is Outcome.HOLDS
+            verdict = replace(verdict, reason=qualified if is_all else f"{qualified}: {verdict.reason}")
         names = ", ".join(assumption.name for assumption in assumed)
-        judgement = replace(judgement, reason=f"holds assuming {names}: {judgement.reason}") if names else judgement
+        verdict = replace(verdict, reason=f"holds assuming {names}: {verdict.reason}") if names else verdict
     for assumption in assumed:
         if assumption.block:
-            judgement = _require_proof(judgement, assumption, blocks.get(assumption.block))
-    return judgement
+            verdict = _require_proof(verdict, assumption, blocks.get(assumption.block))
+    return verdict
 
 
-def _of_search(expectation: syntax.Expectation, exploration: Exploration, limits: Limits) -> Judgement:
+def _of_search(expectation: syntax.Expectation, exploration: Exploration, limits: Limits) -> CheckVerdict:
     within = depth_bound(expectation)
     expected = expected_property(expectation)
     stop_reason = "the first violation" if expected is None else "the expected violation"
@@ -150,31 +150,31 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
 
 def _evaluate_holds(
     exploration: Exploration, limits: Limits, properties: tuple[PropertyResult, ...], within: int | None
-) -> Judgement:
+) -> CheckVerdict:
     violated = [result for result in properties if result.outcome is Outcome.VIOLATED]
     if violated:
         first = violated[0]
         outcome = Outcome.DEADLOCK if [result.name for result in violated] == [DEADLOCK] else Outcome.VIOLATED
         text = _violation_text(first.name, exploration)
         text += f": {first.note}" if first.kind == "assumption" and first.note else ""
-        return Judgement(outcome, False, text, properties)
+        return CheckVerdict(outcome, False, text, properties)
     undecided = [result for result in properties if result.outcome is Outcome.UNKNOWN]
     if not any(result.outcome is Outcome.HOLDS_WITHIN for result in properties):
         if exploration.end is not SearchEnd.EXHAUSTED or undecided:
-            return Judgement(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
-        return Judgement(Outcome.HOLDS, True, "the search was exhaustive", properties)
+            return CheckVerdict(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
+        return CheckVerdict(Outcome.HOLDS, True, "the search was exhaustive", properties)
     if exploration.statistics.pruned and undecided:
-        return Judgement(Outcome.UNKNOWN, None, _PRUNED, properties)
+        return CheckVerdict(Outcome.UNKNOWN, None, _PRUNED, properties)
     if exploration.unevaluated:
-        return Judgement(Outcome.UNKNOWN, None, _unevaluated_text(exploration), properties)
+        return CheckVerdict(Outcome.UNKNOWN, None, _unevaluated_text(exploration), properties)
     # A witness may lie beyond the bound, so missing it only produces a remark.
     undecided = [result for result in undecided if KINDS[result.kind].claim is not Claim.WITNESS]
     if names := ", ".join(result.name for result in undecided if KINDS[result.kind].depth is Depth.NONE):
         text = f"{names} cannot be decided up to a depth; remove `within`, or select other properties with `only`"
-        return Judgement(Outcome.UNKNOWN, None, text, properties)
+        return CheckVerdict(Outcome.UNKNOWN, None, text, properties)
     if undecided:
-        return Judgement(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
-    return Judgement(Outcome.HOLDS_WITHIN, True, f"no violation within {within} steps, not exhaustive", properties)
+        return CheckVerdict(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
+    return CheckVerdict(Outcome.HOLDS_WITHIN, True, f"no violation within {within} steps, not exhaustive", properties)
 
 
 def _evaluate_violated(
@@ -183,7 +183,7 @@ def _evaluate_violated(
     exploration: Exploration,
     limits: Limits,
     properties: tuple[PropertyResult, ...],
-) -> Judgement:
+) -> CheckVerdict:
     outcome = next((result.outcome for result in properties if result.name == expected), Outcome.UNKNOWN)
     match outcome:
         case Outcome.VIOLATED:
@@ -193,15 +193,15 @@ def _evaluate_violated(
             text = _violation_text(expected, exploration)
             bound = None if violation is None else exploration.lower_bound(expected)
             if steps is not None and violation is not None and bound is not None and bound <= steps <= violation.length:
-                return Judgement(Outcome.UNKNOWN, None, f"{text}; {stop_text(exploration, limits)}", properties)
+                return CheckVerdict(Outcome.UNKNOWN, None, f"{text}; {stop_text(exploration, limits)}", properties)
             if steps is not None and (violation is None or violation.length != steps):
-                return Judgement(whole, False, f"{text}, not in {steps}", properties)
-            return Judgement(whole, True, text, properties)
+                return CheckVerdict(whole, False, f"{text}, not in {steps}", properties)
+            return CheckVerdict(whole, True, text, properties)
         case Outcome.HOLDS | Outcome.HOLDS_WITHIN:
             text = "no deadlock was found" if expected == DEADLOCK else f"{expected} is not violated"
-            return Judgement(Outcome.HOLDS, False, text, properties)
+            return CheckVerdict(Outcome.HOLDS, False, text, properties)
         case _:
-            return Judgement(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
+            return CheckVerdict(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
 
 
 def _violation_text(name: str, exploration: Exploration) -> str:
@@ -280,38 +280,38 @@ def without_releases(exploration: Exploration, assumed: Iterable[Assumption]) ->
     )
 
 
-def judge_without_search(assumed: Sequence[Assumption], blocks: Mapping[str, BlockResult]) -> Judgement:
+def verdict_without_search(assumed: Sequence[Assumption], blocks: Mapping[str, BlockResult]) -> CheckVerdict:
     """Return the verdict of a check with an assumption whose block is violated, which no search could change."""
     properties = tuple(PropertyResult(assumption.name, "assumption", Outcome.UNKNOWN) for assumption in assumed)
-    judgement = Judgement(Outcome.UNKNOWN, None, "", properties)
+    verdict = CheckVerdict(Outcome.UNKNOWN, None, "", properties)
     for assumption in assumed:
         if assumption.block:
-            judgement = _require_proof(judgement, assumption, blocks.get(assumption.block))
-    return judgement
+            verdict = _require_proof(verdict, assumption, blocks.get(assumption.block))
+    return verdict
 
 
-def _require_proof(judgement: Judgement, assumption: Assumption, block: BlockResult | None) -> Judgement:
+def _require_proof(verdict: CheckVerdict, assumption: Assumption, block: BlockResult | None) -> CheckVerdict:
     """Adjust the verdict for the block that proves an assumption. If the proof fails, the check is never met."""
     if block is not None and block.met is True:
-        return judgement
+        return verdict
     if block is not None and block.met is False:
         failed = [claim for claim in block.claims if claim.met is False]
         line = failed[0].line if failed else block.line
         text = f"{block.name} (line {line}) is violated, and {assumption.name} depends on it"
-        outcome = Outcome.VIOLATED if judgement.met is not False else judgement.outcome
+        outcome = Outcome.VIOLATED if verdict.met is not False else verdict.outcome
         met: bool | None = False
     else:
         place = f" (line {block.line})" if block is not None else ""
         text = f"{assumption.block}{place} is not decided, and {assumption.name} depends on it"
-        outcome, met = (judgement.outcome, False) if judgement.met is False else (Outcome.UNKNOWN, None)
-    reason = f"{text}; {judgement.reason}" if judgement.met is False else text
+        outcome, met = (verdict.outcome, False) if verdict.met is False else (Outcome.UNKNOWN, None)
+    reason = f"{text}; {verdict.reason}" if verdict.met is False else text
     properties = tuple(
         replace(prop, outcome=outcome_of(block), note=text)
         if prop.name == assumption.name and prop.outcome is not Outcome.VIOLATED
         else prop
-        for prop in judgement.properties
+        for prop in verdict.properties
     )
-    return replace(judgement, outcome=outcome, met=met, reason=reason, properties=properties)
+    return replace(verdict, outcome=outcome, met=met, reason=reason, properties=properties)
 
 
 def outcome_of(block: BlockResult | None) -> Outcome:

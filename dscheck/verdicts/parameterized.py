@@ -119,7 +119,7 @@ class _Check:
         try:
             # Translate an instance that has every kind of fault. Zero budgets are not shown, so it has the most
             # settings.
-            return self._proof(max((settings, *self._settings()), key=lambda each: len(each.shown()))), "", 0
+            return self._proof(max((settings, *self._settings()), key=lambda candidate: len(candidate.shown()))), "", 0
         except Untranslatable as unsaid:
             source = self._checked.source
             span = unsaid.span
@@ -148,8 +148,8 @@ class _Check:
             exploration.statistics, seconds=time.monotonic() - self._start_time, complete=proof is not None
         )
         exploration = replace(exploration, outcomes=outcomes, statistics=statistics, end=SearchEnd.EXHAUSTED, notes=())
-        judgement = evaluate_expectation(self._plan.expectation, exploration, self._options.limits, (), {})
-        result = result_of(self._checked, self._plan, system, self._options, exploration, judgement)
+        verdict = evaluate_expectation(self._plan.expectation, exploration, self._options.limits, (), {})
+        result = result_of(self._checked, self._plan, system, self._options, exploration, verdict)
         instance = ", ".join(f"{name} = {system.settings[name]}" for name in self._least)
         if exploration.violations:
             return replace(result, reason=f"{result.reason} with {instance}", warnings=(), notes=tuple(self._notes))

@@ -120,7 +120,7 @@ def test_a_failure_shows_only_the_output_of_its_run(fails, capsys, caplog):
         (lambda node, n: socket.socket(type=socket.SOCK_DGRAM).sendto(b"." * 999 + b"%d" % n, ("a", 1)), r"…\s\.+1'"),
     ],
 )
-def test_two_different_runs_are_reported_with_the_place(action, phrase):
+def test_nondeterminism_is_reported_with_its_location(action, phrase):
     async def main(node):
         await asyncio.sleep(1)
         action(node, next(counter))

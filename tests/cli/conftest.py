@@ -9,7 +9,7 @@ from dscheck.progress import quiet
 
 
 @dataclasses.dataclass
-class Asked:
+class CheckStub:
     """The arguments that the command passed to the pipeline."""
 
     paths: list
@@ -21,7 +21,7 @@ def dscheck(capsys):
     """`code, out, err = dscheck("check", "x.dsc")`"""
 
     def call(*arguments):
-        code = run([str(each) for each in arguments])
+        code = run([str(argument) for argument in arguments])
         captured = capsys.readouterr()
         return code, captured.out, captured.err
 
@@ -29,21 +29,21 @@ def dscheck(capsys):
 
 
 @pytest.fixture
-def answer(monkeypatch):
+def stub_check(monkeypatch):
     """Make the pipeline return a report or raise an exception, and record its arguments."""
 
     def install(report, progress=()):
-        asked = Asked([], None)
+        stub = CheckStub([], None)
 
         def check_paths(paths, options, *, observer=quiet, forked_workers=0):
-            asked.paths, asked.options = list(paths), options
-            for each in progress:
-                observer(each)
+            stub.paths, stub.options = list(paths), options
+            for update in progress:
+                observer(update)
             if isinstance(report, BaseException):
                 raise report
             return report
 
         monkeypatch.setattr("dscheck.pipeline.check_paths", check_paths)
-        return asked
+        return stub
 
     return install

@@ -31,45 +31,45 @@ def interrupted(report):
     ("name", "code"),
     [("green", 0), ("broken", 1), ("wrong", 2), ("mixed", 2), ("unknown", 3), ("many", 1), ("empty", 0)],
 )
-def test_exit_codes(name, code, samples, answer, dscheck):
-    answer(samples[name])
+def test_exit_codes(name, code, samples, stub_check, dscheck):
+    stub_check(samples[name])
     for form in ("text", "json"):
         assert dscheck("check", "x.dsc", "--format", form)[0] == code
 
 
-def test_interrupted(samples, answer, dscheck):
-    answer(interrupted(samples["unknown"]))
+def test_interrupted(samples, stub_check, dscheck):
+    stub_check(interrupted(samples["unknown"]))
     code, out, _ = dscheck("check", "x.dsc")
     assert code == 130
     assert "1,000 states" in out
 
 
-def test_strict(samples, answer, dscheck):
-    asked = answer(samples["green"])
+def test_strict(samples, stub_check, dscheck):
+    stub = stub_check(samples["green"])
     dscheck("check", "x.dsc", "--strict")
-    assert asked.options.strict
+    assert stub.options.strict
 
 
-def test_stdout_contains_only_the_text_report(samples, answer, dscheck, golden):
-    answer(samples["many"], progress=[PROGRESS] * 3)
+def test_stdout_contains_only_the_text_report(samples, stub_check, dscheck, golden):
+    stub_check(samples["many"], progress=[PROGRESS] * 3)
     _, out, err = dscheck("check", "x.dsc")
     golden("many.txt", out)
     assert err == ""
 
 
-def test_json_is_one_document(samples, answer, dscheck):
-    answer(samples["many"])
+def test_json_is_one_document(samples, stub_check, dscheck):
+    stub_check(samples["many"])
     _, out, _ = dscheck("check", "x.dsc", "--format", "json")
     assert json.loads(out) == to_json(samples["many"])
 
 
-def test_everything_is_checked(samples, answer, dscheck):
-    asked = answer(samples["green"])
+def test_default_options_check_everything(samples, stub_check, dscheck):
+    stub = stub_check(samples["green"])
     line = "check a.dsc - --check known_bug --check bounded --set N=3 --set network.loss=1 --engine definition"
     limits = "--max-states 5 --max-depth 0 --timeout 0.5 --max-memory 2GiB"
     dscheck(*line.split(), *limits.split(), "--set", " ENTRIES = 2")
-    assert asked.paths == ["a.dsc", "-"]
-    assert asked.options == CheckOptions(
+    assert stub.paths == ["a.dsc", "-"]
+    assert stub.options == CheckOptions(
         checks=("known_bug", "bounded"),
         constants={"N": "3", "network.loss": "1", "ENTRIES": "2"},
         engine="definition",
@@ -77,14 +77,14 @@ def test_everything_is_checked(samples, answer, dscheck):
     )
 
 
-def test_nothing_is_limited_automatically(samples, answer, dscheck):
-    asked = answer(samples["green"])
+def test_nothing_is_limited_automatically(samples, stub_check, dscheck):
+    stub = stub_check(samples["green"])
     dscheck("check", "a.dsc")
-    assert asked.options == CheckOptions()
+    assert stub.options == CheckOptions()
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         ([], "no spec was given"),
         (["x.dsc", "--max-states", "0"], "--max-states"),
@@ -106,27 +106,27 @@ def test_nothing_is_limited_automatically(samples, answer, dscheck):
         (["x.dsc", "-o", "."], "it is a directory"),
     ],
 )
-def test_invalid_options_are_rejected_before_the_search(arguments, said, answer, dscheck):
-    asked = answer(AssertionError("was asked"))
+def test_invalid_options_are_rejected_before_the_search(arguments, message, stub_check, dscheck):
+    stub = stub_check(AssertionError("was asked"))
     code, out, err = dscheck("check", *arguments)
-    assert (code, out, asked.paths) == (2, "", [])
+    assert (code, out, stub.paths) == (2, "", [])
     assert err.startswith("error: ")
-    assert said in err
+    assert message in err
 
 
 @pytest.mark.parametrize(
     ("text", "size"),
     [("1", 1), ("1k", 1000), ("1.5M", 1_500_000), ("2 GB", 2 * 10**9), ("1GiB", 2**30), ("3mi", 3 * 2**20)],
 )
-def test_sizes(text, size, samples, answer, dscheck):
-    asked = answer(samples["green"])
+def test_sizes(text, size, samples, stub_check, dscheck):
+    stub = stub_check(samples["green"])
     dscheck("check", "x.dsc", "--max-memory", text)
-    assert asked.options.limits.max_memory == size
+    assert stub.options.limits.max_memory == size
 
 
-def test_an_unknown_check_gets_a_suggestion(samples, answer, dscheck, monkeypatch):
+def test_an_unknown_check_gets_a_suggestion(samples, stub_check, dscheck, monkeypatch):
     empty = dataclasses.replace(samples["green"].files[0], checks=())
-    answer(dataclasses.replace(samples["green"], files=(empty,)))
+    stub_check(dataclasses.replace(samples["green"], files=(empty,)))
     monkeypatch.setattr("dscheck.pipeline.check_names", lambda path: (("two", 3), ("known_bug", 4)))
     code, out, err = dscheck("check", "x.dsc", "--check", "know_bug")
     assert (code, out) == (2, "")
@@ -135,27 +135,27 @@ def test_an_unknown_check_gets_a_suggestion(samples, answer, dscheck, monkeypatc
     assert "the checks are two, known_bug" in dscheck("check", "x.dsc", "--check", "zzz")[2]
 
 
-def test_a_sweep_is_known_by_its_own_name(samples, answer, dscheck):
-    answer(samples["green"])
+def test_a_sweep_is_known_by_its_own_name(samples, stub_check, dscheck):
+    stub_check(samples["green"])
     assert dscheck("check", "x.dsc", "--check", "sweep")[0] == 0
 
 
-def test_the_only_check_asked_for_shows_its_run(samples, answer, dscheck):
-    answer(samples["green"])
+def test_single_selected_check_shows_its_counterexample(samples, stub_check, dscheck):
+    stub_check(samples["green"])
     assert "Client[0] ask" not in dscheck("check", "x.dsc")[1]
     assert "Client[0] ask" in dscheck("check", "x.dsc", "--check", "known_bug")[1]
     assert "Client[0] ask" in dscheck("check", "x.dsc", "--verbose")[1]
 
 
-def test_quiet(samples, answer, dscheck):
-    answer(samples["green"], progress=[PROGRESS])
+def test_quiet(samples, stub_check, dscheck):
+    stub_check(samples["green"], progress=[PROGRESS])
     code, out, err = dscheck("check", "x.dsc", "-q")
     assert (code, "MET" in out, out.splitlines()[-1], err) == (0, False, "3 checks: 3 met", "")
 
 
 class TestOutputFile:
-    def test_the_report_is_written_to_the_output_file(self, samples, answer, dscheck, tmp_path):
-        answer(samples["broken"])
+    def test_the_report_is_written_to_the_output_file(self, samples, stub_check, dscheck, tmp_path):
+        stub_check(samples["broken"])
         file = tmp_path / "answer.json"
         code, out, err = dscheck("check", "x.dsc", "--format", "json", "-o", file)
         assert (code, out) == (1, "")
@@ -163,16 +163,16 @@ class TestOutputFile:
         assert "1 check: 1 not met; written to" in err
         assert list(tmp_path.iterdir()) == [file]
 
-    def test_an_interrupted_run_leaves_the_old_report(self, answer, dscheck, tmp_path):
+    def test_an_interrupted_run_leaves_the_old_report(self, stub_check, dscheck, tmp_path):
         file = tmp_path / "answer.txt"
         file.write_text("old")
-        answer(KeyboardInterrupt())
+        stub_check(KeyboardInterrupt())
         assert dscheck("check", "x.dsc", "-o", file)[0] == 130
         assert file.read_text() == "old"
         assert list(tmp_path.iterdir()) == [file]
 
-    def test_a_link_stays_a_link_and_the_mode_stays(self, samples, answer, dscheck, tmp_path):
-        answer(samples["green"])
+    def test_a_link_stays_a_link_and_the_mode_stays(self, samples, stub_check, dscheck, tmp_path):
+        stub_check(samples["green"])
         file, link = tmp_path / "real.txt", tmp_path / "link.txt"
         file.write_text("old")
         file.chmod(0o640)
@@ -182,13 +182,13 @@ class TestOutputFile:
         assert file.read_text().endswith("3 checks: 3 met\n")
         assert file.stat().st_mode & 0o777 == 0o640
 
-    def test_a_device_is_written_directly(self, samples, answer, dscheck):
-        answer(samples["green"])
+    def test_a_device_is_written_directly(self, samples, stub_check, dscheck):
+        stub_check(samples["green"])
         assert dscheck("check", "x.dsc", "-o", os.devnull)[0] == 0
 
     @pytest.mark.parametrize("form", [form for form in FORMATS if form != "json"])
-    def test_spec_errors_are_reported_with_every_format(self, form, samples, answer, dscheck, tmp_path):
-        answer(samples["wrong"])
+    def test_spec_errors_are_reported_with_every_format(self, form, samples, stub_check, dscheck, tmp_path):
+        stub_check(samples["wrong"])
         file = tmp_path / "out"
         for old in (None, "old"):
             if old:
@@ -204,9 +204,9 @@ class TestOutputFile:
                 assert [path.read_text() for path in tmp_path.iterdir()] == ([old] if old else [])
         assert "error[DS0101]" in dscheck("check", "x.dsc", "--format", form)[2]
 
-    def test_no_colour_in_a_file(self, samples, answer, dscheck, tmp_path, monkeypatch):
+    def test_no_colour_in_a_file(self, samples, stub_check, dscheck, tmp_path, monkeypatch):
         monkeypatch.setenv("FORCE_COLOR", "1")
-        answer(samples["broken"])
+        stub_check(samples["broken"])
         dscheck("check", "x.dsc", "-o", tmp_path / "answer.txt")
         assert "\x1b" not in (tmp_path / "answer.txt").read_text()
 
@@ -221,26 +221,26 @@ class TestOutputFile:
         ({"FORCE_COLOR": "1", "TERM": "dumb"}, True),
     ],
 )
-def test_colour(environment, coloured, samples, answer, dscheck, monkeypatch):
+def test_colour(environment, coloured, samples, stub_check, dscheck, monkeypatch):
     for name in ("NO_COLOR", "FORCE_COLOR"):
         monkeypatch.delenv(name, raising=False)
     for name, value in environment.items():
         monkeypatch.setenv(name, value)
-    answer(samples["broken"])
+    stub_check(samples["broken"])
     out = dscheck("check", "x.dsc")[1]
     assert ("\x1b[" in out) == coloured
     assert "\x1b" not in dscheck("check", "x.dsc", "--format", "json")[1]
 
 
-def test_colour_does_not_change_the_text(samples, answer, dscheck, monkeypatch, golden):
+def test_colour_does_not_change_the_text(samples, stub_check, dscheck, monkeypatch, golden):
     monkeypatch.setenv("FORCE_COLOR", "1")
     monkeypatch.delenv("NO_COLOR", raising=False)
-    answer(samples["many"])
+    stub_check(samples["many"])
     golden("many.txt", re.sub(r"\x1b\[[0-9;]*m", "", dscheck("check", "x.dsc")[1]))
 
 
-def test_plain_progress_comes_every_ten_seconds(samples, answer, dscheck, monkeypatch):
-    answer(samples["green"], progress=[PROGRESS] * 25)
+def test_plain_progress_comes_every_ten_seconds(samples, stub_check, dscheck, monkeypatch):
+    stub_check(samples["green"], progress=[PROGRESS] * 25)
     clock = iter(range(1000))
     monkeypatch.setattr(progress_module, "monotonic", lambda: float(next(clock)))
     _, out, err = dscheck("check", "x.dsc")
@@ -256,8 +256,8 @@ def test_the_progress_line_does_not_jump():
     assert len(progress_module.progress_line(early)) == len(progress_module.progress_line(late))
 
 
-def test_an_internal_error(answer, dscheck):
-    answer(ZeroDivisionError("division by zero"))
+def test_an_internal_error(stub_check, dscheck):
+    stub_check(ZeroDivisionError("division by zero"))
     code, out, err = dscheck("check", "x.dsc")
     assert (code, out) == (4, "")
     assert "internal error in dscheck, not in your spec: ZeroDivisionError: division by zero" in err
@@ -274,7 +274,7 @@ def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypat
     def fails(checked, plan, *rest):
         if plan.name == "bad":
             raise ZeroDivisionError("ours")
-        return asked(checked, plan, *rest)
+        return stub(checked, plan, *rest)
 
     def fails_at_once(source):
         if source.path.endswith("b.dsc"):
@@ -284,7 +284,7 @@ def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypat
     def no_place(**_):
         raise FileNotFoundError
 
-    asked, read = pipeline._check, pipeline.read_spec
+    stub, read = pipeline._check, pipeline.read_spec
     monkeypatch.setattr(pipeline, "_check", fails)
     monkeypatch.setattr(pipeline, "read_spec", fails_at_once)
     monkeypatch.setattr("tempfile.mkstemp", no_place)
@@ -305,9 +305,9 @@ def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypat
     assert dscheck("report", saved, "--format", "json")[1] == saved.read_text()
 
 
-def test_check_names_may_fail(samples, answer, dscheck, monkeypatch):
+def test_failure_to_list_check_names_is_tolerated(samples, stub_check, dscheck, monkeypatch):
     empty = dataclasses.replace(samples["green"].files[0], checks=())
-    answer(dataclasses.replace(samples["green"], files=(empty,)))
+    stub_check(dataclasses.replace(samples["green"], files=(empty,)))
 
     def fails(path):
         diagnostic = samples["wrong"].files[0].diagnostics[0]

@@ -116,7 +116,7 @@ def test_simulation_errors(arguments, message, folder, dscheck):
 
 
 @pytest.mark.parametrize("form", ["native", "shiviz", "itf"])
-def test_a_run_in_another_format_and_folder_is_the_same(form, folder, dscheck):
+def test_simulated_run_is_independent_of_format_and_folder(form, folder, dscheck):
     Path("specs").mkdir()
     Path("other").mkdir()
     Path("specs/lock.dsc").write_bytes((SPECS / "centralized_lock.dsc").read_bytes())
@@ -131,7 +131,7 @@ def test_a_run_in_another_format_and_folder_is_the_same(form, folder, dscheck):
     assert "accepted  conformance" in out
 
 
-def test_convert_keeps_the_place_where_an_event_was_recorded(folder, dscheck):
+def test_convert_keeps_source_locations(folder, dscheck):
     Path("x.log").write_text("junk\n10 a starts\n20 b stops\n", "utf-8")
     command = ("convert", "x.log", "--to", "native", "--pattern", r"^(?<ts>\d+) (?<node>\w+) (?<action>.*)")
     code, _, err = dscheck(*command)
@@ -170,7 +170,7 @@ def test_one_node_needs_no_messages_for_its_clocks(folder, dscheck):
     assert "2}" in Path("a.log").read_text("utf-8")
 
 
-def test_clocks_for_shiviz_are_made_of_messages(folder, dscheck):
+def test_shiviz_clocks_are_derived_from_messages(folder, dscheck):
     sent = '{"node": "a", "kind": "send", "msg": "m"}\n'
     Path("a.jsonl").write_text(sent + '{"node": "b", "kind": "recv", "msg": "m"}\n', "utf-8")
     code, out, err = dscheck("convert", "--to", "shiviz", "a.jsonl")

@@ -34,7 +34,7 @@ class TestNew:
         parse(SourceFile("specs/mutex.dsc", text))
 
     @pytest.mark.parametrize(("clock", "met"), [("L", False), ("V", True)])
-    def test_the_question_of_the_worksheet_has_a_report(self, clock, met, here, dscheck):
+    def test_worksheet_template_claim_is_checked(self, clock, met, here, dscheck):
         code, out, _ = dscheck("new", "sheet", "--schedule")
         assert (code, out.endswith("next:  dscheck schedule specs/sheet.dsc\n")) == (0, True)
         text = (here / "specs" / "sheet.dsc").read_text()
@@ -52,7 +52,7 @@ class TestNew:
         assert "specs/mutex.dsc already exists" in err
         assert (here / "specs" / "mutex.dsc").read_text() == "mine"
 
-    def test_a_path_is_taken_as_it_is(self, here, dscheck):
+    def test_explicit_path_is_used_unchanged(self, here, dscheck):
         assert dscheck("new", "models/two-phase_lock.dsc")[0] == 0
         assert "protocol TwoPhaseLock " in (here / "models" / "two-phase_lock.dsc").read_text()
 
@@ -68,7 +68,7 @@ class TestNew:
         assert "error: specs already exists" in err
 
     @pytest.mark.parametrize("name", ["server", "client", "grant", "n"])
-    def test_its_protocol_has_a_name_of_its_own(self, name, tmp_path):
+    def test_reserved_protocol_name_gets_a_suffix(self, name, tmp_path):
         text = spec_text(tmp_path / f"{name}.dsc", name)
         assert f"protocol {name[0].upper() + name[1:]}Protocol " in text
 

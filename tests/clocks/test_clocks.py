@@ -62,7 +62,7 @@ def test_counts_are_natural_numbers(wrong):
 
 @st.composite
 def runs(draw):
-    """Events of one run in an order in which they can happen: (process, index of the send it receives or None)."""
+    """Generate the events of a run in causal order: (process, index of the send that it receives or None)."""
     events = []
     for number in range(draw(st.integers(1, 12))):
         source = draw(st.none() | st.integers(0, number - 1)) if number else None
@@ -71,7 +71,7 @@ def runs(draw):
 
 
 def causes(run):
-    """Per event the set of those that happen before it: the definition, by transitive closure."""
+    """Return the set of events that happen before each event, by transitive closure."""
     past = []
     for number, (process, source) in enumerate(run):
         direct = {other for other in range(number) if run[other][0] == process} | ({source} - {None})
@@ -80,7 +80,7 @@ def causes(run):
 
 
 def stamps(run, start, tick, receive):
-    """Per event the value of its process's clock after it."""
+    """Return the clock value after each event."""
     clocks = {process: start(process) for process in PROCESSES}
     found = []
     for number, (process, source) in enumerate(run):
@@ -165,7 +165,7 @@ def test_matrix_clock_exposes_its_rows():
     st.fixed_dictionaries({process: st.integers(0, 6).map(lambda third: Fraction(third, 3)) for process in PROCESSES}),
 )
 def test_hybrid_clocks_order_causes_and_stay_near_physical_time(run, steps, ahead):
-    """Time goes on by thirds, perhaps not at all between two events; each clock is ahead of it by its own amount."""
+    """Time advances in thirds, possibly by zero between events, and each clock has its own offset."""
     now, times = Fraction(1), []
     for number, (process, _) in enumerate(run):
         now += Fraction(steps[number], 3)
@@ -194,7 +194,7 @@ def test_a_hybrid_clock_is_the_least_timestamp_above_all_received(own, stamp, no
 
 @given(runs(), st.lists(st.integers(1, 2), min_size=12, max_size=12), st.integers(0, 3))
 def test_the_counter_of_a_hybrid_clock_is_bounded(run, steps, skew):
-    """If physical time goes on by 1 between events: by the number of processes times (skew + 1), as in the paper."""
+    """If physical time advances by 1 between events, the bound is processes times (skew + 1), as in the paper."""
     times, now = [], 1
     for number, (process, _) in enumerate(run):
         now += steps[number]
@@ -206,7 +206,7 @@ def test_the_counter_of_a_hybrid_clock_is_bounded(run, steps, skew):
 
 
 def ring(clocks, rounds):
-    """A message goes round; each hop is one receipt and one send, while the clock of that process goes on by 2."""
+    """Pass a message around a ring. Each hop is a delivery and a send, and advances that process's clock by 2."""
     times = [1] * len(clocks)
     stamp = clocks[0]
     for hop in range(rounds * len(clocks)):

@@ -27,7 +27,7 @@ def test_siblings_and_winners_of_version_vectors():
 
 
 def test_version_vector_dominates_the_versions_that_it_includes():
-    """Thursday (Alice:1, Ben:1, Cathy:1, Dave:2) includes Tuesday (Alice:1, Ben:1, Dave:1); Cathy was told late."""
+    """Thursday (Alice:1, Ben:1, Cathy:1, Dave:2) dominates Tuesday (Alice:1, Ben:1, Dave:1)."""
     tuesday = VersionVector.of({"Alice": 1, "Ben": 1, "Dave": 1})
     thursday = VersionVector.of({"Alice": 1, "Ben": 1, "Cathy": 1, "Dave": 2})
     assert tuesday.compare(thursday) is Order.BEFORE
@@ -89,7 +89,7 @@ executions = st.lists(reads | puts | syncs, max_size=25)
 
 
 def newest(histories):
-    """Of versions as (write, set of writes it includes): those that no other includes."""
+    """Return the maximal versions, each given as (write, set of writes that it includes)."""
     return {history for history in histories if not any(history[1] < other[1] for other in histories)}
 
 

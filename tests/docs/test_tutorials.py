@@ -29,7 +29,7 @@ PROGRAMS = {
 
 
 def typed(command, folder):
-    """What a command writes to the terminal."""
+    """Return the terminal output of a command."""
     words = shlex.split(command)
     if words[0] == "cp":  # from the repository
         (folder / words[2]).parent.mkdir(parents=True, exist_ok=True)
@@ -44,7 +44,7 @@ def typed(command, folder):
 
 
 def compared(text):
-    """The text without what differs from run to run."""
+    """Remove the parts of an output that vary between runs."""
     text = re.sub(r"\[100%\]", "[100%]", SECONDS.sub("… s", text))
     return "\n".join(line.rstrip() for line in text.strip().splitlines())
 

@@ -79,7 +79,7 @@ def deaf(number):
 
 
 def test_the_kernel_kills_a_task_that_ignores_the_alarm(monkeypatch):
-    """Within seconds of CPU time, not with the patience of this process."""
+    """The limit is a few seconds of CPU time, independent of this process's time budget."""
     monkeypatch.setattr(module, "_WORKER_CPU_SECONDS", 0.1)
     monkeypatch.setattr(module, "_WAIT_SECONDS", 60)
     began = time.monotonic()

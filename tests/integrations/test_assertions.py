@@ -36,7 +36,7 @@ def text_of(call, *arguments, **named):
 def test_holds():
     result = dscheck.assert_holds(LOCK, "mutex", N=3)
     assert (result.settings["N"], result.met) == ("3", True)
-    assert [each.name for each in result.properties if each.kind == "invariant"] == ["mutex"]
+    assert [prop.name for prop in result.properties if prop.kind == "invariant"] == ["mutex"]
     dscheck.assert_holds(LOCK, "mutex", "cost", settings={"network.order": "unordered"})
 
 
@@ -48,7 +48,7 @@ def test_holds_of_all_properties_when_none_is_named():
     assert "next" not in text, "no command knows this check"
 
 
-def test_holds_within():
+def test_assert_holds_accepts_a_depth_bound():
     assert dscheck.assert_holds(LOCK, max_steps=5).outcome == "holds_within"
     assert "in_order" in text_of(dscheck.assert_holds, LOCK, max_steps=6)
 
@@ -72,21 +72,21 @@ def test_a_deadlock_is_a_violation():
 
 
 @pytest.mark.parametrize(
-    ("arguments", "named", "told"),
+    ("arguments", "named", "expected"),
     [
         (("mutexx",), {}, "mutexx"),
         ((), {"M": 3}, "M"),
         ((), {"N": 99}, "99"),
     ],
 )
-def test_an_uncheckable_spec_fails_with_the_reason(arguments, named, told):
+def test_an_uncheckable_spec_fails_with_the_reason(arguments, named, expected):
     text = text_of(dscheck.assert_holds, LOCK, *arguments, **named)
     assert text.startswith(f"{LOCK} cannot be checked")
-    assert told in text
+    assert expected in text
     assert "error" in text
 
 
-def test_no_file():
+def test_missing_file_fails_the_assertion():
     with pytest.raises(FileNotFoundError):
         dscheck.assert_holds("nowhere.dsc")
 
@@ -178,7 +178,7 @@ def test_each_process_has_its_own_recorder(tmp_path):
     assert len(dscheck.verify([client.trace, server.trace]).traces) == 1
 
 
-def test_ids_are_those_of_one_process(monkeypatch, tmp_path):
+def test_message_ids_are_local_to_a_process(monkeypatch, tmp_path):
     recorder = dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl")
     before = recorder.send("a", "b", "x")
     monkeypatch.setattr("os.getpid", lambda: -1)  # as after a fork
@@ -243,8 +243,8 @@ def test_fixtures(pytester):
 
 
 def test_reports_once(tmp_path):
-    asked = []
-    reports = MemoizedCheck(lambda path, **named: asked.append(named) or len(asked))
+    calls = []
+    reports = MemoizedCheck(lambda path, **named: calls.append(named) or len(calls))
     path = tmp_path / "x.dsc"
     path.write_text("protocol X")
     assert (reports(path), reports(str(path)), reports(path, engine="native")) == (1, 1, 2)
@@ -256,7 +256,7 @@ P, Q = VectorClock().tick("p"), VectorClock().tick("q")
 
 
 @pytest.mark.parametrize(
-    ("left", "right", "told"),
+    ("left", "right", "expected"),
     [
         (P, Q, ["they are concurrent: neither is before the other", "  p  1 > 0", "  q  0 < 1"]),
         (P, P.tick("p"), ["the left one is before the right one", "  p  1 < 2"]),
@@ -282,8 +282,8 @@ P, Q = VectorClock().tick("p"), VectorClock().tick("q")
     ],
     ids=lambda value: type(value).__name__,
 )
-def test_how_clocks_differ(left, right, told):
-    assert differences("==", left, right) == [f"{left} == {right}", *told]
+def test_clock_comparison_failure_explains_the_difference(left, right, expected):
+    assert differences("==", left, right) == [f"{left} == {right}", *expected]
 
 
 def test_other_values_are_left_to_pytest():
@@ -301,7 +301,7 @@ def test_the_memoized_check_takes_directories_and_lists(tmp_path):
     assert not check(tmp_path, engine="reference")
 
 
-def test_the_memoized_check_tells_iterators_of_names_apart():
+def test_memoized_check_distinguishes_iterators_of_names():
     check = MemoizedCheck(lambda _, checks: list(checks))
     assert [check(LOCK, checks=iter([name])) for name in "aaabbb"] == [[name] for name in "aaabbb"]
 

@@ -39,7 +39,7 @@ def machine(adapter, saved):
     return dscheck.machine_for(SPEC, adapter, N=3, ENTRIES=2, left_out=["tell"], save_to=saved)
 
 
-def used_by_three(adapter):
+def recorded_log(adapter):
     """Use the service directly, and return the log that it recorded."""
     names = [type("Name", (), {"number": number}) for number in range(3)]
     try:
@@ -75,7 +75,7 @@ def test_a_bug_is_found_by_driving(adapter, tmp_path, bug):
 
 
 def test_service_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
-    log = used_by_three(adapter(3))
+    log = recorded_log(adapter(3))
     dscheck.assert_causal(log)
     dscheck.assert_conforms(log, SPEC, N=3, ENTRIES=2)
     log.save(tmp_path / "lock.jsonl")
@@ -86,7 +86,7 @@ def test_service_log_is_accepted(adapter, tmp_path, monkeypatch, capsys):
 
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_bug_is_found_in_the_log(adapter, tmp_path, bug):
-    log = used_by_three(adapter(3, bug))
+    log = recorded_log(adapter(3, bug))
     dscheck.assert_causal(log)
     log.save(tmp_path / "lock.jsonl")
     report = dscheck.verify(tmp_path / "lock.jsonl", spec=SPEC, constants={"N": 3, "ENTRIES": 2})

@@ -67,16 +67,16 @@ def test_the_header_expects_a_rejection(put, run):
 
 
 @pytest.mark.parametrize(
-    ("more", "told"),
+    ("more", "expected"),
     [
         ('by = "causality"', "rejected by mutual-exclusion, but expected rejection by causality"),
         ("line = 3", "rejected for line 6, but expected line 3"),
     ],
 )
-def test_a_rejection_for_another_reason_is_not_the_expected_one(put, run, pytester, more, told):
+def test_a_rejection_for_another_reason_is_not_the_expected_one(put, run, pytester, more, expected):
     put("lock_by_luck.jsonl", "luck.trace.jsonl")
     (pytester.path / "luck.trace.toml").write_text(f'expect = "rejected"\n{more}\n')
-    run().stdout.fnmatch_lines([f"not met: {told}"])
+    run().stdout.fnmatch_lines([f"not met: {expected}"])
 
 
 def test_a_sidecar_names_the_spec_and_the_verdict_depends_on_it(put, run, pytester):
@@ -148,7 +148,7 @@ def test_compressed(put, run, pytester):
 
 
 @pytest.mark.parametrize(
-    ("sidecar", "told"),
+    ("sidecar", "expected"),
     [
         ('expect = "maybe"', "*luck.trace.jsonl: expect is 'maybe', neither*"),
         ('expects = "rejected"', "*luck.trace.toml: there is no key `expects`*"),
@@ -160,12 +160,12 @@ def test_compressed(put, run, pytester):
         ('mapping = "gone.map"', "*gone.map cannot be read: No such file or directory"),
     ],
 )
-def test_a_wrong_sidecar_is_a_collection_error(put, run, pytester, sidecar, told):
+def test_a_wrong_sidecar_is_a_collection_error(put, run, pytester, sidecar, expected):
     put("lock_by_luck.jsonl", "luck.trace.jsonl")
     (pytester.path / "luck.trace.toml").write_text(sidecar + "\n")
     result = run()
     result.assert_outcomes(errors=1)
-    result.stdout.fnmatch_lines([told])
+    result.stdout.fnmatch_lines([expected])
     result.stdout.no_fnmatch_line("*Traceback*")
 
 
@@ -176,7 +176,7 @@ def test_a_sidecar_without_a_trace_names_the_missing_file(run, pytester):
     run().stdout.fnmatch_lines(["*there is no file gone.log"])
 
 
-def test_a_trace_that_cannot_be_read_is_a_failure_that_says_where(run, pytester):
+def test_unreadable_trace_fails_with_a_location(run, pytester):
     (pytester.path / "bad.trace.jsonl").write_text('{"format": "dscheck-trace/1"}\n{"nod": "a"}\n')
     result = run()
     result.assert_outcomes(failed=1)
@@ -258,7 +258,7 @@ def test_uncheckable_spans_are_skipped(run, pytester):
 
 
 @pytest.mark.parametrize("damage", [lambda text: text[:50], lambda text: text[:50].encode("utf-16")])
-def test_our_own_traces_are_reported_when_they_are_damaged(run, pytester, damage):
+def test_damaged_native_traces_are_reported(run, pytester, damage):
     data = damage('{"order": "total", "format": "dscheck-trace/1", "nodes": ["a"]}\n')
     (pytester.path / "own.trace.jsonl").write_bytes(data if isinstance(data, bytes) else data.encode())
     (pytester.path / "gone.trace.toml").write_text("trace = gone.log\n")

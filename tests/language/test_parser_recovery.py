@@ -9,8 +9,8 @@ from tests.support.parsing import parse_text
 HEAD = "protocol P\n\nmessage M\n\nprocess A[2]:\n"
 
 
-def lines_of_mistakes(text: str) -> list[int]:
-    """The lines of the diagnostics of a spec."""
+def diagnostic_lines(text: str) -> list[int]:
+    """Return the line numbers of a spec's diagnostics."""
     with pytest.raises(SpecError) as caught:
         parse_text(text)
     error = caught.value
@@ -40,20 +40,20 @@ def test_each_member_reports_its_error() -> None:
         "            x = 1\n"
         "invariant i: x = 0\n"  # 21
     )
-    assert lines_of_mistakes(text) == [6, 8, 12, 19, 21]
+    assert diagnostic_lines(text) == [6, 8, 12, 19, 21]
 
 
 def test_a_bracket_left_open_is_reported_once() -> None:
     text = HEAD + "    var x: 0..1 = (0\n    action a when x = 0:\n        x = 1\n"
-    assert lines_of_mistakes(text)[0] == 6
+    assert diagnostic_lines(text)[0] == 6
 
 
 def test_errors_in_all_members_are_reported() -> None:
-    assert lines_of_mistakes(HEAD + "    var x = = 0\n    var y = = 0\n") == [6, 7]
+    assert diagnostic_lines(HEAD + "    var x = = 0\n    var y = = 0\n") == [6, 7]
 
 
 def test_recovery_limits_diagnostics_and_input_length() -> None:
     member = "    var x: 0..1 = = 0\n"
-    assert len(lines_of_mistakes(HEAD + member * 100)) == MAX_DIAGNOSTICS
+    assert len(diagnostic_lines(HEAD + member * 100)) == MAX_DIAGNOSTICS
     # A long process would take minutes to parse twenty times.
-    assert lines_of_mistakes(HEAD + member * (MAX_REPARSE_LENGTH // len(member) + 1)) == [6]
+    assert diagnostic_lines(HEAD + member * (MAX_REPARSE_LENGTH // len(member) + 1)) == [6]

@@ -55,7 +55,7 @@ def test_a_lost_interrupt_is_raised_again(monkeypatch):
     heard = []
 
     def goes_on() -> None:
-        """As where the first one comes while an object is freed: Python tells of it, and goes on."""
+        """Swallow the first interrupt, as Python does if it arrives during a finalizer."""
         while len(heard) < 2:
             try:
                 while True:
@@ -127,7 +127,7 @@ def test_an_internal_error_in_one_check_keeps_the_others(tmp_path, monkeypatch):
 
 
 def test_many_actions_and_variables(tmp_path):
-    """Each is a statement of the start; and names in generated code are found at once."""
+    """Each variable adds an initial statement, and generating a fresh name must take constant time."""
     variables = "".join(f"    var v{n}: bool = false\n" for n in range(1100))
     actions = "".join(f"    action a{n} when not v{n}:\n        v0 = true\n" for n in range(300))
     (check,) = check_texts(

@@ -112,7 +112,7 @@ def test_a_counterexample_shows_the_comparison_and_hides_tracking_bits() -> None
 
 @pytest.mark.parametrize("engine", ["reference", "native"])
 def test_a_counterexample_lists_the_events(engine: str) -> None:
-    """Those that nobody compares too, such as `waiting`."""
+    """This includes events that no property compares, such as `waiting`."""
     report = dscheck.check_text(SPEC, checks="all_of_it", engine=engine)
     (found,) = report.checks[0].counterexamples
     assert [step.events for step in found.steps] == [("asked", "waiting"), ("served",)]

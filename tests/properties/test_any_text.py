@@ -15,7 +15,7 @@ HEAD = "protocol P\nprocess A:\n    var n: 0..3 = 0\n    action go:\n"
 
 
 def ask(text: str) -> dscheck.Report:
-    """Whatever it says, it must say it."""
+    """Check the text. Any verdict or diagnostic is acceptable, but an exception is not."""
     report = dscheck.check_text(text, max_states=100, timeout=1)
     assert report.files[0].diagnostics or report.files[0].questions
     assert not [diagnostic for diagnostic in report.files[0].diagnostics if diagnostic.is_fault]

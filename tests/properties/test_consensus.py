@@ -38,7 +38,7 @@ def seeds(few, many):
 
 
 def ending(handlers):
-    """Each runs once, so that queues stay short."""
+    """Make each handler run only once, so that queues stay short."""
     return [handler._replace(after=handler.before + 1) for handler in handlers]
 
 
@@ -50,7 +50,7 @@ def troubled(seed, properties):
 
 
 def outcomes(text):
-    """Each property is asked by itself, for a search ends at its first violation."""
+    """Check each property separately, because a search ends at its first violation."""
     checks = "".join(
         f"check {name}: only = {name}, deadlock = false expect holds\n" for name in ("same", "ends", "goes_on", "rests")
     )

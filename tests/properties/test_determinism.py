@@ -16,7 +16,7 @@ SPECS = [ROOT / "specs" / "lost_update.dsc", ROOT / "specs" / "peterson.dsc"]
 
 
 def report_of(paths: list[Path], hash_seed: int, engine: str) -> str:
-    """The JSON answer to specs of which some are refused, without what the machine decides."""
+    """Return the JSON report for specs, some of them invalid, without the machine-dependent fields."""
     command = [sys.executable, "-m", "dscheck", "check", "--format", "json", "--engine", engine, "--max-states", "300"]
     done = subprocess.run(
         [*command, *map(str, paths)],

@@ -150,8 +150,8 @@ def step(history: History, system: System, protocol: Drawn, state: State, taken:
     history.runs(who, protocol.bodies[name], number)
 
 
-def with_questions(text: str) -> str:
-    """Ask about every pair of labels, so that all of them are tracked."""
+def with_all_comparisons(text: str) -> str:
+    """Add a property for every pair of labels, so that all of them are tracked."""
     process = {"a": "Node", "b": "Node", "s": "Server"}
     emitted = [label for label in process if f"event {label}" in text]
     for number, (left, right) in enumerate((one, other) for one in emitted for other in emitted):
@@ -163,7 +163,7 @@ def with_questions(text: str) -> str:
 
 
 def compared(system: System, state: State, history: History) -> int:
-    """Compare all answers in a state with the history; how many are true."""
+    """Compare all event comparisons in a state with the history, and return how many are true."""
     true = 0
     for name, definition in system.definitions.items():
         if name in {"quiet", "silence"}:
@@ -180,7 +180,7 @@ def compared(system: System, state: State, history: History) -> int:
 
 
 def walked(system: System, protocol: Drawn, dice: Random) -> int:
-    """One random run, compared in each of its states; how many answers were true."""
+    """Compare each state of one random run, and return how many comparisons were true."""
     (state,) = initial_states(system)[0]
     history, layout, true = History(), layout_of(system), 0
     for index in range(system.processes["Node"]):
@@ -208,7 +208,7 @@ def walked(system: System, protocol: Drawn, dice: Random) -> int:
 def test_tracked_order_agrees_with_the_history(network: str, seed: int) -> None:
     dice, true = Random(f"{network} {seed}"), 0
     protocol = drawn(dice, NETWORKS[network])
-    checked = read_spec(SourceFile("<drawn>", with_questions(protocol.text)))
+    checked = read_spec(SourceFile("<drawn>", with_all_comparisons(protocol.text)))
     system = lower(checked, plans_of(checked, {})[0].configuration)
     for _ in range(3):
         true += walked(system, protocol, dice)

@@ -36,7 +36,7 @@ def test_golden(name, form, samples, golden):
 
 @pytest.mark.parametrize("form", ["junit", "sarif", "github"])
 @pytest.mark.parametrize("name", REPORTS)
-def test_traces_too(name, form):
+def test_golden_traces(name, form):
     text = render_report(REPORTS[name], form)
     if form == "junit":
         assert_junit(text)
@@ -66,17 +66,17 @@ def assert_junit(text):
     """Parse the document and validate it against the readers' rules."""
     root = ElementTree.fromstring(text)
     parents = {child: parent.tag for parent in root.iter() for child in parent}
-    for each in root.iter():
-        above, needed, allowed = JUNIT[each.tag]
-        assert parents.get(each) in above
-        assert needed <= {*each.keys()} <= needed | allowed
-        assert re.fullmatch(r"\d+\.\d{3}", each.get("time", "0.000"))
-        assert each.tag != "testcase" or each.get("classname")  # GitLab takes it for the name of the suite
+    for element in root.iter():
+        above, needed, allowed = JUNIT[element.tag]
+        assert parents.get(element) in above
+        assert needed <= {*element.keys()} <= needed | allowed
+        assert re.fullmatch(r"\d+\.\d{3}", element.get("time", "0.000"))
+        assert element.tag != "testcase" or element.get("classname")  # GitLab takes it for the name of the suite
     return root
 
 
 @pytest.mark.parametrize("name", [*NAMES, "green", "many", "sheet"])
-def test_junit_is_what_its_readers_take(name, samples):
+def test_junit_output_is_valid(name, samples):
     report = samples[name]
     root = assert_junit(render_report(report, "junit"))
     for suite in root:
@@ -239,13 +239,15 @@ SARIF = {
 
 
 @pytest.mark.parametrize("name", [*NAMES, "green", "many", "sheet"])
-def test_sarif_is_what_the_standard_demands(name, samples):
+def test_sarif_output_matches_the_schema(name, samples):
     data = json.loads(render_report(samples[name], "sarif"))
     validate(data, SARIF)
     (run,) = data["runs"]
     for result in run["results"]:
         assert run["tool"]["driver"]["rules"][result["ruleIndex"]]["id"] == result["ruleId"]
-    assert bool([each for each in run["results"] if each["level"] == "error"]) == (samples[name].exit_code() in {1, 2})
+    assert bool([result for result in run["results"] if result["level"] == "error"]) == (
+        samples[name].exit_code() in {1, 2}
+    )
 
 
 @pytest.mark.parametrize(
@@ -270,7 +272,7 @@ def test_sarif_escapes_braces_and_paths(path, uri, samples):
 def test_a_run_is_a_code_flow_step_by_step(samples):
     (result,) = json.loads(render_report(samples["broken"], "sarif"))["runs"][0]["results"]
     steps = result["codeFlows"][0]["threadFlows"][0]["locations"]
-    assert [each["executionOrder"] for each in steps] == [1, 2, 3, 4, 5, 6]
+    assert [step["executionOrder"] for step in steps] == [1, 2, 3, 4, 5, 6]
     assert steps[0]["location"]["message"]["text"] == "1. Client[0] ask; Client[0].mode = waiting"
     assert result["locations"][0]["physicalLocation"]["region"] == {"startLine": 31}
 
@@ -291,7 +293,7 @@ def test_escaped_texts_are_read_back_as_they_were(text):
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_every_line_is_a_command(name, samples):
+def test_github_output_contains_only_workflow_commands(name, samples):
     for line in render_report(samples[name], "github").splitlines():
         assert re.fullmatch(r"::(error|warning|notice) file=[^:,]+(,line=\d+)?(,col=\d+)?,title=[^:,]+::.+", line)
 
@@ -299,7 +301,7 @@ def test_every_line_is_a_command(name, samples):
 # --- itf and shiviz: accepted by our readers ---------------------------------------------------
 
 
-def test_itf_is_accepted_back(tmp_path, samples):
+def test_itf_output_verifies_against_its_spec(tmp_path, samples):
     file = tmp_path / "run.itf.json"
     file.write_text(report_as_itf(samples["broken"]), encoding="utf-8")
     trace = dscheck.read_trace(file)
@@ -328,7 +330,7 @@ def test_itf_of_a_spec_has_sets_and_maps_and_the_loop(tmp_path):
     assert trace.notes == ("After the last state, the execution loops back to state 2.",)
 
 
-def test_the_text_of_a_value_says_which_kind_of_array_it_is():
+def test_value_text_distinguishes_kinds_of_array():
     assert typed([1, 2], "[1, 2]") == [1, 2]
     assert typed([1, 2], "{1, 2}") == frozenset({1, 2})
     assert typed([["a", 1]], "{a: 1}") == {"a": 1}
@@ -336,7 +338,7 @@ def test_the_text_of_a_value_says_which_kind_of_array_it_is():
 
 
 @pytest.mark.parametrize("name", ["broken", "sheet", "many"])
-def test_shiviz_is_accepted_back_and_its_clocks_are_right(name, tmp_path, samples):
+def test_shiviz_output_has_valid_clocks_and_is_accepted(name, tmp_path, samples):
     file = tmp_path / "run.log"
     file.write_text(report_as_shiviz(samples[name]), encoding="utf-8")
     report = dscheck.verify(file, checks="causality")

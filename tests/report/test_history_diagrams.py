@@ -20,7 +20,7 @@ from dscheck.traces.histories.linearizability import timeline as timelines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
 from tests.support.browser import in_view, resize, texts
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 
 TRACES = Path(__file__).parents[2] / "traces"
 ETCD = TRACES / "logs" / "etcd_cas_register.jsonl"
@@ -140,16 +140,16 @@ def test_a_window_counts_what_it_omits_and_starts_in_the_right_state(seed, monke
 
 def test_only_the_violated_object_is_drawn_and_every_accepted_one():
     calls = [("a", "write", 1, 1, "x"), ("a", "write", 2, 2, "y"), ("b", "read", None, 1, "x")]
-    accepted = report_of(one_by_one(*calls))
+    accepted = report_of(sequential_trace(*calls))
     assert [timeline.key for timeline in timelines_of(accepted)] == ["key 'x'", "key 'y'"]
     assert "1 other object is independent and not drawn" in report_as_svg(accepted)
-    [rejected] = timelines_of(report_of(one_by_one(*calls, ("b", "read", None, 1, "y"))))
+    [rejected] = timelines_of(report_of(sequential_trace(*calls, ("b", "read", None, 1, "y"))))
     assert [call.text for call in rejected.operations] == ["write 2", "read → 1"]
     assert (rejected.key, rejected.other_objects, rejected.alternatives) == ("key 'y'", 1, ("2",))
 
 
 def test_an_undecided_history_is_not_drawn_as_linearizable():
-    report = report_of(one_by_one(("a", "write", 1, "stale"), ("b", "read", None, 1)))
+    report = report_of(sequential_trace(("a", "write", 1, "stale"), ("b", "read", None, 1)))
     assert report.outcome == "unknown"
     assert "a linearizable history" not in report_as_svg(report)
 
@@ -209,7 +209,7 @@ def test_the_page_opens_at_the_failure(tab, tmp_path):
 
 def test_recorded_text_stays_text(tab, tmp_path):
     markup = "</script><img src=x>"
-    report = report_of(one_by_one((markup, "write", markup, markup, markup), ("b", "read", None, "&lt;", markup)))
+    report = report_of(sequential_trace((markup, "write", markup, markup, markup), ("b", "read", None, "&lt;", markup)))
     assert markup in "".join(ElementTree.fromstring(report_as_svg(report)).itertext())
     (tmp_path / "page.html").write_text(report_as_html(report), "utf-8")
     tab.goto((tmp_path / "page.html").as_uri())

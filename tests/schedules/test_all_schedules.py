@@ -31,7 +31,7 @@ def evaluate_block(text, **limits):
 
 
 def evaluate_lines(*lines, extent="processes 2..3, events <= 5", **limits):
-    """The answers to some lines."""
+    """Return the result of a block with these lines."""
     clocks = ("clock lamport as L", "clock vector as V")
     text = "\n".join(f"    {line}" for line in (*clocks, *lines))
     return evaluate_block(f"schedules small: {extent}\n{text}\n", **limits)

@@ -26,7 +26,7 @@ NOISE = st.sampled_from(
 
 
 def formulas(noisy):
-    """Formulas of which most are sound; with `noisy`, some pieces stand where they make no sense."""
+    """Generate mostly well-typed formulas. With `noisy`, some subterms are misplaced."""
 
     def grown(leaf, *larger):
         every = [leaf, *(st.builds(text.format, *parts) for text, *parts in larger)]

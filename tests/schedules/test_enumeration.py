@@ -24,7 +24,7 @@ def graph_of(lanes, messages, lost=()):
 
 
 def every_schedule(count, processes, *, lost):
-    """All graphs of an extent, many of them the same but for names: every cut into lanes, every set of messages."""
+    """Yield all graphs of an extent, including isomorphic ones: every split into lanes with every set of messages."""
     for cuts in combinations(range(1, count), processes - 1):
         bounds = (0, *cuts, count)
         lanes = [range(*bounds[at : at + 2]) for at in range(processes)]
@@ -47,7 +47,7 @@ def every_schedule(count, processes, *, lost):
 
 
 def classes(graphs):
-    """One graph of each kind, by brute force."""
+    """Return one graph of each isomorphism class, by brute force."""
     found = {}
     for graph in graphs:
         key = tuple(
@@ -60,7 +60,7 @@ def classes(graphs):
 
 
 def same(one, two):
-    """Is it the same schedule but for the names of processes, events and messages?"""
+    """Return whether two schedules are equal up to the names of processes, events and messages."""
     return nx.is_isomorphic(
         one, two, node_match=lambda a, b: a["lost"] == b["lost"], edge_match=lambda a, b: a["kind"] == b["kind"]
     )

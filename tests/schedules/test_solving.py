@@ -173,7 +173,7 @@ def test_an_invalid_solver_model_is_an_internal_error(monkeypatch):
 
 
 class GivesUp:
-    """A solver that answers nothing, and says why."""
+    """A solver that returns unknown with a reason."""
 
     def __init__(self, reason):
         self.reason = reason

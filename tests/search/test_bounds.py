@@ -7,23 +7,25 @@ import pytest
 from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
-from tests.support.graphs import Written, no_value, questions, run_question
+from tests.support.graphs import ExplicitGraph, bound_query, no_value, questions
 
 
-def decide(graph: Written, kind: str = "bound", coefficients: tuple[int, ...] = (1,), limits: Limits | None = None):
-    return explore(graph, questions(runs=(run_question(kind, coefficients),)), limits)
+def decide(
+    graph: ExplicitGraph, kind: str = "bound", coefficients: tuple[int, ...] = (1,), limits: Limits | None = None
+):
+    return explore(graph, questions(runs=(bound_query(kind, coefficients),)), limits)
 
 
-def weighed(*steps: tuple[int, int, int], condition=lambda _: True, limit=lambda _: 2) -> Written:
+def weighed(*steps: tuple[int, int, int], condition=lambda _: True, limit=lambda _: 2) -> ExplicitGraph:
     """Steps (source, target, count) from node 0."""
     written: dict[int, list] = {}
     for source, target, count in steps:
         written.setdefault(source, []).append((0, target, (count,)))
-    return Written([0], written, queried=[condition, limit])
+    return ExplicitGraph([0], written, queried=[condition, limit])
 
 
-def first_break(graph: Written, factor: int, most: int) -> int | None:
-    """By the book: the greatest weight of all runs of exactly n steps to each node, n after n."""
+def first_violation(graph: ExplicitGraph, factor: int, most: int) -> int | None:
+    """Compute the greatest weight of the runs of exactly n steps to each node, for increasing n."""
     condition, limit = graph.queried
     weights = {0: 0}
     for length in range(most):
@@ -49,7 +51,7 @@ def test_bounds_report_the_earliest_violation(seed: int) -> None:
     allowed = [chance.randrange(-1, 5) for _ in range(nodes)]
     graph = weighed(*steps, condition=lambda node: node in checked, limit=lambda node: allowed[node])
     exploration = decide(graph, coefficients=(factor,))
-    broken = first_break(graph, factor, most=200)
+    broken = first_violation(graph, factor, most=200)
     assert exploration.outcomes["bound"] is (Outcome.HOLDS if broken is None else Outcome.VIOLATED)
     if broken is not None:
         violation = exploration.violations["bound"]
@@ -103,7 +105,7 @@ def test_equality_without_anything_counted_is_not_tight() -> None:
     still = weighed((0, 1, 0), limit=lambda _: 0)
     assert decide(still, "tight").outcomes["tight"] is Outcome.VIOLATED
     # One counter weighs against the other: equal at 0, with something counted.
-    moving = Written([0], {0: [(0, 1, (1, 1))]}, queried=[lambda _: True, lambda _: 0])
+    moving = ExplicitGraph([0], {0: [(0, 1, (1, 1))]}, queried=[lambda _: True, lambda _: 0])
     exploration = decide(moving, "tight", (1, -1))
     assert exploration.outcomes["tight"] is Outcome.HOLDS
     assert len(exploration.witnesses["tight"].steps) == 1

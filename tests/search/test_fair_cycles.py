@@ -40,7 +40,7 @@ def graph_of(random: Random) -> tuple[StepGraph, list[Step]]:
 
 
 def is_fair(graph: StepGraph, states: set[int], steps: list[Step]) -> bool:
-    """Is a run fair that visits exactly these states and takes exactly these steps for ever?"""
+    """Return whether a run that visits exactly these states and steps forever is fair."""
     for obligation, strong in enumerate(graph.strong):
         where = [obligation in graph.sets[graph.enabled[state]] for state in states]
         if any(obligation in step[2] for step in steps):
@@ -54,8 +54,8 @@ def is_fair(graph: StepGraph, states: set[int], steps: list[Step]) -> bool:
     return True
 
 
-def hangs_together(steps: list[Step]) -> bool:
-    """Can a run take all of these steps again and again, and no others?"""
+def is_strongly_connected(steps: list[Step]) -> bool:
+    """Return whether a run can take exactly these steps infinitely often."""
     states = {step[0] for step in steps} | {step[1] for step in steps}
     for start in states:
         seen, waiting = {start}, [start]
@@ -70,8 +70,8 @@ def hangs_together(steps: list[Step]) -> bool:
     return True
 
 
-def exists_by_force(graph: StepGraph, steps: list[Step], triggers: set[int], allowed: list[bool]) -> bool:
-    """Is there a fair run from a trigger through allowed states? Tries what can happen infinitely often."""
+def has_fair_run(graph: StepGraph, steps: list[Step], triggers: set[int], allowed: list[bool]) -> bool:
+    """Return whether a fair run leads from a trigger through allowed states, by trying every recurring set."""
     seen, waiting = set(triggers), list(triggers)
     while waiting:
         here = waiting.pop()
@@ -84,7 +84,7 @@ def exists_by_force(graph: StepGraph, steps: list[Step], triggers: set[int], all
     inner = [step for step in steps if step[0] in seen and step[1] in seen]
     subsets = chain.from_iterable(combinations(inner, size) for size in range(1, len(inner) + 1))
     return any(
-        hangs_together(list(chosen)) and is_fair(graph, {step[0] for step in chosen}, list(chosen))
+        is_strongly_connected(list(chosen)) and is_fair(graph, {step[0] for step in chosen}, list(chosen))
         for chosen in subsets
     )
 
@@ -116,7 +116,7 @@ def test_lasso_is_found_if_and_only_if_one_exists(block: int) -> None:
         allowed = [random.randrange(5) > 0 for _ in range(len(graph))]
         triggers = {state for state in range(len(graph)) if allowed[state] and random.randrange(2)}
         lasso = find_lasso(graph, [(0, state) for state in sorted(triggers)], bytes(allowed))
-        assert (lasso is not None) == exists_by_force(graph, steps, triggers, allowed), seed
+        assert (lasso is not None) == has_fair_run(graph, steps, triggers, allowed), seed
         if lasso is not None:
             found += 1
             confirm(graph, steps, lasso, triggers, allowed)

@@ -104,7 +104,7 @@ def test_an_undefined_formula_is_reported_and_not_checked() -> None:
 
 @pytest.mark.parametrize("loop", [Loop(0, 0, 0), Loop(0, 0, 1), Loop(0, 0, 2)])
 def test_only_fair_runs_that_close_are_confirmed(loop: Loop) -> None:
-    """The run goes once around: told rightly it is confirmed, told as another lasso it is not."""
+    """The correct lasso is confirmed, and the same run with another cycle is not."""
     system = system_of(TURNS)
     violation = explore_system(system, "reference").violations["left"]
     assert violation.loop == Loop(0, 0, 0)

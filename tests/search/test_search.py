@@ -10,7 +10,7 @@ from dscheck.options import Limits
 from dscheck.progress import Progress
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
-from tests.support.graphs import BROKEN, Written, no_value, questions
+from tests.support.graphs import BROKEN, ExplicitGraph, no_value, questions
 
 
 def chain(length: int) -> dict[int, list]:
@@ -32,7 +32,7 @@ def test_counts_and_distances_of_random_graphs(seed: int) -> None:
                 waiting.append(target)
     target = chance.randrange(nodes)
     exploration = explore(
-        Written(starts, steps, always_true=[lambda node: node != target]), questions(invariants=("avoided",))
+        ExplicitGraph(starts, steps, always_true=[lambda node: node != target]), questions(invariants=("avoided",))
     )
     statistics = exploration.statistics
     assert statistics.complete
@@ -51,7 +51,7 @@ def test_counts_and_distances_of_random_graphs(seed: int) -> None:
 
 def test_a_search_that_waits_for_a_violation_finishes_its_level() -> None:
     # Both 1 and 2 are wrong, each in a way of its own, and are found from the same level.
-    graph = Written(
+    graph = ExplicitGraph(
         [0],
         {0: [(0, 1, ()), (1, 2, ())], 1: [(0, 3, ())]},
         always_true=[lambda n: n != 1, lambda n: n != 2, lambda n: n != 3],
@@ -65,7 +65,7 @@ def test_a_search_that_waits_for_a_violation_finishes_its_level() -> None:
 
 
 def test_a_violation_in_the_last_level_leaves_the_search_complete() -> None:
-    graph = Written([0], chain(1), always_true=[lambda n: n != 1])
+    graph = ExplicitGraph([0], chain(1), always_true=[lambda n: n != 1])
     graph.steps[1] = []
     exploration = explore(graph, questions(invariants=("avoided",)), stop_at=lambda _: True)
     assert exploration.statistics.states == 2
@@ -73,7 +73,7 @@ def test_a_violation_in_the_last_level_leaves_the_search_complete() -> None:
 
 
 def test_steps_that_fail_are_labels_without_successors() -> None:
-    graph = Written([0], {0: [(0, 1, ()), (1, None, ())], 1: [(1, None, ())]})
+    graph = ExplicitGraph([0], {0: [(0, 1, ()), (1, None, ())], 1: [(1, None, ())]})
     exploration = explore(graph, questions())
     assert (exploration.statistics.transitions, exploration.fired) == (3, (1, 2, 0))
     violation = exploration.violations["range"]
@@ -90,7 +90,7 @@ def test_steps_that_fail_are_labels_without_successors() -> None:
     ],
 )
 def test_final_states_have_no_step_but_faults(last: list, deadlocks: bool) -> None:
-    graph = Written([0], {0: [(0, 1, ())], 1: last}, queried=[lambda _: False])
+    graph = ExplicitGraph([0], {0: [(0, 1, ())], 1: last}, queried=[lambda _: False])
     exploration = explore(graph, questions(final=(0,)))
     assert exploration.outcomes["deadlock"] is (Outcome.VIOLATED if deadlocks else Outcome.HOLDS)
     if deadlocks:
@@ -99,19 +99,20 @@ def test_final_states_have_no_step_but_faults(last: list, deadlocks: bool) -> No
 
 def test_valid_final_states_are_not_deadlocks() -> None:
     assert (
-        explore(Written([0], {}, queried=[lambda _: True]), questions(final=(0,))).outcomes["deadlock"] is Outcome.HOLDS
+        explore(ExplicitGraph([0], {}, queried=[lambda _: True]), questions(final=(0,))).outcomes["deadlock"]
+        is Outcome.HOLDS
     )
 
 
 def test_steps_to_visited_states_are_checked() -> None:
-    graph = Written([0], {0: [(0, 1, ())], 1: [(0, 0, ())]}, along=[lambda before, after: before < after])
+    graph = ExplicitGraph([0], {0: [(0, 1, ())], 1: [(0, 0, ())]}, along=[lambda before, after: before < after])
     exploration = explore(graph, questions(steps=("up",)))
     assert exploration.violations["up"].length == 2
     assert exploration.violations["up"].schedule.steps[-1].successor == (0,)
 
 
 def test_reachable_and_antecedent_queries_are_evaluated() -> None:
-    graph = Written([0], chain(3), queried=[lambda n: n == 2, lambda n: n == 9])
+    graph = ExplicitGraph([0], chain(3), queried=[lambda n: n == 2, lambda n: n == 9])
     queries = questions(reachable={"two": 0, "nine": 1}, antecedents={("p", "two"): 0, ("p", "nine"): 1})
     exploration = explore(graph, queries)
     assert exploration.outcomes["two"] is Outcome.HOLDS
@@ -121,7 +122,7 @@ def test_reachable_and_antecedent_queries_are_evaluated() -> None:
 
 
 def test_an_undefined_formula_is_a_violation_and_not_checked() -> None:
-    graph = Written([0], chain(2), always_true=[lambda n: no_value(n) if n == 1 else True, lambda n: n < 2])
+    graph = ExplicitGraph([0], chain(2), always_true=[lambda n: no_value(n) if n == 1 else True, lambda n: n < 2])
     exploration = explore(graph, questions(invariants=("broken", "small")))
     assert exploration.outcomes == {"broken": Outcome.UNKNOWN, "small": Outcome.VIOLATED, "range": Outcome.VIOLATED}
     violation = exploration.violations["range"]
@@ -130,26 +131,26 @@ def test_an_undefined_formula_is_a_violation_and_not_checked() -> None:
 
 @pytest.mark.parametrize("most", [1, 2, 7])
 def test_the_limit_of_states_is_exact(most: int) -> None:
-    exploration = explore(Written([0], chain(20)), questions(), Limits(max_states=most))
+    exploration = explore(ExplicitGraph([0], chain(20)), questions(), Limits(max_states=most))
     assert (exploration.statistics.states, exploration.end) == (most, SearchEnd.MAX_STATES)
     assert not exploration.statistics.complete
     assert exploration.outcomes["range"] is Outcome.UNKNOWN
 
 
 def test_an_unreached_state_limit_does_not_truncate() -> None:
-    assert explore(Written([0], chain(4)), questions(), Limits(max_states=5)).statistics.complete
+    assert explore(ExplicitGraph([0], chain(4)), questions(), Limits(max_states=5)).statistics.complete
 
 
 @pytest.mark.parametrize(
     ("depth", "end"), [(2, SearchEnd.MAX_DEPTH), (4, SearchEnd.EXHAUSTED), (9, SearchEnd.EXHAUSTED)]
 )
 def test_the_limit_of_depth(depth: int, end: SearchEnd) -> None:
-    exploration = explore(Written([0], chain(4)), questions(), Limits(max_depth=depth))
+    exploration = explore(ExplicitGraph([0], chain(4)), questions(), Limits(max_depth=depth))
     assert (exploration.end, exploration.statistics.depth) == (end, min(depth, 4))
 
 
 def test_a_deadlock_at_the_limit_of_depth_is_found() -> None:
-    graph = Written([0], {**chain(4), 10: []}, queried=[lambda _: False])
+    graph = ExplicitGraph([0], {**chain(4), 10: []}, queried=[lambda _: False])
     graph.steps[1] = [(0, 2, ()), (0, 10, ())]
     exploration = explore(graph, questions(final=(0,)), Limits(max_depth=2))
     assert exploration.violations["deadlock"].length == 2
@@ -163,7 +164,7 @@ def test_a_timeout_and_a_memory_limit_end_the_search_without_losing_what_was_fou
         assert exploration.outcomes["range"] is Outcome.UNKNOWN
 
 
-class Endless(Written):
+class Endless(ExplicitGraph):
     def edges(self, state):
         return [(0, (state[0] + 1,), (), None)]
 
@@ -197,8 +198,8 @@ def test_the_observer_is_notified_at_most_five_times_a_second() -> None:
 
 
 def test_an_undefined_final_condition_precedes_an_earlier_failing_step() -> None:
-    """Both are found while the same level is expanded, and both are told as the failure `range`."""
+    """Both are found while the same level is expanded, and both are reported as the failure `range`."""
     steps = {0: [(0, 1, ()), (0, 2, ())], 1: [(0, None, ())]}
-    exploration = explore(Written([0], steps, queried=[no_value]), questions(final=(0,)))
+    exploration = explore(ExplicitGraph([0], steps, queried=[no_value]), questions(final=(0,)))
     violation = exploration.violations["range"]
     assert (violation.length, violation.formula) == (1, "deadlock")

@@ -18,7 +18,7 @@ Test = Callable[[int], Value]
 
 
 @dataclass
-class Written:
+class ExplicitGraph:
     """A stepper whose nodes and steps are listed explicitly.
 
     Attributes:
@@ -83,7 +83,7 @@ def questions(
     runs: tuple[BoundQuery, ...] = (),
     faults: tuple[bool, ...] = (False, False, True),
 ) -> Queries:
-    """Build the queries for a `Written`. Rules 0 and 1 are actions, and rule 2 is a fault."""
+    """Build the queries for a `ExplicitGraph`. Rules 0 and 1 are actions, and rule 2 is a fault."""
     kinds = (
         dict.fromkeys(invariants, "invariant")
         | dict.fromkeys(steps, "step")
@@ -95,6 +95,6 @@ def questions(
     return Queries(Formulas(), kinds, invariants, steps, final, reachable or {}, antecedents or {}, runs, faults)
 
 
-def run_question(kind: str, coefficients: tuple[int, ...], *, condition: int = 0, limit: int = 1) -> BoundQuery:
-    """Build a bound or tightness query. Its condition and limit are indices into `Written.queried`."""
+def bound_query(kind: str, coefficients: tuple[int, ...], *, condition: int = 0, limit: int = 1) -> BoundQuery:
+    """Build a bound or tightness query. Its condition and limit are indices into `ExplicitGraph.queried`."""
     return BoundQuery(Property(kind, kind, QUERIED, limit=QUERIED), condition, limit, coefficients)

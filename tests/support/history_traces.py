@@ -25,7 +25,7 @@ def history_trace(*lines: Sequence[Any], initial: dict[str, Any] | None = None, 
     return Trace(file, "test", "", TraceHeader(order="total", initial=initial or {}), tuple(events))
 
 
-def one_by_one(*calls: Sequence[Any]) -> Trace:
+def sequential_trace(*calls: Sequence[Any]) -> Trace:
     """Operations `(process, function, argument, result[, key])` that do not overlap."""
     lines: list[Sequence[Any]] = []
     for process, function, argument, result, *key in calls:

@@ -88,7 +88,7 @@ def _suits(system: System) -> bool:
     return found.complete and found.states >= 100 and not explore_system(system, "native").notes
 
 
-def as_plainly(system: System, found: Exploration, **more) -> None:
+def assert_matches_plain_store(system: System, found: Exploration, **more) -> None:
     """Assert that counts and verdicts equal those of the plain store, and that every run replays."""
     same(
         found,

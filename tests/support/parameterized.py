@@ -5,8 +5,8 @@ from dscheck.engines.parameterized.inference.learning import NotProved
 from dscheck.verdicts import parameterized
 
 
-def blindfold(monkeypatch, processes):
-    """No search of an instance gets beyond its start, so that only the proof can tell."""
+def disable_instance_search(monkeypatch, processes):
+    """Stop every instance search at its initial states, so that only the proof can decide."""
     for name in ("BEFORE", "AFTER"):
         monkeypatch.setattr(parameterized, name, (processes, 1))
     monkeypatch.setattr(samples, "_ROUNDS", 16)

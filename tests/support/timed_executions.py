@@ -10,7 +10,7 @@ from dscheck.traces.real_time.bounds_on_time import ClockModel
 from tests.support.executions import executions, trace_of, without
 
 
-def believing(trace: Trace, model: ClockModel) -> Trace:
+def with_clock_model(trace: Trace, model: ClockModel) -> Trace:
     """Return the trace with these clock assumptions in its header."""
     header = TraceHeader(
         trace.header.order,

@@ -92,7 +92,7 @@ def test_delay_only_optima_equal_shortest_paths(data: st.DataObject) -> None:
 
 
 def check_core(text: str, result: BlockResult) -> None:
-    """Its lines contradict each other, and no longer if one of them is left out."""
+    """Assert that the core is unsatisfiable and minimal."""
     core = {reason.line for reason in result.claims[0].reasons}
     lines = text.splitlines()
 
@@ -119,7 +119,7 @@ def row(constant: Fraction | int = 0, **factors: Fraction | int) -> Row:
 
 
 def without(rows: list[Row], name: str) -> list[Row]:
-    """What `rows` say about the other unknowns: each lower bound of `name` is at most each upper bound."""
+    """Eliminate `name` from `rows`: each of its lower bounds is at most each of its upper bounds."""
     above = [row for row in rows if row.get(name, 0) > 0]
     below = [row for row in rows if row.get(name, 0) < 0]
     left = [row for row in rows if not row.get(name, 0)]
@@ -141,7 +141,7 @@ def without(rows: list[Row], name: str) -> list[Row]:
 
 
 def greatest(rows: list[Row], goal: str) -> tuple[bool, Fraction | None]:
-    """Is there a solution, and what is the greatest `goal` of one (None: as great as one likes)?"""
+    """Return whether there is a solution, and the maximum of `goal` (None if it is unbounded)."""
 
     def products(name: str) -> int:
         signs = [row.get(name, 0) for row in rows]

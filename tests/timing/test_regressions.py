@@ -10,7 +10,7 @@ from tests.support.timing_blocks import claim, solve_block, values
 
 
 def lines_of(lines: str, query: str) -> list[str]:
-    """What the core of a query names."""
+    """Return the names in the core of a query."""
     return [reason.name for reason in claim(solve_block(lines), query).reasons]
 
 

@@ -64,7 +64,7 @@ def test_a_real_lock_is_accepted_and_an_overlap_is_rejected(recorder):
     assert dscheck.verify(recorder).outcome == "rejected"
 
 
-def test_with_messages_exclusion_by_luck_is_rejected(recorder):
+def test_exclusion_without_causal_order_is_rejected(recorder):
     token = recorder.send(1, 2, "Token")
     assert recorder.under_way == (token,)
     with recorder.holding(1, "L"):

@@ -15,8 +15,8 @@ ROWS = re.findall(
 )
 
 
-def lasting(report: dict[str, Any]) -> Any:
-    """What must be equal in two runs: all but times, memory and the version."""
+def reproducible_part(report: dict[str, Any]) -> Any:
+    """Return the reproducible part of a report: everything but times, memory and the version."""
     for file in report["files"]:
         for check in file["checks"]:
             del check["seconds"], check["peak_memory_bytes"]
@@ -34,4 +34,4 @@ def test_recorded_run_is_reproducible(name: str, command: str) -> None:
     )
     recorded = json.loads((ROOT / "traces" / name).read_text("utf-8"))
     assert recorded["files"][0]["checks"][0]["counterexamples"]
-    assert lasting(json.loads(run.stdout)) == lasting(recorded)
+    assert reproducible_part(json.loads(run.stdout)) == reproducible_part(recorded)

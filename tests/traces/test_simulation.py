@@ -1,4 +1,4 @@
-"""A simulation that is written to a file and read again says the same, and every check agrees with it."""
+"""A simulated trace round-trips through a file, and every check accepts it."""
 
 from collections.abc import Iterator
 

@@ -128,7 +128,7 @@ class TestInterrupt:
         monkeypatch.setattr("dscheck.timing.runner.check_timing", raises)
         return dscheck.check_text(BLOCKS + PROCESS + CHECKS)
 
-    def test_what_was_answered_is_reported(self, interrupted):
+    def test_finished_blocks_are_reported(self, interrupted):
         assert [(block.name, block.met, block.interrupted) for block in interrupted.blocks] == [
             ("sheet", True, False),
             ("lease", None, True),

@@ -140,7 +140,7 @@ def test_unexercised_parts_are_reported(body: str, expected: list[str]) -> None:
     report = dscheck.check_text(f"protocol P\n{body}check all: expect holds\n")
     (check,) = report.checks
     assert check.met, str(report)
-    assert sorted(each.text for each in check.warnings if each.kind == "vacuity") == sorted(expected)
+    assert sorted(warning.text for warning in check.warnings if warning.kind == "vacuity") == sorted(expected)
     assert report.exit_code() == 0
     assert report.exit_code(strict=True) == (1 if expected else 0)
 
@@ -163,8 +163,8 @@ def test_a_check_that_expects_a_violation_need_not_exercise_the_rest() -> None:
 def test_impossible_deadlock_is_reported(final: str) -> None:
     body = "shared var x: 0..1 = 0\nprocess A:\n    action go when x == 0:\n        x = 1\n"
     report = dscheck.check_text(f"protocol P\n{body}{final}check all: expect holds\n")
-    told = [each.text for each in report.checks[0].warnings]
-    assert told == (
+    warnings = [warning.text for warning in report.checks[0].warnings]
+    assert warnings == (
         []
         if final
         else [

@@ -7,7 +7,7 @@ from typing import Literal
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
-from dscheck.language.findings import Findings, listing
+from dscheck.language.findings import Findings, quoted_names
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.record import record
 
@@ -52,8 +52,8 @@ def check_claim(scope: FormulaScope, condition: syntax.Expression) -> None:
 def check_expectation(scope: FormulaScope, condition: syntax.Expression) -> None:
     """Check an `expect` line, which is a formula or a value query such as `L(c) == ?`."""
     match condition:
-        case syntax.Comparison((syntax.Asked(), subject), ("==",)) | syntax.Comparison(
-            (subject, syntax.Asked()), ("==",)
+        case syntax.Comparison((syntax.Placeholder(), subject), ("==",)) | syntax.Comparison(
+            (subject, syntax.Placeholder()), ("==",)
         ):
             kind = kind_of(scope, subject)
             if kind in {"truth", "event"}:
@@ -127,7 +127,7 @@ def kind_of(scope: FormulaScope, node: syntax.Expression) -> Kind | None:
             _check_kind(scope, condition, "truth")
             kind = kind_of(scope, then)
             return _check_kind(scope, otherwise, kind) if kind is not None else kind_of(scope, otherwise)
-        case syntax.Asked():
+        case syntax.Placeholder():
             scope.findings.error(
                 "DS0711",
                 "`?` is allowed only in `expect … == ?`",
@@ -187,7 +187,7 @@ def _name(scope: FormulaScope, node: syntax.Name) -> Kind | None:
         label = "unbound name"
         advice = f"write `forall {name}: …` or `find {name}: …`"
     else:
-        advice = f"the events are {listing(scope.events)}" if scope.events else ""
+        advice = f"the events are {quoted_names(scope.events)}" if scope.events else ""
         message = f"unknown event `{name}`"
         scope.findings.unknown("DS0701", message, name, node.span, scope.events, advice=advice)
         return None
@@ -231,7 +231,9 @@ def _index(scope: FormulaScope, node: syntax.Index) -> Kind | None:
             scope.findings.unknown("DS0701", message, name, node.index.span, scope.lanes)
         case _ if scope.single_schedule:
             message = "the index must be a process name"
-            scope.findings.error("DS0709", message, node.index.span, advice=f"the processes are {listing(scope.lanes)}")
+            scope.findings.error(
+                "DS0709", message, node.index.span, advice=f"the processes are {quoted_names(scope.lanes)}"
+            )
         case _:
             _no_lanes(scope, node.index, "process names differ between schedules")
     if base is None:
@@ -264,7 +266,7 @@ def _list(scope: FormulaScope, node: syntax.Expression, items: Sequence[syntax.E
             "DS0712",
             f"a vector needs one entry per process: expected {len(scope.lanes)}, found {len(items)}",
             node.span,
-            f"one entry for each of {listing(scope.lanes)}",
+            f"one entry for each of {quoted_names(scope.lanes)}",
         )
         return None
     return _kind_of_entries(scope, items, kinds)

@@ -6,7 +6,7 @@ from itertools import pairwise
 
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
-from dscheck.language.findings import Findings, listing
+from dscheck.language.findings import Findings, quoted_names
 
 
 def check_messages(lanes: Sequence[syntax.Lane], findings: Findings) -> None:
@@ -43,7 +43,7 @@ def _check_sending(
     if event.to is not None and all(event.to.name != lane.name.name for lane in lanes):
         names = [lane.name.name for lane in lanes]
         message = f"unknown process `{event.to.name}`"
-        advice = f"the processes are {listing(names)}"
+        advice = f"the processes are {quoted_names(names)}"
         findings.unknown("DS0701", message, event.to.name, event.to.span, names, advice=advice)
 
 

@@ -14,7 +14,7 @@ from dscheck.language.blocks.schedule_formulas import (
     with_bound,
 )
 from dscheck.language.blocks.schedule_messages import check_messages
-from dscheck.language.findings import Findings, listing
+from dscheck.language.findings import Findings, quoted_names
 from dscheck.language.keywords import FUNCTIONS, VALUES
 from dscheck.language.syntax_errors.text_errors import reserved
 
@@ -95,7 +95,7 @@ def _clocks(lines: Iterable[syntax.ScheduleLine], findings: Findings) -> dict[st
         name = line.name
         if kind.name not in KIND_OF_CLOCK:
             message = f"there is no clock of kind `{kind.name}` in a schedule"
-            kinds = f"the kinds are {listing(KIND_OF_CLOCK)}"
+            kinds = f"the kinds are {quoted_names(KIND_OF_CLOCK)}"
             findings.unknown("DS0708", message, kind.name, kind.span, KIND_OF_CLOCK, kinds)
         if name.name in FUNCTIONS | VALUES:
             findings.add(reserved(name))

@@ -9,7 +9,7 @@ from dscheck.language import syntax
 from dscheck.language.blocks.exact_numbers import Bound, bound_value, exact_value, is_infinity
 from dscheck.language.blocks.timing_kinds import TimingScope, depends_on_events, infer_kind, require_kind
 from dscheck.language.blocks.timing_names import Names, names_of
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import Context
 from dscheck.source import Span
 
@@ -138,7 +138,7 @@ def _query(ctx: Context, names: Names, line: syntax.Query) -> None:
                 parameter.span,
                 "not a param",
                 related=names.declaration(parameter.name),
-                advice=f"the params of this block: {listing(names.are('a param'))}"
+                advice=f"the params of this block: {quoted_names(names.are('a param'))}"
                 if names.are("a param")
                 else "declare one, as in `param limit = 5 in [0, 20]`",
             )

@@ -301,7 +301,7 @@ def _report_unsupported(ctx: Context, node: syntax.Expression) -> None:
         case syntax.EventQuantifier() | syntax.Quantifier():
             what = f"`{node.kind}`"
             advice = "write one line per event; `always` and `possible` quantify over schedules"
-        case syntax.Asked():
+        case syntax.Placeholder():
             what = "`?`"
             advice = "use a query, such as `query worst = max …`"
         case syntax.ListOf():

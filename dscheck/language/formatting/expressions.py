@@ -54,7 +54,7 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
             return str(value), ATOM
         case syntax.Decimal(text):
             return text, ATOM
-        case syntax.Asked():
+        case syntax.Placeholder():
             return "?", ATOM
         case syntax.Text(value):
             return f'"{value}"', ATOM

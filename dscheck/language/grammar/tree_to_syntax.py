@@ -370,7 +370,7 @@ BUILDERS: dict[str, Builder] = {
     "name": build(syntax.Name, str),
     "number": build(syntax.Number, integer),
     "decimal": build(syntax.Decimal, digits),
-    "asked": build(syntax.Asked),
+    "asked": build(syntax.Placeholder),
     "text": build(syntax.Text, quoted),
     "attribute": build(syntax.Attribute, _node, identifier),
     "index": _index,

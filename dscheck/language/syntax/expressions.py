@@ -38,7 +38,7 @@ class Decimal(Node):
 
 
 @record
-class Asked(Node):
+class Placeholder(Node):
     """`?`, the value that `expect L(c) == ?` asks for"""
 
 
@@ -256,7 +256,7 @@ class IfElse(Node):
 
 
 Expression = (
-    Number | Decimal | Asked | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
+    Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
     | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count | Aggregate | Binary | Comparison
     | EventOrder | Unary | IfElse | NamedArgument
 )  # fmt: skip

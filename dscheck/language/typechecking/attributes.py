@@ -3,7 +3,7 @@
 from dscheck.diagnostics import Fix, Label
 from dscheck.language import syntax
 from dscheck.language.checked import EndMeaning, FieldMeaning, ProcessInfo, ProcessSetMeaning, RemoteVariableMeaning
-from dscheck.language.findings import did_you_mean, listing
+from dscheck.language.findings import did_you_mean, quoted_names
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.expectations import infer_unwrapped
 from dscheck.language.typechecking.names import check_ghost, report_locality
@@ -62,7 +62,7 @@ def field_type(ctx: Context, node: syntax.Attribute, base: Type) -> Type:
                 name,
                 node.name.span,
                 names,
-                f"its fields are {listing(names)}",
+                f"its fields are {quoted_names(names)}",
                 related=(Label(declaration.name.span, "declared here"),),
             )
         case Unknown():
@@ -90,7 +90,7 @@ def _variable_of(ctx: Context, node: syntax.Attribute, process: ProcessInfo) -> 
             "DS0211",
             f"`{process.name}` has no variable `{name}`",
             node.name.span,
-            label or (f"its variables are {listing(process.variables)}" if process.variables else "it has none"),
+            label or (f"its variables are {quoted_names(process.variables)}" if process.variables else "it has none"),
             related=(Label(process.declaration.name.span, f"`{process.name}` is declared here"),),
             advice=f"write `running({ctx.text(node)})`" if name in process.timers else "",
             fix=fix,

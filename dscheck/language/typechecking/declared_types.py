@@ -4,7 +4,7 @@ from graphlib import CycleError, TopologicalSorter
 
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.expectations import check
@@ -132,7 +132,7 @@ def _enum_of_constant(ctx: Context, constant: syntax.Constant, actual: Type) -> 
         "DS0217",
         f"the enum of the constant `{name}` is ambiguous",
         constant.value.span,
-        f"there is not exactly one enum with {listing(actual.literals)}",
+        f"there is not exactly one enum with {quoted_names(actual.literals)}",
         advice=f"name the enum: `const {name} = {ctx.text(constant.value)} in NAME`",
     )
     return Unknown()

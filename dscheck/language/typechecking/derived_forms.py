@@ -17,7 +17,7 @@ from dataclasses import replace
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import copied
 from dscheck.language.typechecking.expectations import check, infer_unwrapped, report_wrong_type
@@ -134,7 +134,7 @@ def infer_named_fields(ctx: Context, node: syntax.Call, record: syntax.RecordTyp
             return refuse(f"the field `{name}` is given twice", argument.name)
         values[name] = argument.value
     if missing := [field for field in fields if field not in values]:
-        return refuse(f"there is no value for {listing(missing)}", node.function)
+        return refuse(f"there is no value for {quoted_names(missing)}", node.function)
     return _infer_as(ctx, node, replace(node, arguments=tuple(values[field] for field in fields)))
 
 

@@ -5,7 +5,7 @@ from typing import assert_never
 from dscheck.diagnostics import Fix, Label
 from dscheck.language import syntax
 from dscheck.language.checked import EventMeaning
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.keywords import FUNCTIONS
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
@@ -43,7 +43,7 @@ def infer_event_order(ctx: Context, node: syntax.EventOrder) -> Type:
     return Bool()
 
 
-def refuse_outside_blocks(ctx: Context, node: syntax.Decimal | syntax.Asked | syntax.EventQuantifier) -> Type:
+def refuse_outside_blocks(ctx: Context, node: syntax.Decimal | syntax.Placeholder | syntax.EventQuantifier) -> Type:
     """Report an expression that is valid only in a schedule or timing block."""
     match node:
         case syntax.Decimal(text):
@@ -51,7 +51,7 @@ def refuse_outside_blocks(ctx: Context, node: syntax.Decimal | syntax.Asked | sy
             label = "protocols use integers"
             where = "a `timing` block"
             advice = "use a smaller unit, such as milliseconds or percent"
-        case syntax.Asked():
+        case syntax.Placeholder():
             what = "`?`"
             label = "not a value"
             where = "the `expect` of a `schedule`"
@@ -185,7 +185,7 @@ def _report_no_event(ctx: Context, node: syntax.Expression) -> None:
         f"`{ctx.text(node)}` is not an event",
         node.span,
         "an event is needed on both sides",
-        advice=f"the labels are {listing(labels)}; write `{labels[0]}(p)`",
+        advice=f"the labels are {quoted_names(labels)}; write `{labels[0]}(p)`",
     )
 
 

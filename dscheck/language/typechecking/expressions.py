@@ -74,7 +74,7 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_comparison(ctx, node)
         case syntax.EventOrder():
             return infer_event_order(ctx, node)
-        case syntax.Decimal() | syntax.Asked() | syntax.EventQuantifier():
+        case syntax.Decimal() | syntax.Placeholder() | syntax.EventQuantifier():
             return refuse_outside_blocks(ctx, node)
         case syntax.Unary(operator, operand):
             wanted = Bool() if operator == "not" else Int()

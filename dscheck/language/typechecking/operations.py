@@ -1,7 +1,7 @@
 """Typing rules for `linearizable`, `invoke` and `respond`."""
 
 from dscheck.language import syntax
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import Context, Scope
 from dscheck.language.typechecking.calls import check_count
 from dscheck.language.typechecking.expectations import check, report_mismatch
@@ -64,7 +64,7 @@ def _signature(ctx: Context, operation: syntax.Identifier) -> Signature | None:
         return None
     if operation.name not in signatures:
         message = f"{ctx.text(declaration.target)} has no operation `{operation.name}`"
-        advice = f"its operations are {listing(signatures)}"
+        advice = f"its operations are {quoted_names(signatures)}"
         ctx.findings.unknown("DS0426", message, operation.name, operation.span, signatures, advice=advice)
     return signatures.get(operation.name)
 
@@ -120,12 +120,12 @@ def check_linearizable(ctx: Context, node: syntax.Linearizable) -> None:
 def _check_built_in(ctx: Context, target: syntax.Name, settings: tuple[syntax.NamedArgument, ...]) -> None:
     if target.name not in BUILT_IN_OBJECTS:
         message = f"there is no built-in object `{target.name}`"
-        advice = f'use one of {listing(BUILT_IN_OBJECTS, len(BUILT_IN_OBJECTS))}, or a spec: `"object.dsc"`'
+        advice = f'use one of {quoted_names(BUILT_IN_OBJECTS, len(BUILT_IN_OBJECTS))}, or a spec: `"object.dsc"`'
         ctx.findings.unknown("DS0426", message, target.name, target.span, BUILT_IN_OBJECTS, advice=advice)
         return
     for setting in settings:
         if setting is settings[0] and setting.name.name == "initial" and target.name in INITIAL_VALUES:
             _check_slot(ctx.at(Scope("initial")), setting.value, INITIAL_VALUES[target.name])
         else:
-            advice = f"only {listing(INITIAL_VALUES)} take a setting: `with initial = 0`"
+            advice = f"only {quoted_names(INITIAL_VALUES)} take a setting: `with initial = 0`"
             ctx.findings.error("DS0426", f"`{target.name}` does not take this setting", setting.span, advice=advice)

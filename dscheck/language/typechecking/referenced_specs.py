@@ -10,7 +10,7 @@ from dscheck.diagnostics import SpecError
 from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
-from dscheck.language.findings import listing
+from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.expectations import check
@@ -74,7 +74,7 @@ def _check_settings(ctx: Context, settings: tuple[syntax.NamedArgument, ...], sp
             check(ctx.at(CONSTANT), setting.value, spec.constant_types[name.name])
         else:
             message = f"{spec.source.path} has no constant `{name.name}`"
-            advice = f"its constants are {listing(spec.constants)}" if spec.constants else "remove this setting"
+            advice = f"its constants are {quoted_names(spec.constants)}" if spec.constants else "remove this setting"
             ctx.findings.unknown("DS0209", message, name.name, name.span, spec.constants, advice=advice)
 
 
@@ -115,7 +115,7 @@ def check_refines(ctx: Context, node: syntax.Refines) -> None:
         return
     ctx = with_enum_values_of(spec, ctx)
     unmapped = {key: _left_side(spec, *key) for key in spec.variable_types}
-    advice = f"write one line for each of {listing(f'{text} = …' for text in unmapped.values())}"
+    advice = f"write one line for each of {quoted_names(f'{text} = …' for text in unmapped.values())}"
     for mapping in node.mappings:
         process, name = key = mapped_variable(mapping)
         span = (mapping.process or mapping.variable).span.to(mapping.variable.span)
@@ -130,7 +130,7 @@ def check_refines(ctx: Context, node: syntax.Refines) -> None:
             inner = ctx.bind(mapping.index, imported_type(ctx, spec, types.Id(process), span), "the mapped process")
         check(inner, mapping.value, imported_type(ctx, spec, spec.variable_types[process, name], span))
     if unmapped:
-        message = f"the mapping has no value for {listing(unmapped.values())}"
+        message = f"the mapping has no value for {quoted_names(unmapped.values())}"
         ctx.findings.error("DS0425", message, node.name.span, "in this refinement", advice=advice)
 
 

@@ -46,11 +46,11 @@ def delivery_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handle
     for role in lowering.configuration.byzantine:
         if handler.sender is None or named == role:
             sender, own = ends_of(lowering, (role, info.name))
-            lies = conjunction(lowering.is_honest(own), negation(lowering.is_honest(sender)))
+            from_byzantine = conjunction(lowering.is_honest(own), negation(lowering.is_honest(sender)))
             recorded = record_byzantine_message(lowering, kind, Bound("message", lowering.kind_domain(kind)), sender)
             forged = _delivery(lowering, info, handler, role, every_message(lowering, kind), ())
             # The message is recorded last, so that all guards of the step see the same signatures.
-            yield from (step.varied(lies, (), "lie").followed_by(recorded) for step in forged)
+            yield from (step.varied(from_byzantine, (), "lie").followed_by(recorded) for step in forged)
         elif handler.sender_process is None:
             name = handler.sender.name
             text = f"a Byzantine `{role}` could also send `{kind}`, but `{name}` has type `{named}`"

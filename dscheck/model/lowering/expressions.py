@@ -150,7 +150,9 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
         case syntax.EventOrder(operator, left, right):
             ends = (_event(lowering, left, scope), _event(lowering, right, scope))
             return compare(lowering, operator, *ends, old=scope.old, span=span)
-        case syntax.Text() | syntax.Decimal() | syntax.Asked() | syntax.EventQuantifier() | syntax.NamedArgument():
+        case (
+            syntax.Text() | syntax.Decimal() | syntax.Placeholder() | syntax.EventQuantifier() | syntax.NamedArgument()
+        ):
             raise AssertionError(f"the type checker allows no {type(expression).__name__} here")
 
 

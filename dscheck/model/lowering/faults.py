@@ -254,8 +254,8 @@ def _recoveries(lowering: Lowering, info: ProcessInfo) -> Iterator[Rule]:
         who = Bound("down!", lowering.id_domain(info.name))
         clear = _clear_inbound(lowering, info.name, who)
         if clear:
-            each = (If(negation(lowering.is_up(info.name, who)), clear, ()),)
-            effects.append(If(used_up, (ForEach("down!", lowering.all_ids(info.name), each),), ()))
+            body = (If(negation(lowering.is_up(info.name, who)), clear, ()),)
+            effects.append(If(used_up, (ForEach("down!", lowering.all_ids(info.name), body),), ()))
     hook = info.hooks.get("recover")
     plain, torn = _hook_bodies(lowering, info, "recover")
     parameters = (self_parameter(lowering, info.name),)

@@ -125,10 +125,10 @@ def _trace(trace: TraceResult, options: TextOptions, style: Style) -> Iterator[s
         yield from _keyed("format", [printable(trace.why)], "dim", style, left=0)
     for note in trace.notes:
         yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
-    answered = trace.answered
-    if not answered:
+    decided = trace.answered
+    if not decided:
         yield style("unsure", "unknown") + "   no check applies to this trace"
-    for finding in answered:
+    for finding in decided:
         if options.quiet and finding.outcome is TraceOutcome.ACCEPTED:
             continue
         lines = list(_finding(trace, finding, options, style))
@@ -136,7 +136,7 @@ def _trace(trace: TraceResult, options: TextOptions, style: Style) -> Iterator[s
             lines[_MAX_LINES - 1 :] = [" " * _LEFT + style("dim", "… (-v shows all)")]
         yield from lines
     yield from _not_asked(
-        [finding for finding in trace.findings if finding not in answered], options, style, why=not answered
+        [finding for finding in trace.findings if finding not in decided], options, style, why=not decided
     )
     if trace.advice:
         yield from map(printable, trace.advice.splitlines())  # not wrapped, so that it can be copied

@@ -47,7 +47,7 @@ def group_steps(
     """
     class_of = classes.class_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
-    groups, unanswered = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
+    groups, undelivered = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
     keys: list[_EventKey] = [(event_class, None) for event_class in class_of]
     for delivery, send in zip(send_of.deliveries.tolist(), send_of.sends.tolist(), strict=True):
         keys[delivery] = (class_of[delivery], class_of[send])
@@ -73,10 +73,10 @@ def group_steps(
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
     links = MessageLinks(classes, chosen, matcher.names.actors, send_of)
     kinds = classes.column("kind")
-    detached = [index for index in unanswered if labels[index] is None and kinds[index] == "send"]
+    detached = [index for index in undelivered if labels[index] is None and kinds[index] == "send"]
     with_id = np.flatnonzero(kinds_of(classes.events, ("internal",)) & marks_of(classes.events, "msg"))
     unread = {
-        "`step_of` where it does not tie a send to an earlier delivery": unanswered,
+        "`step_of` where it does not tie a send to an earlier delivery": undelivered,
         "the message id of an event whose `kind` is neither send nor recv": np.isin(with_id, chosen).any(),
         "`observes` of an event that shares its step with others": any(
             step.sends and any(switch_of(one.event, "observes", "quiet") for one in (step.first, *step.sends))
@@ -98,20 +98,20 @@ def _groups(
     causes = classes.other_field("step_of")
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message
-    unanswered = []
-    answered = {str(cause) for cause in causes if cause is not None}
+    undelivered = []
+    delivered = {str(cause) for cause in causes if cause is not None}
     for index in chosen:
         label = labels[index]
         key: Hashable = index if label is None else (nodes[index], str(label))
-        if answered and kinds[index] == "recv" and messages[index] in answered:
+        if delivered and kinds[index] == "recv" and messages[index] in delivered:
             deliveries[nodes[index], messages[index]] = key
         if causes[index] is not None:
             if kinds[index] == "send" and (cause := (nodes[index], str(causes[index]))) in deliveries:
                 key = deliveries[cause]
             else:
-                unanswered.append(index)
+                undelivered.append(index)
         groups.setdefault(key, []).append(index)
-    return {group[0]: group for group in groups.values()}, unanswered
+    return {group[0]: group for group in groups.values()}, undelivered
 
 
 def _recorded_step(

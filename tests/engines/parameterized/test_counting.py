@@ -9,7 +9,7 @@ import z3
 from dscheck.engines.parameterized import obligations
 from dscheck.engines.parameterized.cardinalities import named, set_axioms
 from dscheck.verdicts import parameterized
-from tests.support.parameterized import blindfold, no_search
+from tests.support.parameterized import disable_instance_search, no_search
 
 PROTOCOLS = Path(__file__).resolve().parents[2] / "cases" / "every_size" / "protocols"
 QUICK = {"conditional_initial_value", "gather", "sense_barrier"}
@@ -60,49 +60,51 @@ def slow_unless(names, quick):
 
 
 @pytest.mark.parametrize("name", slow_unless(sorted(path.stem for path in PROTOCOLS.glob("*.dsc")), QUICK))
-def test_a_protocol_is_proved_as_written(name, answer):
-    result = answer(protocol(name))
+def test_a_protocol_is_proved_as_written(name, run_check):
+    result = run_check(protocol(name))
     assert (result["outcome"], result["reason"][:16]) == ("holds", "proved for every")
 
 
 @pytest.mark.parametrize("bug", slow_unless(BUGS, {"three arrivals are enough"}))
-def test_a_bug_that_needs_many_processes_is_not_proved(bug, answer, tmp_path, monkeypatch):
+def test_a_bug_that_needs_many_processes_is_not_proved(bug, run_check, tmp_path, monkeypatch):
     name, edits, smallest = BUGS[bug]
     broken = protocol(name)
     for old, new in edits.items():
         assert broken.count(old) == 1
         broken = broken.replace(old, new)
-    result = answer(broken)
+    result = run_check(broken)
     assert result["outcome"] == "violated"
     assert result["settings"].items() >= smallest.items()
 
-    blindfold(monkeypatch, 1)
+    disable_instance_search(monkeypatch, 1)
     monkeypatch.setattr(obligations, "_EFFORTS", obligations._EFFORTS[:2])
-    assert answer(broken)["outcome"] == "unknown"
+    assert run_check(broken)["outcome"] == "unknown"
 
     monkeypatch.undo()
     monkeypatch.setattr(obligations.Obligations, "hints_for", lambda *_: ())
-    assert answer(protocol(name), "--certify")["met"]
-    blindfold(monkeypatch, 1)
+    assert run_check(protocol(name), "--certify")["met"]
+    disable_instance_search(monkeypatch, 1)
     monkeypatch.setattr(parameterized, "infer_invariant", no_search)
-    assert answer(protocol(name))["met"]
+    assert run_check(protocol(name))["met"]
     monkeypatch.setattr(obligations, "_EFFORTS", obligations._EFFORTS[:2])
-    result = answer(broken)
+    result = run_check(broken)
     assert result["outcome"] == "unknown"
     assert "spec.proofs.json no longer proves it; regenerate it with --certify" in result["notes"]
 
 
-def test_one_added_invariant_turns_unknown_into_proved(answer, monkeypatch):
+def test_one_added_invariant_turns_unknown_into_proved(run_check, monkeypatch):
     monkeypatch.setattr(parameterized, "AFTER", parameterized.BEFORE)
-    result = answer(REFERENDUM)
+    result = run_check(REFERENDUM)
     assert result["outcome"] == "unknown"
     assert "`stands` is not inductive under `Voter recount`" in result["reason"]
-    assert answer(REFERENDUM + "invariant lead: carried implies ayes > noes\n")["reason"] == "proved for every N from 1"
+    assert (
+        run_check(REFERENDUM + "invariant lead: carried implies ayes > noes\n")["reason"] == "proved for every N from 1"
+    )
 
 
-def test_an_unknown_result_names_only_the_invariant_that_fails(answer, monkeypatch):
-    blindfold(monkeypatch, 1)
-    result = answer(protocol("readers_writers") + "invariant few: readers < 3\ninvariant last: readers >= 0\n")
+def test_an_unknown_result_names_only_the_invariant_that_fails(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 1)
+    result = run_check(protocol("readers_writers") + "invariant few: readers < 3\ninvariant last: readers >= 0\n")
     assert result["reason"].startswith("no proof: `few` is not inductive under `Thread read` when ")
 
 

@@ -14,12 +14,12 @@ import pytest
 from dscheck.engines.parameterized import obligations
 from dscheck.engines.parameterized.inference import samples
 from dscheck.verdicts import parameterized
-from tests.support.parameterized import blindfold, no_search
+from tests.support.parameterized import disable_instance_search, no_search
 
 SPECS = Path(__file__).resolve().parents[3] / "specs"
-ANSWERS = SPECS.parent / "tests" / "cases" / "every_size" / "answers"
-PROTOCOLS = ANSWERS.with_name("protocols")
-PROVED = sorted(each.name.partition(".")[0] for each in SPECS.glob("*.proofs.json"))
+OUTCOME_CASES = SPECS.parent / "tests" / "cases" / "every_size" / "answers"
+PROTOCOLS = OUTCOME_CASES.with_name("protocols")
+PROVED = sorted(path.name.partition(".")[0] for path in SPECS.glob("*.proofs.json"))
 MUTATED = ["barrier", "chain", "commit", "election_of_others", "gather", "readers_writers", "relay"]
 GREETING = """protocol Greeting
 const N = 2
@@ -78,25 +78,25 @@ def greeting(body="pass", claim="true", settings=""):
 
 
 @pytest.mark.parametrize(("body", "claim", "settings", "least"), CASES)
-def test_proof_without_search_accepts_only_true_invariants(body, claim, settings, least, answer, monkeypatch):
-    blindfold(monkeypatch, 2)
-    found = answer(greeting(body, claim, settings))
+def test_proof_without_search_accepts_only_true_invariants(body, claim, settings, least, run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 2)
+    found = run_check(greeting(body, claim, settings))
     assert found["reason"].startswith("no proof: " if least else "proved for every N from 1")
     assert found["outcome"] == ("unknown" if least else "holds")
     assert not least or " is not inductive under `Node " in found["reason"]
 
 
-@pytest.mark.parametrize(("body", "claim", "settings", "least"), [each for each in CASES if each[-1] in {2, 3}])
-def test_violation_is_shown_in_the_smallest_instance(body, claim, settings, least, answer):
-    found = answer(greeting(body, claim, settings))
+@pytest.mark.parametrize(("body", "claim", "settings", "least"), [case for case in CASES if case[-1] in {2, 3}])
+def test_violation_is_shown_in_the_smallest_instance(body, claim, settings, least, run_check):
+    found = run_check(greeting(body, claim, settings))
     assert (found["outcome"], found["settings"]["N"]) == ("violated", least)
 
 
-@pytest.mark.parametrize("path", sorted(ANSWERS.glob("*.dsc")), ids=lambda path: path.stem)
-def test_case_has_the_outcome_stated_in_its_header(path, answer, monkeypatch):
+@pytest.mark.parametrize("path", sorted(OUTCOME_CASES.glob("*.dsc")), ids=lambda path: path.stem)
+def test_case_has_the_outcome_stated_in_its_header(path, run_check, monkeypatch):
     monkeypatch.setattr(samples, "_ROUNDS", 16)
     text = path.read_text("utf-8")
-    found = answer(text) or {"outcome": "refused"}
+    found = run_check(text) or {"outcome": "refused"}
     assert text.startswith(f"# {found['outcome']}:"), found["reason"]
 
 
@@ -124,45 +124,45 @@ check all: N = every, faults.torn = {torn} expect holds
     ("claim", "torn", "outcome"),
     [("q.saved", "false", "holds"), ("q.saved", "true", "unknown"), ("q != p", "true", "holds")],
 )
-def test_a_torn_hook_may_lose_its_writes(hook, claim, torn, outcome, answer, monkeypatch):
-    blindfold(monkeypatch, 1)
-    assert answer(TORN_HOOK.format(hook=hook, value="true", claim=claim, torn=torn))["outcome"] == outcome
+def test_a_torn_hook_may_lose_its_writes(hook, claim, torn, outcome, run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 1)
+    assert run_check(TORN_HOOK.format(hook=hook, value="true", claim=claim, torn=torn))["outcome"] == outcome
 
 
-def test_a_torn_start_that_observes_crashes_is_not_proved(answer, monkeypatch):
-    blindfold(monkeypatch, 1)
-    result = answer(
+def test_a_torn_start_that_observes_crashes_is_not_proved(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 1)
+    result = run_check(
         TORN_HOOK.format(hook="start", value="any(crashed(q) for q in Node)", claim="not q.saved", torn="true")
     )
     assert result["outcome"] == "unknown"
     assert "do not use `crashed`" in result["reason"]
 
 
-def test_invalid_certificate_entry_does_not_affect_the_others(answer, tmp_path):
+def test_invalid_certificate_entry_does_not_affect_the_others(run_check, tmp_path):
     saved, others = tmp_path / "spec.proofs.json", {"broken": 7, "odd": [["\ud800"]], "sound": [["Node₁.said"]]}
     saved.write_text(json.dumps({"never together": others}), "utf-8")
-    assert answer(greeting(), "--certify")["met"]
+    assert run_check(greeting(), "--certify")["met"]
     assert json.loads(saved.read_text("utf-8"))["never together"] == others | {"all": []}
     saved.write_text("[" * 100_000, "utf-8")
-    assert "spec.proofs.json cannot be read; regenerate it with --certify" in answer(greeting())["notes"]
+    assert "spec.proofs.json cannot be read; regenerate it with --certify" in run_check(greeting())["notes"]
 
 
-def test_solver_unknown_is_not_a_proof(answer, monkeypatch):
-    blindfold(monkeypatch, 2)
+def test_solver_unknown_is_not_a_proof(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 2)
     monkeypatch.setattr(obligations, "Prover", lambda: Mock(is_unsatisfiable=lambda *_: None))
-    found = answer(greeting(*CASES[0][:3]))
+    found = run_check(greeting(*CASES[0][:3]))
     assert found["outcome"] == "unknown"
     assert "z3 does not confirm" in found["reason"]
 
 
-def test_interrupted_proof_is_still_reported_as_parameterized(answer, monkeypatch):
+def test_interrupted_proof_is_still_reported_as_parameterized(run_check, monkeypatch):
     monkeypatch.setattr(parameterized, "infer_invariant", Mock(side_effect=KeyboardInterrupt))
-    found = answer(greeting())
+    found = run_check(greeting())
     assert (found["outcome"], found["settings"]["N"]) == ("unknown", "every")
 
 
-def test_unsupported_construct_is_reported_with_its_line(answer):
-    found = answer(
+def test_unsupported_construct_is_reported_with_its_line(run_check):
+    found = run_check(
         greeting("for r in heard:\n            heard -= {r}\n            assert heard != {self}").replace(
             "[N]:", "[N] ordered:"
         ),
@@ -173,17 +173,17 @@ def test_unsupported_construct_is_reported_with_its_line(answer):
     assert "`heard` (line 16) is not supported with `every`: each iteration" in found["reason"]
 
 
-def test_selected_unsupported_property_is_unknown(answer):
-    found = answer(greeting(claim="true\nstep never: false", settings=", only = never"))
+def test_selected_unsupported_property_is_unknown(run_check):
+    found = run_check(greeting(claim="true\nstep never: false", settings=", only = never"))
     assert found["outcome"] == "unknown"
     assert found["reason"].endswith("check never at a fixed size")
 
 
-def test_proof_for_atomic_steps_does_not_cover_torn_steps(answer, monkeypatch):
-    blindfold(monkeypatch, 2)
+def test_proof_for_atomic_steps_does_not_cover_torn_steps(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 2)
     text = greeting(*CASES[1][:2], ", faults.crash = 1, faults.torn = false").replace("var said", "durable var said")
-    assert answer(text, "--certify")["met"]
-    assert answer(text.replace("torn = false", "torn = true"))["outcome"] == "unknown"
+    assert run_check(text, "--certify")["met"]
+    assert run_check(text.replace("torn = false", "torn = true"))["outcome"] == "unknown"
 
 
 def test_a_spec_from_a_pipe_leaves_no_file(tmp_path):
@@ -193,42 +193,42 @@ def test_a_spec_from_a_pipe_leaves_no_file(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
-def test_a_message_may_have_the_name_of_a_function(answer):
-    assert answer(greeting().replace("Hello", "up"))["met"]
+def test_a_message_may_have_the_name_of_a_function(run_check):
+    assert run_check(greeting().replace("Hello", "up"))["met"]
 
 
-def test_certificate_skips_inference_but_is_rechecked(answer, tmp_path, monkeypatch):
+def test_certificate_skips_inference_but_is_rechecked(run_check, tmp_path, monkeypatch):
     text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"
-    assert answer(text, "--certify")["met"]
-    blindfold(monkeypatch, 2)
+    assert run_check(text, "--certify")["met"]
+    disable_instance_search(monkeypatch, 2)
     monkeypatch.setattr(parameterized, "infer_invariant", no_search)
-    assert answer(text)["met"]
-    assert answer(greeting(*CASES[2][:3]))["outcome"] == "unknown"
+    assert run_check(text)["met"]
+    assert run_check(greeting(*CASES[2][:3]))["outcome"] == "unknown"
     untrue = [[["Node₁.said"], ["not Node₁.said"]], [["Node₁.said"]], [["false"]], 7]
-    for content in ("", "[]", *(json.dumps({"never together": {"all": each}}) for each in untrue)):
+    for content in ("", "[]", *(json.dumps({"never together": {"all": clauses}}) for clauses in untrue)):
         saved.write_text(content, "utf-8")
-        assert answer(text)["outcome"] == "unknown"
+        assert run_check(text)["outcome"] == "unknown"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", PROVED)
-def test_the_specs_are_proved_without_their_certificates(name, answer):
-    assert answer((SPECS / f"{name}.dsc").read_text("utf-8"))["reason"].startswith("proved")
+def test_the_specs_are_proved_without_their_certificates(name, run_check):
+    assert run_check((SPECS / f"{name}.dsc").read_text("utf-8"))["reason"].startswith("proved")
 
 
 def changed(text):
-    """The text with one change in a process: as it is, and taking effect only from three or four processes on."""
+    """Yield variants with one change in a process, also delayed so that it needs three or four processes."""
     lines, role = text.splitlines(keepends=True), re.findall(r"process (\w+)\[(?:N|RMS|PROPOSERS)\]", text)[0]
     for at, line in enumerate(lines):
         code, many = line.partition("#")[0].rstrip(), f"len({role}) >= {3 + at % 2}"
-        for other in sorted({re.sub(*each, code, count=1) for each in CHANGES if line.startswith(" ")} - {code}):
+        for other in sorted({re.sub(*change, code, count=1) for change in CHANGES if line.startswith(" ")} - {code}):
             indent = code[: -len(code.lstrip())]
             late = f"{indent}if {many}:\n    {other}\n{indent}else:\n    {code}"
-            old, new = (re.fullmatch(r"(.*? (?:when|if|elif) )(.*):", each) for each in (code, other))
+            old, new = (re.fullmatch(r"(.*? (?:when|if|elif) )(.*):", line) for line in (code, other))
             if old:
                 late = f"{old[1]}({new[2] if new else 'true'}) if {many} else ({old[2]}):"
-            for kind, each in (("plain", other), ("late", late)):
-                yield kind, each, "".join((*lines[:at], each + "\n", *lines[at + 1 :]))
+            for kind, variant in (("plain", other), ("late", late)):
+                yield kind, variant, "".join((*lines[:at], variant + "\n", *lines[at + 1 :]))
 
 
 @pytest.mark.slow
@@ -237,52 +237,52 @@ def changed(text):
     [*(SPECS / f"{name}.dsc" for name in PROVED), *(PROTOCOLS / f"{name}.dsc" for name in MUTATED)],
     ids=lambda path: path.stem,
 )
-def test_seeded_bug_is_never_proved(path, answer, tmp_path, monkeypatch, record_property):
-    """The clauses of the right protocol are offered for each change that a search of up to four processes refutes."""
+def test_seeded_bug_is_never_proved(path, run_check, tmp_path, monkeypatch, record_property):
+    """The correct protocol's invariants are offered for each mutant that a search of up to four processes refutes."""
     certificate, bugs = tmp_path / "spec.proofs.json", Counter()
     if path.with_suffix(".proofs.json").exists():
         shutil.copy(path.with_suffix(".proofs.json"), certificate)
     else:
-        answer(path.read_text("utf-8"), "--certify")
+        run_check(path.read_text("utf-8"), "--certify")
     clauses = certificate.read_bytes()
     monkeypatch.setattr(parameterized, "infer_invariant", no_search)
     monkeypatch.setattr(obligations, "_EFFORTS", obligations._EFFORTS[:2])
-    assert answer(path.read_text("utf-8"))["met"]
+    assert run_check(path.read_text("utf-8"))["met"]
     for kind, line, text in changed(path.read_text("utf-8")):
         certificate.unlink(missing_ok=True)
-        blindfold(monkeypatch, 3)
+        disable_instance_search(monkeypatch, 3)
         monkeypatch.setattr(parameterized, "BEFORE", (4, 50_000))
-        if (found := answer(text)) and found["outcome"] == "violated":
-            blindfold(monkeypatch, 3)
+        if (found := run_check(text)) and found["outcome"] == "violated":
+            disable_instance_search(monkeypatch, 3)
             certificate.write_bytes(clauses)
-            blind = answer(text)
+            blind = run_check(text)
             assert not blind["met"], line
-            least = max(found["settings"].get(each, 0) for each in ("N", "RMS", "PROPOSERS"))
+            least = max(found["settings"].get(constant, 0) for constant in ("N", "RMS", "PROPOSERS"))
             bugs[kind, least] += "none is looked for" in blind["reason"]  # it was z3 that refused it
     record_property("bugs by their least size", dict(bugs))
     assert bugs.total() >= 3
 
 
 @pytest.mark.parametrize("hints", [[5] * 9, [-1, "x", [], 10**30], 7])
-def test_certificate_hints_do_not_affect_the_verdict(hints, answer, tmp_path, monkeypatch):
+def test_certificate_hints_do_not_affect_the_verdict(hints, run_check, tmp_path, monkeypatch):
     text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"
-    assert answer(text, "--certify")["met"]
+    assert run_check(text, "--certify")["met"]
     content = json.loads(saved.read_text("utf-8"))
     assert content["hints"]["all"]
     saved.write_text(json.dumps(content | {"hints": {"all": hints}}), "utf-8")
-    blindfold(monkeypatch, 2)
+    disable_instance_search(monkeypatch, 2)
     monkeypatch.setattr(parameterized, "infer_invariant", no_search)
-    assert answer(text)["met"]
-    assert answer(greeting(*CASES[2][:3]))["outcome"] == "unknown"
+    assert run_check(text)["met"]
+    assert run_check(greeting(*CASES[2][:3]))["outcome"] == "unknown"
 
 
-def test_a_released_certificate_is_confirmed_without_a_search(answer, tmp_path, monkeypatch):
+def test_a_released_certificate_is_confirmed_without_a_search(run_check, tmp_path, monkeypatch):
     released = SPECS.parent / "tests" / "compatibility" / "released" / "centralized_lock.dsc"
     saved = Path(shutil.copy(released.with_suffix(".proofs.json"), tmp_path / "spec.proofs.json"))
-    blindfold(monkeypatch, 1)
+    disable_instance_search(monkeypatch, 1)
     monkeypatch.setattr(parameterized, "infer_invariant", no_search)
     assert "under way" in saved.read_text("utf-8")
-    assert answer(released.read_text("utf-8"))["met"]
+    assert run_check(released.read_text("utf-8"))["met"]
     monkeypatch.setattr(obligations.Obligations, "hints_for", lambda *_: ())
-    assert answer(released.read_text("utf-8"), "--certify")["met"]
+    assert run_check(released.read_text("utf-8"), "--certify")["met"]
     assert "under way" not in saved.read_text("utf-8")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.parameterized import blindfold
+from tests.support.parameterized import disable_instance_search
 
 SPEC = """protocol P
 const N = 2
@@ -153,30 +153,32 @@ def spec(parts):
 
 @pytest.mark.parametrize(("parts", "rewrite", "changes"), REFUSALS, ids=[rewrite for _, rewrite, _ in REFUSALS])
 @pytest.mark.slow
-def test_a_refusal_shows_a_rewrite_that_is_proved(parts, rewrite, changes, answer, monkeypatch):
-    blindfold(monkeypatch, 1)
-    refused = answer(spec(parts))
+def test_a_refusal_shows_a_rewrite_that_is_proved(parts, rewrite, changes, run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 1)
+    refused = run_check(spec(parts))
     assert refused["outcome"] == "unknown"
     assert rewrite in refused["reason"].partition(" is not supported with `every`: ")[2]
-    assert answer(spec(parts | changes))["reason"].startswith("proved for every")
+    assert run_check(spec(parts | changes))["reason"].startswith("proved for every")
 
 
-def test_a_constraint_is_rejected(answer):
-    assert answer(spec({"settings": ", constraint all(p.x == 0 for p in Node)"})) is None
-    assert answer(spec({"settings": ", constraint all(p.x == 0 for p in Node)"}).replace("N = every", "N = 1"))["met"]
+def test_a_constraint_is_rejected(run_check):
+    assert run_check(spec({"settings": ", constraint all(p.x == 0 for p in Node)"})) is None
+    assert run_check(spec({"settings": ", constraint all(p.x == 0 for p in Node)"}).replace("N = every", "N = 1"))[
+        "met"
+    ]
 
 
-def test_always_reachable_is_never_reported_as_proved(answer, monkeypatch):
-    blindfold(monkeypatch, 1)
+def test_always_reachable_is_never_reported_as_proved(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 1)
     parts = {"claim": "true\nalways reachable again: all(p.x == 0 for p in Node)"}
-    notes = answer(spec(parts))["notes"]
+    notes = run_check(spec(parts))["notes"]
     assert "not checked: again, deadlock" in notes
     assert "not checked: vacuity and unused faults, which need a fixed size" in notes
-    assert answer(spec(parts | {"settings": ", only = again"}))["outcome"] == "unknown"
+    assert run_check(spec(parts | {"settings": ", only = again"}))["outcome"] == "unknown"
 
 
-def test_a_proof_does_not_assume_that_a_ghost_update_ticks_the_clock(answer, monkeypatch):
-    blindfold(monkeypatch, 1)
+def test_a_proof_does_not_assume_that_a_ghost_update_ticks_the_clock(run_check, monkeypatch):
+    disable_instance_search(monkeypatch, 1)
     text = """protocol P
 const N = 2
 process Node[N]:
@@ -188,4 +190,4 @@ process Node[N]:
 invariant advances: forall p in Node: p.earlier != none implies p.earlier != p.later
 check all: N = every expect holds
 """
-    assert answer(text)["outcome"] != "holds"
+    assert run_check(text)["outcome"] != "holds"

@@ -70,7 +70,7 @@ def parts(path, at, domain, value):
 
 
 class Comparison:
-    """A check as the definition has it, and as a circuit of the same size."""
+    """A check in the reference semantics, and as a circuit of the same size."""
 
     def __init__(self, lowering, system, obligations):
         self.vocabulary, self.system, self.settings = obligations.vocabulary, system, lowering.configuration
@@ -174,7 +174,7 @@ class Comparison:
         return self.instance.and_([move.possible, all_true(wires), *counters])
 
     def expected(self, after, *, torn):
-        """What is dropped at once may be lost in steps of their own, and a crash in mid-step is several steps."""
+        """An immediate drop may take several loss steps, and a crash in mid-step is several steps."""
         given = self.settings
         drops = given.crash or given.cut or given.capacity is not None
         for wire, symbol in after.items():

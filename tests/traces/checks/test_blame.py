@@ -73,8 +73,8 @@ WRONG = {
 }  # fmt: skip
 
 
-def put_together_anew(trace: Trace, seed: int) -> Trace:
-    """The same trace with its nodes' lines in another order; those of one node keep theirs."""
+def reinterleaved(trace: Trace, seed: int) -> Trace:
+    """Return the trace with its lines interleaved differently, keeping the order within each node."""
     names = [event.node for event in trace.events]
     random.Random(seed).shuffle(names)
     lines = {node: iter([event for event in trace.events if event.node == node]) for node in names}
@@ -89,6 +89,6 @@ def test_the_wrong_event_is_blamed_in_every_order_of_the_file(name: str, tmp_pat
     (tmp_path / "t.jsonl").write_text("\n".join(lines))
     trace = dscheck.read_trace(tmp_path / "t.jsonl")
     for seed in range(6):
-        (result,) = dscheck.verify(put_together_anew(trace, seed)).traces
+        (result,) = dscheck.verify(reinterleaved(trace, seed)).traces
         blamed = {finding.check: finding.events[0].place.line for finding in result.findings if finding.events}
         assert blamed.get(check) == line, (seed, blamed)

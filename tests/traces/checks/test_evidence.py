@@ -13,7 +13,7 @@ from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.checks.roles import is_leader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.input_files import group_rotations
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 
 ACCEPTED, REJECTED, UNKNOWN, _ = TraceOutcome
 TOTAL = {"format": "dscheck-trace/1", "order": "total"}
@@ -69,7 +69,7 @@ def assert_result(report, outcome, phrase=""):
     ],
 )
 def test_results_of_operations(calls, options, outcome, phrase):
-    assert_result(dscheck.verify(one_by_one(*(("p", *call) for call in calls)), **options), outcome, phrase)
+    assert_result(dscheck.verify(sequential_trace(*(("p", *call) for call in calls)), **options), outcome, phrase)
 
 
 @pytest.mark.parametrize("ending", ["info", "fail"])
@@ -79,11 +79,11 @@ def test_a_history_without_a_success_is_unknown(ending):
 
 
 def test_null_is_a_wildcard_only_in_jepsen_histories_with_an_initial_value():
-    native = one_by_one(("p", "write", 1, 1), ("p", "read", None, None))
+    native = sequential_trace(("p", "write", 1, 1), ("p", "read", None, None))
     jepsen = replace(native, format="jepsen-edn")
     assert_result(dscheck.verify(jepsen, initial=0), UNKNOWN, "No successful read")
     tested = replace(
-        one_by_one(("p", "write", 1, 1), ("p", "read", None, None), ("p", "read", None, 1)), format="jepsen-edn"
+        sequential_trace(("p", "write", 1, 1), ("p", "read", None, None), ("p", "read", None, 1)), format="jepsen-edn"
     )
     assert_result(dscheck.verify(tested, initial=0), ACCEPTED, "1 read of nil matched any value")
     assert_result(dscheck.verify(jepsen, initial=0, strict_null=True), REJECTED)
@@ -161,7 +161,7 @@ def test_locks_in_variables_survive_columnar_storage(tmp_path, monkeypatch):
 
 
 def test_unparsed_lines_prevent_acceptance():
-    trace = replace(one_by_one(("p", "write", 1, 1)), unparsed=("Line 3 is damaged.",), advice="node = host")
+    trace = replace(sequential_trace(("p", "write", 1, 1)), unparsed=("Line 3 is damaged.",), advice="node = host")
     assert_result(dscheck.verify(trace), UNKNOWN, "Line 3 is damaged.")
     assert "\nnode = host\n" in str(dscheck.verify(trace))
 

@@ -24,8 +24,8 @@ def outcomes(report):
     return {finding.check: finding.outcome for finding in trace.findings if finding.outcome is not NOT_ASKED}
 
 
-def by_each_way(tmp_path, events, facts):
-    """What comes out if the header, the options, a mapping file, and one that sorts say the facts."""
+def outcomes_by_source(tmp_path, events, facts):
+    """Return the outcomes with the facts given by the header, the options, a mapping file and a sorting one."""
     lines = "".join(json.dumps(event) + "\n" for event in events)
     clock = {name: facts[name] for name in ("skew", "drift_ppm") if name in facts}
     delay = {name[6:]: facts[name] for name in facts if name.startswith("delay_")}
@@ -75,7 +75,7 @@ OVERTAKING += [{"node": "b", "kind": "recv", "msg": m} for m in (2, 1)]
     ],
 )
 def test_option_and_header_field_have_the_same_effect(events, facts, check, outcome, tmp_path):
-    found = by_each_way(tmp_path, events, facts)
+    found = outcomes_by_source(tmp_path, events, facts)
     assert {way: outcomes.get(check) for way, outcomes in found.items()} == dict.fromkeys(found, outcome)
 
 

@@ -1,4 +1,4 @@
-"""Traces of simulations are behaviours of their spec; of their mutations, those that an explicit search finds."""
+"""Simulated traces conform to their spec, and verdicts on their mutations agree with an explicit search."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -104,7 +104,7 @@ def _bumped(value: Any) -> Any:
 
 
 def mutations(trace: Trace, random: Random) -> Iterator[tuple[str, Trace]]:
-    """One trace for each way to spoil one."""
+    """Yield one trace for each kind of mutation."""
     events = list(trace.events)
     at = random.randrange(len(events))
     yield "dropped", with_events(trace, events[:at] + events[at + 1 :])

@@ -1,4 +1,4 @@
-"""The log of a termination detection is a behaviour of its spec; spoiled, it is one only if nobody can tell."""
+"""A real log of termination detection conforms to its spec, and its observable mutations are rejected."""
 
 from dataclasses import replace
 from random import Random

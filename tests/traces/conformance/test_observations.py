@@ -63,7 +63,7 @@ def test_observations_must_fit_a_single_run():
 
 
 def reached(states):
-    """What hidden steps lead to, slowly."""
+    """Return the states that hidden steps reach, by brute force."""
     found = set(states)
     while True:
         onward = {label.successor for state in found for label in RUNS.labels(state) if label.rule in HIDDEN}

@@ -75,7 +75,7 @@ def with_events(trace: Trace, events: list[Event]) -> Trace:
 
 
 def less(trace: Trace, random: Random) -> Trace:
-    """Any part of the fields, of the sends and of the losses; perhaps without saying which events are one step."""
+    """Drop a random part of the fields, sends and losses, and perhaps the grouping of events into steps."""
     share, sends = random.choice([0.2, 0.5, 0.9]), random.choice([1, 1, 0.7, 0.2])
     apart, faults = random.random() < 0.5, random.random() < 0.3
     events: list[Event] = []

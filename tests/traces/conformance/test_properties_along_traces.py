@@ -232,8 +232,8 @@ def test_one_interleaving_does_not_establish_an_invariant(order: str, *, clocks:
         ]
         return check_trace(trace_of(*events, order=order), of)
 
-    one_by_one = found([0, 2])
-    assert one_by_one.outcome is ACCEPTED
+    sequential_trace = found([0, 2])
+    assert sequential_trace.outcome is ACCEPTED
     concurrent = found([0, 0])
     assert concurrent.outcome is ACCEPTED, concurrent.reason
     overlapping = replace(
@@ -270,7 +270,7 @@ def test_violation_is_unknown_if_too_many_interleavings_remain() -> None:
 
 
 def keeps_all(system: System) -> Callable[[State | None, State], bool]:
-    """Whether a step, and the state after it, breaks nothing."""
+    """Return whether a step and its successor state satisfy all properties."""
 
     def true(condition: Any, before: State, after: State) -> bool:
         try:

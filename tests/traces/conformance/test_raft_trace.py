@@ -57,7 +57,7 @@ def steps_for(constants: tuple[tuple[str, str], ...]) -> Steps:
 
 
 def trace_of(lines: Lines | tuple[str, ...]) -> Trace:
-    """What the mapping makes of lines."""
+    """Read the lines through the mapping."""
     texts = [line if isinstance(line, str) else json.dumps(line) for line in lines]
     options = ReadOptions(mapping=MAPPING.read_text("utf-8"), mapping_file=MAPPING.name)
     with TemporaryDirectory() as folder:

@@ -40,7 +40,7 @@ NODE = Id("Node", 3)
 
 
 class Mode(enum.Enum):
-    """What an implementation calls its modes."""
+    """An implementation's own enum of modes."""
 
     C1 = "c1"
     c2 = 7

@@ -12,7 +12,7 @@ import dscheck
 from dscheck.report.exports.itf import report_as_itf
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import one_by_one
+from tests.support.history_traces import sequential_trace
 
 FERRY = """protocol Ferry
 enum Person = ann | bob
@@ -89,7 +89,7 @@ def test_the_first_state_of_an_itf_run_counts_too(seen: dict[str, Any], ferry: P
 
 
 class Boat:
-    """Says what it has in values of Python, and asks for the arguments as it gets them."""
+    """An adapter that reports Python values and records the arguments that it receives."""
 
     def __init__(self, ashore: Any) -> None:
         self.ashore = ashore
@@ -203,20 +203,20 @@ HELD = [
 def test_register_distinguishes_values(written: Any, read: Any, same: bool, shortcuts: bool) -> None:
     calls = [("p", "write", written, None), ("p", "read", None, read)]
     expected = TraceOutcome.ACCEPTED if same else TraceOutcome.REJECTED
-    assert check(one_by_one(*calls), shortcuts=shortcuts).outcome is expected
+    assert check(sequential_trace(*calls), shortcuts=shortcuts).outcome is expected
     moves = [("p", "txn", [["w", "x", written]], None), ("p", "txn", [["r", "x", None]], [["r", "x", read]])]
-    assert check(one_by_one(*moves), shortcuts=shortcuts).outcome is expected
+    assert check(sequential_trace(*moves), shortcuts=shortcuts).outcome is expected
 
 
 @pytest.mark.parametrize("shortcuts", [True, False])
 @pytest.mark.parametrize("nothing", [None, "", [], set()])
 def test_unwritten_register_accepts_every_empty_value(nothing: Any, shortcuts: bool) -> None:
     first = ("p", "read", None, nothing)
-    assert check(one_by_one(first, ("p", "write", 1, None)), shortcuts=shortcuts).outcome is TraceOutcome.ACCEPTED
-    assert check(one_by_one(first, ("p", "write", "", None), first)).outcome is (
+    assert check(sequential_trace(first, ("p", "write", 1, None)), shortcuts=shortcuts).outcome is TraceOutcome.ACCEPTED
+    assert check(sequential_trace(first, ("p", "write", "", None), first)).outcome is (
         TraceOutcome.ACCEPTED if nothing == "" else TraceOutcome.REJECTED
     )
-    assert check(one_by_one(("p", "write", 1, None), first)).outcome is TraceOutcome.REJECTED
+    assert check(sequential_trace(("p", "write", 1, None), first)).outcome is TraceOutcome.REJECTED
 
 
 @pytest.mark.parametrize(("text", "right"), [("#{2 1}", True), ("#{2 1 3}", False), ("#{[1 2]}", False)])

@@ -27,7 +27,7 @@ FORMATS = [reader.name for reader in READERS]
 
 
 def outcome(of: Callable[[], Any]) -> Any:
-    """What comes out, or the error that tells why nothing does."""
+    """Return the result of a call, or the error that it raises."""
     try:
         return of()
     except TraceError as error:

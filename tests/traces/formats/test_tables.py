@@ -110,7 +110,7 @@ def test_a_table_is_read_however_it_was_saved(text: str | bytes) -> None:
         (("\N{FULLWIDTH DIGIT ONE}", "", ""), None),
     ],
 )  # fmt: skip
-def test_a_time_is_read_as_it_is_meant_or_not_at_all(times: tuple[str, ...], read: list[int] | None) -> None:
+def test_ambiguous_time_is_rejected_rather_than_misread(times: tuple[str, ...], read: list[int] | None) -> None:
     text = written(changed(3, *times), separator=";")
     if read is not None:
         assert [event.time for event in one(text).events] == read
@@ -136,7 +136,7 @@ def test_a_time_is_read_as_it_is_meant_or_not_at_all(times: tuple[str, ...], rea
         ("client,op,start,end,status\na,read,5,6,200\n", "t:2: the operation ended as '200'"),
     ],
 )
-def test_what_is_wrong_with_a_table_is_told(text: str, message: str) -> None:
+def test_invalid_table_is_reported(text: str, message: str) -> None:
     with pytest.raises(TraceError) as raised:
         one(text)
     assert str(raised.value).startswith(message)
@@ -192,20 +192,20 @@ def test_a_line_of_any_log_may_be_a_whole_operation() -> None:
     ]
 
 
-def test_numbers_of_a_column_with_gaps_are_whole() -> None:
-    """pandas has no whole number that is missing: it writes all others of the column with a fraction."""
+def test_integer_column_with_gaps_stays_integer() -> None:
+    """pandas has no missing integers, so it writes the rest of such a column as floats."""
     rows = ["1;1,0;send;5.0;2,0;7,0;1.0", "2;;recv;5;;7;"]
     first, second = one("\n".join(["node;seq;kind;msg;peer;vars.n;other.version", *rows])).events
     assert (first.seq, first.msg, first.peer, first.variables) == (1, second.msg, second.node, second.variables)
     assert first.other == {"version": "1.0"}
 
 
-def test_one_column_is_what_was_written_and_what_was_read() -> None:
+def test_one_column_holds_written_and_read_values() -> None:
     trace = one("client,op,value,start,end\na,write,1,1,2\nb,read,7,3,4\n")
     assert [(event.kind, event.value) for event in trace.events] == [("invoke", 1), ("ok", 1), ("invoke", 7), ("ok", 7)]
 
 
-def test_operations_that_touch_overlap_but_for_those_of_one_process() -> None:
+def test_touching_operations_overlap_unless_in_one_process() -> None:
     names = "client,op,start,end\n"
     trace = one(names + "a,x,1,2\nb,y,2,3\n")
     assert [(event.node, event.kind) for event in trace.events][1:3] == [("b", "invoke"), ("a", "ok")]
@@ -216,7 +216,7 @@ def test_operations_that_touch_overlap_but_for_those_of_one_process() -> None:
 
 
 def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
-    """A spreadsheet shows no seconds of a date unless it is told to."""
+    """By default, a spreadsheet omits the seconds of a date."""
     minute = "2024-03-05 10:00"
     rows = [("a", "write", minute, minute), ("b", "write", minute, minute), ("c", "read", minute, "2024-03-05 10:01")]
     table = written([("client", "op", "start", "end"), *rows])
@@ -224,7 +224,7 @@ def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
     assert one(table.replace("10:00\n", "10:02\n")).notes[1:] == (DECIDED,)
 
 
-def test_a_process_that_does_two_things_at_once_has_threads() -> None:
+def test_overlapping_operations_of_one_process_become_threads() -> None:
     trace = one("client,op,start,end\na,x,1,9\na,y,2,3\na,z,3,4\n")
     assert [event.node for event in trace.events] == ["a", "a (2)", "a (2)", "a (2)", "a (2)", "a"]
     assert trace.notes[1].startswith("t:3: its process has another operation open")
@@ -257,7 +257,7 @@ def test_a_unit_in_the_header_goes_with_whole_numbers() -> None:
         one('{"format":"dscheck-trace/1","clock":{"unit":"ms"}}\n{"node":"a","ts":1.5}\n')
 
 
-def test_a_value_that_may_have_thousands_is_told() -> None:
+def test_possible_thousands_separator_is_noted() -> None:
     table = "node;f;kind;value\na;write;invoke;1.500\na;write;ok;2.500\n"
     assert "t:2: 1.500 is read as a fraction; if it is 1500, remove the separator." in one(table).notes
     assert not any("1.500" in note for note in one(table.replace(";", ",")).notes)

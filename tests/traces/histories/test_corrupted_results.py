@@ -10,7 +10,7 @@ import pytest
 from dscheck.traces.checks import MODELS, linearizability
 from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import one_by_one
+from tests.support.history_traces import sequential_trace
 
 JUNK = (99, -1, 2.5, "error", [99], {"x": 1})
 
@@ -131,7 +131,7 @@ IMPLEMENTATIONS = {
 
 
 def finding_for(calls, model):
-    trace = one_by_one(*calls)
+    trace = sequential_trace(*calls)
     [finding] = require_evidence(trace, [linearizability.check(trace, object_name=model)], ())
     return finding
 

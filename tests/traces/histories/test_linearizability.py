@@ -7,7 +7,7 @@ import pytest
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import detect_object, object_named
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.plain_history import history_of
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
@@ -50,7 +50,7 @@ HISTORIES: dict[str, tuple[list[tuple[Any, ...]], TraceOutcome]] = {
 @pytest.mark.parametrize("name", HISTORIES)
 def test_small_histories(name: str) -> None:
     calls, expected = HISTORIES[name]
-    found = check(one_by_one(*calls))
+    found = check(sequential_trace(*calls))
     assert found.outcome is expected, found.reason
     assert bool(found.order) == (expected is ACCEPTED)
     assert bool(found.core) == (expected is REJECTED)
@@ -71,15 +71,15 @@ def test_small_histories(name: str) -> None:
     ],
 )
 def test_the_object_is_guessed_from_the_functions(functions: str, name: str) -> None:
-    trace = one_by_one(*(("a", function, None, None) for function in functions.split()))
+    trace = sequential_trace(*(("a", function, None, None) for function in functions.split()))
     guessed = detect_object(history_of(trace).operations)
     assert guessed is object_named(name)
 
 
 def test_an_unknown_object_is_an_error_and_a_foreign_operation_a_reason() -> None:
     with pytest.raises(ValueError, match="there is no model 'heap'"):
-        check(one_by_one(("a", "read", None, 1)), object_name="heap")
-    found = check(one_by_one(("a", "read", None, 1), ("a", "melt", None, 1)), object_name="register")
+        check(sequential_trace(("a", "read", None, 1)), object_name="heap")
+    found = check(sequential_trace(("a", "read", None, 1), ("a", "melt", None, 1)), object_name="register")
     assert found.outcome is TraceOutcome.NOT_ASKED
     assert "melt" in found.reason
 
@@ -88,7 +88,7 @@ def test_explanation_is_a_minimal_set_of_operations() -> None:
     calls: list[tuple[Any, ...]] = [("p", "write", number, None) for number in range(10, 40)]
     calls += [("a", "write", 1, None), ("b", "write", 2, None), ("c", "read", None, 1)]
     calls += [("p", "write", number, None) for number in range(40, 60)]
-    found = check(one_by_one(*calls), shortcuts=False)
+    found = check(sequential_trace(*calls), shortcuts=False)
     assert found.outcome is REJECTED
     assert [event.text.split(" (")[0] for event in found.core] == ["a write 1", "b write 2", "c read → 1"]
     assert found.events[0].place.line == 66
@@ -99,7 +99,7 @@ def test_explanation_is_a_minimal_set_of_operations() -> None:
 
 def test_explanation_does_not_create_a_conflict_by_dropping_a_write() -> None:
     """`read → 1` alone would be refused if the write of 1, which explains it, were dropped."""
-    found = check(one_by_one(("a", "write", 1, None), ("c", "read", None, 1), ("c", "read", None, 3)))
+    found = check(sequential_trace(("a", "write", 1, None), ("c", "read", None, 1), ("c", "read", None, 3)))
     assert [event.text.split(" (")[0] for event in found.core] == ["c read → 3"]
 
 
@@ -121,7 +121,7 @@ def test_the_initial_value_comes_from_the_option_or_the_header() -> None:
 
 
 def test_undeclared_initial_value_gets_a_hint() -> None:
-    found = check(one_by_one(("a", "read", None, 0), ("a", "write", 1, None), ("a", "read", None, 1)))
+    found = check(sequential_trace(("a", "read", None, 0), ("a", "write", 1, None), ("a", "read", None, 1)))
     assert found.outcome is REJECTED
     assert "With 0, which was read first" in found.reason
 

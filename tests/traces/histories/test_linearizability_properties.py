@@ -157,7 +157,7 @@ def first_violation(result):
 
 
 def _is_first_impossible(part: Partition, failing: int | None) -> bool:
-    """What is known up to its return has no order, what is known just before has one."""
+    """The history up to its return is not linearizable, but the history just before is."""
     assert failing is not None
     end = part.items[failing].returned
     assert end is not None

@@ -25,7 +25,7 @@ from dscheck.traces.histories.linearizability.revisions import METHOD as BY_REVI
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.plain_history import history_of
 from tests.traces.histories.test_linearizability_properties import PLAIN, has_order
 
@@ -33,8 +33,8 @@ ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 LATE = 0.1  # how often one that crashed takes effect, each time that somebody does something
 
 
-class Happening:
-    """A history of an object that exists: what each operation does to it, and what the trace says of that."""
+class SimulatedObject:
+    """A simulated object, with the effect of each operation and the events that record it."""
 
     def __init__(self, chance: Random, name: str, *, values: int | None, lies: bool, initial: Any = None) -> None:
         self.chance = chance
@@ -116,7 +116,7 @@ def happened(
     chance: Random, name: str, operations: int, *, values: int | None = None, crash: float = 0.0, initial: Any = None
 ) -> Partition:
     """One object's part of such a history."""
-    made = Happening(chance, name, values=values, lies=chance.random() < 0.5, initial=initial)
+    made = SimulatedObject(chance, name, values=values, lies=chance.random() < 0.5, initial=initial)
     trace = made.trace(chance.randrange(1, operations + 1), chance.randrange(1, 5), crash=crash)
     parts = partition(history_of(trace).operations, object_named(name), Assumptions(initial, given=True))
     return parts[0] if parts else part_without_operations(name)
@@ -183,7 +183,7 @@ def test_revision_order_is_a_valid_linearization(chance: Random) -> None:
 
 
 def test_revisions_avoid_the_search() -> None:
-    made = Happening(Random(3), "cas-register", values=3, lies=False)
+    made = SimulatedObject(Random(3), "cas-register", values=3, lies=False)
     trace = made.trace(300, 20)
     found = check(trace, native=False)
     assert found.outcome is ACCEPTED
@@ -194,7 +194,7 @@ def test_revisions_avoid_the_search() -> None:
 
 
 def test_a_wrong_revision_refutes_nothing() -> None:
-    trace = one_by_one(
+    trace = sequential_trace(
         ("a", "write", 1, None), ("b", "write", 2, None), ("a", "write", 1, None), ("b", "read", None, 1)
     )
     numbered = [replace(event, other={"version": 9 - event.seq}) for event in trace.events]
@@ -210,7 +210,7 @@ def check_trace(*calls: Any) -> tuple[TraceOutcome, list[str]]:
 
 def test_two_successful_cas_from_one_value_are_rejected() -> None:
     calls = [("a", "write", 1, None), ("a", "cas", [1, 2], True), ("b", "cas", [1, 3], True)]
-    found = check(one_by_one(*calls))
+    found = check(sequential_trace(*calls))
     assert found.outcome is REJECTED
     assert [event.place.line for event in found.core] == [4, 6]
 

@@ -22,7 +22,7 @@ from dscheck.traces.histories.models.object_type import Assumptions, Item
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.plain_history import history_of
 from tests.support.simulated_histories import simulated_lines, simulated_trace
 
@@ -131,14 +131,14 @@ def test_the_first_turn_leaves_a_history_of_quadratic_size_to_the_special_cases(
 @pytest.mark.parametrize("amount", [0.5, 2**62, -(2**63)])
 def test_counts_that_the_runtime_cannot_represent_are_left_to_python(amount):
     adds = [("p", "add", amount, None)] * 40
-    assert search_natively(parts_of(one_by_one(*adds), "counter"), MAX_NODES) is None
-    assert check(one_by_one(*adds, ("p", "read", None, 40 * amount))).outcome is TraceOutcome.ACCEPTED
-    assert check(one_by_one(*adds, ("p", "read", None, 0))).outcome is TraceOutcome.REJECTED
+    assert search_natively(parts_of(sequential_trace(*adds), "counter"), MAX_NODES) is None
+    assert check(sequential_trace(*adds, ("p", "read", None, 40 * amount))).outcome is TraceOutcome.ACCEPTED
+    assert check(sequential_trace(*adds, ("p", "read", None, 0))).outcome is TraceOutcome.REJECTED
 
 
 @pytest.mark.parametrize("native", [False, True])
 def test_comparing_and_setting_an_empty_value_writes_the_register(native):
-    trace = one_by_one(("p", "cas", ["", ""], True), *[("p", "read", None, None)] * 40)
+    trace = sequential_trace(("p", "cas", ["", ""], True), *[("p", "read", None, None)] * 40)
     assert check(trace, native=native).outcome is TraceOutcome.REJECTED
 
 

@@ -7,7 +7,7 @@ import pytest
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import OBJECTS
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.manual import ROOT
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
@@ -15,12 +15,12 @@ ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, Trac
 
 @pytest.mark.parametrize("held", [True, "somebody"])
 def test_initially_held_ownerless_lock_can_be_released(held: Any) -> None:
-    assert check(one_by_one(("p", "release", None, None)), object_name="lock", initial=held).outcome is ACCEPTED
-    assert check(one_by_one(("p", "acquire", None, None)), object_name="lock", initial=held).outcome is REJECTED
+    assert check(sequential_trace(("p", "release", None, None)), object_name="lock", initial=held).outcome is ACCEPTED
+    assert check(sequential_trace(("p", "acquire", None, None)), object_name="lock", initial=held).outcome is REJECTED
 
 
 def test_owned_lock_needs_a_named_holder() -> None:
-    release = one_by_one(("p", "release", None, None))
+    release = sequential_trace(("p", "release", None, None))
     assert check(release, object_name="owned-lock", initial="p").outcome is ACCEPTED
     assert check(release, object_name="owned-lock", initial="q").outcome is REJECTED
     found = check(release, object_name="owned-lock", initial=True)
@@ -30,17 +30,17 @@ def test_owned_lock_needs_a_named_holder() -> None:
 
 @pytest.mark.parametrize(("put", "take"), [("enqueue", "dequeue"), ("push", "pop")])
 def test_nil_cannot_be_inserted(put: str, take: str) -> None:
-    found = check(one_by_one(("p", put, None, None), ("p", put, 1, None), ("p", take, None, 1)))
+    found = check(sequential_trace(("p", put, None, None), ("p", put, 1, None), ("p", take, None, 1)))
     assert found.outcome is UNKNOWN
     assert "h.log:1: nil cannot be in a" in found.reason
-    found = check(one_by_one(("p", put, 1, False), ("p", take, None, None)))
+    found = check(sequential_trace(("p", put, 1, False), ("p", take, None, None)))
     assert found.outcome is UNKNOWN
     assert "never refuses it" in found.reason
 
 
 @pytest.mark.parametrize("seen", [1, "a"])
 def test_a_set_is_read_as_a_list(seen: Any) -> None:
-    found = check(one_by_one(("p", "add", seen, None), ("p", "read", None, seen)), object_name="set")
+    found = check(sequential_trace(("p", "add", seen, None), ("p", "read", None, seen)), object_name="set")
     assert found.outcome is UNKNOWN
     assert "a set is read as a list" in found.reason
     assert found.reason.startswith("h.log:4: ")
@@ -53,27 +53,29 @@ def test_empty_transactional_register_may_be_read_as_an_empty_list(nothing: Any)
         ("p", "txn", [["append", "x", 1]], [["append", "x", 1]]),
         ("p", "txn", [["r", "x", None]], [["r", "x", [1]]]),
     ]
-    assert check(one_by_one(*calls)).outcome is ACCEPTED
-    assert check(one_by_one(*calls), initial={"x": []}).outcome is ACCEPTED
-    assert check(one_by_one(*calls, calls[0])).outcome is REJECTED
+    assert check(sequential_trace(*calls)).outcome is ACCEPTED
+    assert check(sequential_trace(*calls), initial={"x": []}).outcome is ACCEPTED
+    assert check(sequential_trace(*calls, calls[0])).outcome is REJECTED
 
 
 def test_counts_agree_with_their_nouns() -> None:
-    assert check(one_by_one(("p", "write", 1, None))).reason == ("1 operation on 1 object (register) is linearizable.")
+    assert check(sequential_trace(("p", "write", 1, None))).reason == (
+        "1 operation on 1 object (register) is linearizable."
+    )
     keys = [("p", "write", 1, None, key) for key in "xy"]
-    assert check(one_by_one(*keys)).reason == ("2 operations on 2 objects (register) are linearizable.")
+    assert check(sequential_trace(*keys)).reason == ("2 operations on 2 objects (register) are linearizable.")
 
 
 @pytest.mark.parametrize(("put", "take", "later"), [("enqueue", "dequeue", [2, 1]), ("push", "pop", [1, 2])])
 def test_removed_value_may_be_inserted_again(put: str, take: str, later: list[int]) -> None:
     calls = [("p", put, 1, None), ("p", take, None, 1), *(("p", put, value, None) for value in later)]
-    assert check(one_by_one(*calls), shortcuts=False).outcome is ACCEPTED
+    assert check(sequential_trace(*calls), shortcuts=False).outcome is ACCEPTED
 
 
 @pytest.mark.parametrize("crashed", [("write", "cas"), ("cas", "write")])
 @pytest.mark.parametrize("between", [2, 0])
 def test_choice_between_pending_operations_can_affect_later_results(crashed: tuple[str, str], between: int) -> None:
-    """Both make a 1 of the 0. The one that can do that again, after what was written between, has to be kept."""
+    """Both change 0 to 1. The one that can do so again after the write in between must be kept for later."""
     arguments = {"write": 1, "cas": [0, 1]}
     lines = [(f"p{number}", "invoke", function, arguments[function]) for number, function in enumerate(crashed)]
     for function, value in (("read", 1), ("write", between), ("read", 1)):

@@ -10,7 +10,7 @@ import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.formats.writers.json_lines import write
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.simulated_histories import simulated_trace
 
 
@@ -70,12 +70,12 @@ PAID = ("a", "deposit", 3, "ok")
     ],
 )
 def test_the_methods_of_a_class_are_the_operations(calls, outcome, text):
-    finding = finding_of(one_by_one(*calls), Account)
+    finding = finding_of(sequential_trace(*calls), Account)
     assert (finding.outcome, text in finding.reason) == (outcome, True), finding.reason
 
 
 def test_initial_value_goes_to_the_constructor_and_aliases_apply():
-    trace = one_by_one(("a", "get", None, 5))
+    trace = sequential_trace(("a", "get", None, 5))
     assert finding_of(trace, Account, initial=5, words={"get": "look"}).outcome == "accepted"
     assert finding_of(trace, Account, initial=4, words={"get": "look"}).outcome == "rejected"
 
@@ -92,9 +92,9 @@ def test_a_parameter_called_key_joins_the_keys_into_one_object():
             return len(self.entries)
 
     puts = [("a", "put", 1, None, "x"), ("a", "put", ["y", 2], None)]
-    dscheck.assert_linearizable(one_by_one(*puts, ("b", "size", None, 2)), Store)
+    dscheck.assert_linearizable(sequential_trace(*puts, ("b", "size", None, 2)), Store)
     with pytest.raises(AssertionError, match="rejected"):
-        dscheck.assert_linearizable(one_by_one(*puts, ("b", "size", None, 1)), Store)
+        dscheck.assert_linearizable(sequential_trace(*puts, ("b", "size", None, 1)), Store)
 
 
 def test_a_class_agrees_with_the_built_in_model():
@@ -169,7 +169,7 @@ class NeedsArguments(SharedList):
     ],
 )
 def test_a_class_that_misbehaves_gives_no_verdict(model, text):
-    finding = finding_of(one_by_one(("a", "add", 1, None)), model)
+    finding = finding_of(sequential_trace(("a", "add", 1, None)), model)
     assert (finding.outcome, finding.kind, text in finding.reason) == ("unknown", "model", True)
 
 
@@ -188,7 +188,7 @@ def test_the_command_line_loads_a_class_from_a_file(result, status, tmp_path):
 def test_a_file_without_the_class_is_an_error(source, suffix, text, tmp_path):
     (tmp_path / "cell.py").write_text(source)
     with pytest.raises(WrongQuestion, match=text):
-        dscheck.verify(one_by_one(PAID), model=f"{tmp_path / 'cell.py'}{suffix}")
+        dscheck.verify(sequential_trace(PAID), model=f"{tmp_path / 'cell.py'}{suffix}")
 
 
 def test_a_trace_header_cannot_make_dscheck_execute_a_file(tmp_path):

@@ -10,7 +10,7 @@ from dscheck.traces.checks.linearizability import check as linearizability
 from dscheck.traces.checks.sequential import check
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.plain_history import history_of
 
 Calls = list[tuple[str, str, Any, Any, str]]
@@ -41,20 +41,20 @@ CALL = st.one_of(
 def test_check_agrees_with_brute_force(calls: Calls) -> None:
     programs = [[call for call in calls if call[0] == process] for process in "abc"]
     expected = TraceOutcome.ACCEPTED if interleaved(programs, {}) else TraceOutcome.REJECTED
-    found = check(one_by_one(*calls))
+    found = check(sequential_trace(*calls))
     assert found.outcome is expected
     assert len(found.order) == (len(calls) if expected is TraceOutcome.ACCEPTED else 0)
 
 
 def test_a_stale_read_is_sequentially_consistent_but_not_linearizable() -> None:
-    trace = one_by_one(("a", "write", 1, None), ("b", "read", None, None))
+    trace = sequential_trace(("a", "write", 1, None), ("b", "read", None, None))
     assert check(trace).outcome is TraceOutcome.ACCEPTED
     assert linearizability(trace).outcome is TraceOutcome.REJECTED
 
 
 def test_sequential_consistency_is_not_compositional() -> None:
     """Dekker's pattern: each process writes its own flag and does not see the other's."""
-    trace = one_by_one(
+    trace = sequential_trace(
         ("a", "write", 1, None, "x"),
         ("b", "write", 1, None, "y"),
         ("a", "read", None, None, "y"),

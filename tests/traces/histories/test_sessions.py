@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from dscheck.traces.checks import sessions
 from dscheck.traces.checks.sessions import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 
 ALL = [sessions.READ_YOUR_WRITES, sessions.MONOTONIC_READS, sessions.MONOTONIC_WRITES, sessions.WRITES_FOLLOW_READS]
 PAIR = {
@@ -43,7 +43,7 @@ def session_calls(draw: st.DrawFn) -> list[tuple[str, str, Any]]:
 @given(session_calls())
 @settings(max_examples=150, deadline=None)
 def test_check_agrees_with_brute_force(calls: list[tuple[str, str, Any]]) -> None:
-    trace = one_by_one(
+    trace = sequential_trace(
         *((process, function, value, None) if function == "write" else (process, function, None, value)
           for process, function, value in calls)
     )  # fmt: skip
@@ -70,7 +70,7 @@ BROKEN = {
 
 @pytest.mark.parametrize("kind", BROKEN)
 def test_the_broken_guarantee_is_named_with_its_lines(kind: str) -> None:
-    found = check(one_by_one(*BROKEN[kind]))
+    found = check(sequential_trace(*BROKEN[kind]))
     assert found.outcome is TraceOutcome.REJECTED
     assert found.kind == kind
     assert found.core
@@ -81,10 +81,10 @@ def test_duplicate_and_derived_values_are_not_checked() -> None:
     twice = [("a", "write", 1, None, "x"), ("a", "write", 1, None, "x")]
     appended = [("a", "put", "x", None, "y"), ("a", "append", "z", None, "y"), ("a", "get", None, "xz", "y")]
     once = [("a", "write", 1, None, "z")]
-    assert check(one_by_one(*twice)).outcome is TraceOutcome.UNKNOWN
-    assert check(one_by_one(*appended)).outcome is TraceOutcome.UNKNOWN
-    assert check(one_by_one(*twice, *once)).outcome is TraceOutcome.UNKNOWN
-    assert check(one_by_one(*once)).outcome is TraceOutcome.ACCEPTED
+    assert check(sequential_trace(*twice)).outcome is TraceOutcome.UNKNOWN
+    assert check(sequential_trace(*appended)).outcome is TraceOutcome.UNKNOWN
+    assert check(sequential_trace(*twice, *once)).outcome is TraceOutcome.UNKNOWN
+    assert check(sequential_trace(*once)).outcome is TraceOutcome.ACCEPTED
 
 
 def test_pending_write_imposes_no_guarantee() -> None:
@@ -107,8 +107,8 @@ def test_observed_pending_write_follows_earlier_operations_of_its_process() -> N
 
 def test_unwritten_value_may_be_the_initial_value() -> None:
     calls = [("a", "read", None, 0), ("a", "write", 1, None)]
-    found = check(one_by_one(*calls))
+    found = check(sequential_trace(*calls))
     assert found.outcome is TraceOutcome.REJECTED
     assert "--initial" in found.reason
-    assert check(one_by_one(*calls), initial=0).outcome is TraceOutcome.ACCEPTED
-    assert "--initial" not in check(one_by_one(*calls), initial=5).reason
+    assert check(sequential_trace(*calls), initial=0).outcome is TraceOutcome.ACCEPTED
+    assert "--initial" not in check(sequential_trace(*calls), initial=5).reason

@@ -23,7 +23,7 @@ from dscheck.traces.histories.models.object_type import Assumptions, ObjectType,
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.runner.specs import STEPPER, system_as_declared
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.plain_history import history_of
 from tests.traces.histories.test_linearizability_properties import CALLS, has_order, traces
 
@@ -122,20 +122,20 @@ process Lease:
 def test_invoking_process_is_passed_as_the_caller() -> None:
     lease = made(LEASE).object({})
     kept = [("n1", "acquire", None, True), ("n2", "acquire", None, False), ("n1", "release", None, None)]
-    assert check(one_by_one(*kept), object_name=lease).outcome is ACCEPTED
+    assert check(sequential_trace(*kept), object_name=lease).outcome is ACCEPTED
     stolen = [*kept[:2], ("n3", "release", None, None)]
-    found = check(one_by_one(*stolen), object_name=lease)
+    found = check(sequential_trace(*stolen), object_name=lease)
     assert found.outcome is REJECTED
     assert "holder = 1" in found.reason
 
 
 def test_object_starts_in_exactly_one_of_its_initial_states() -> None:
     lease = made(LEASE).object({})
-    assert check(one_by_one(("n1", "acquire", None, False)), object_name=lease).outcome is ACCEPTED
+    assert check(sequential_trace(("n1", "acquire", None, False)), object_name=lease).outcome is ACCEPTED
     both = [("n1", "acquire", None, False), ("n3", "acquire", None, True)]
-    assert check(one_by_one(*both), object_name=lease).outcome is REJECTED
-    assert check(one_by_one(("n1", "acquire", None, False)), object_name=lease, initial=3).outcome is ACCEPTED
-    assert check(one_by_one(("n1", "acquire", None, True)), object_name=lease, initial=3).outcome is REJECTED
+    assert check(sequential_trace(*both), object_name=lease).outcome is REJECTED
+    assert check(sequential_trace(("n1", "acquire", None, False)), object_name=lease, initial=3).outcome is ACCEPTED
+    assert check(sequential_trace(("n1", "acquire", None, True)), object_name=lease, initial=3).outcome is REJECTED
 
 
 STORE = """protocol Store "one object for all keys"
@@ -156,23 +156,23 @@ process Store:
 def test_key_parameter_prevents_partitioning() -> None:
     store = made(STORE).object({})
     calls = [("a", "put", 1, None, 0), ("b", "put", 2, None, 1), ("c", "newest", None, 1)]
-    assert check(one_by_one(*calls), object_name=store).outcome is ACCEPTED
-    assert check(one_by_one(*calls[:2], ("c", "newest", None, 0)), object_name=store).outcome is REJECTED
+    assert check(sequential_trace(*calls), object_name=store).outcome is ACCEPTED
+    assert check(sequential_trace(*calls[:2], ("c", "newest", None, 0)), object_name=store).outcome is REJECTED
 
 
 @pytest.mark.parametrize("argument", [[0, 1], {"second": 1, "first": 0}], ids=["in order", "by name"])
 def test_arguments_come_in_their_order_or_by_name(argument: Any) -> None:
     calls = [("a", "put", 1, None, 0), ("b", "put", 2, None, 1), ("c", "swap", argument, None)]
     store = made(STORE).object({})
-    assert check(one_by_one(*calls, ("c", "newest", None, 1)), object_name=store).outcome is ACCEPTED
-    assert check(one_by_one(*calls, ("c", "newest", None, 0)), object_name=store).outcome is REJECTED
+    assert check(sequential_trace(*calls, ("c", "newest", None, 1)), object_name=store).outcome is ACCEPTED
+    assert check(sequential_trace(*calls, ("c", "newest", None, 0)), object_name=store).outcome is REJECTED
 
 
 def test_operation_names_can_be_aliased() -> None:
     register = spec_object("read_write_register", {"lookup": "read"})
     calls = [("a", "write", 1, None), ("b", "lookup", None, 1)]
-    assert check(one_by_one(*calls), object_name=register).outcome is ACCEPTED
-    found = check(one_by_one(("a", "fetch", None, 1)), object_name=register)
+    assert check(sequential_trace(*calls), object_name=register).outcome is ACCEPTED
+    found = check(sequential_trace(("a", "fetch", None, 1)), object_name=register)
     assert found.outcome is TraceOutcome.NOT_ASKED
     assert "--word fetch=OPERATION" in found.reason
 
@@ -191,18 +191,18 @@ UNFIT = {
 def test_unreadable_operation_is_reported_with_its_line(name: str) -> None:
     call, message = UNFIT[name]
     for question in (check, sequential.check):
-        found = question(one_by_one(call), object_name=REGISTER)
+        found = question(sequential_trace(call), object_name=REGISTER)
         assert found.outcome is UNKNOWN
         assert found.reason.startswith(message)
 
 
 def test_a_result_that_the_object_never_has_is_refused() -> None:
-    assert check(one_by_one(("a", "read", None, 17)), object_name=REGISTER).outcome is REJECTED
-    assert check(one_by_one(("a", "read", None, "x")), object_name=REGISTER).outcome is REJECTED
+    assert check(sequential_trace(("a", "read", None, 17)), object_name=REGISTER).outcome is REJECTED
+    assert check(sequential_trace(("a", "read", None, "x")), object_name=REGISTER).outcome is REJECTED
 
 
 def test_unmatched_initial_value_is_reported() -> None:
-    found = check(one_by_one(("a", "read", None, 1)), object_name=REGISTER, initial={"colour": 3})
+    found = check(sequential_trace(("a", "read", None, 1)), object_name=REGISTER, initial={"colour": 3})
     assert found.outcome is UNKNOWN
     assert "expected a value for each of value" in found.reason
 
@@ -212,11 +212,11 @@ def test_an_object_that_is_too_small_does_not_refute() -> None:
     calls = [("a", "push", value, None) for value in (1, 2, 3)]
     small = made((SPECS / "stack_object.dsc").read_text("utf-8").replace("        require len(items) < DEPTH\n", ""))
     for question in (check, sequential.check):
-        trace = one_by_one(*calls, ("a", "push", 1, None))
+        trace = sequential_trace(*calls, ("a", "push", 1, None))
         found = question(trace, object_name=small.object({}))
         assert (found.outcome, found.kind) == (UNKNOWN, "bounds")
         assert "--set CONST=VALUE" in found.reason
-    assert check(one_by_one(*calls), object_name=small.object({})).outcome is ACCEPTED
+    assert check(sequential_trace(*calls), object_name=small.object({})).outcome is ACCEPTED
 
 
 ACTS = "    action a:\n        pass\n"

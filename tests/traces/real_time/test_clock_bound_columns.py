@@ -20,7 +20,7 @@ Bound = tuple[int, int, int, BoundKind]
 
 
 def walked(trace: Trace, model: ClockModel, sections: Sequence[Section]) -> Iterator[Bound]:
-    """One bound after the other."""
+    """Build the bounds one at a time."""
     drift = Fraction(model.drift_ppm or 0, 1_000_000)
     faster, slower = 1 / (1 + drift), 1 / (1 - drift)
     scale = lcm(faster.denominator, slower.denominator)
@@ -102,7 +102,7 @@ def test_bounds_agree_with_the_reference_implementation(given_: tuple[Trace, Clo
 
 
 def plainly_solved(bounds: Bounds, start: Sequence[int]) -> tuple[Times | int, list[int]]:
-    """Every bound is looked at in every sweep: the values, or the round in which a cycle is to be looked for."""
+    """Relax every bound in every sweep. Return the values, or the round in which to look for a cycle."""
     rank = {variable: at for at, variable in enumerate(sorted(range(bounds.variables), key=lambda node: start[node]))}
     edges = list(enumerate(zip(bounds.source, bounds.target, bounds.most, strict=True)))
     onwards = sorted((e for e in edges if rank[e[1][0]] < rank[e[1][1]]), key=lambda e: rank[e[1][0]])

@@ -16,7 +16,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, time_system
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
 from tests.support.executions import trace_of, without
-from tests.support.timed_executions import believing, in_z3, stamped, timed
+from tests.support.timed_executions import in_z3, stamped, timed, with_clock_model
 
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
 
@@ -30,7 +30,7 @@ def systems(draw: st.DrawFn) -> Bounds:
 
 
 def all_distances(bounds: Bounds) -> list[list[Fraction | None]]:
-    """Floyd and Warshall, which try every way through every variable."""
+    """Compute all shortest paths by the Floyd-Warshall algorithm."""
     n = bounds.variables
     found: list[list[Fraction | None]] = [[Fraction(0) if i == j else None for j in range(n)] for i in range(n)]
 
@@ -79,7 +79,7 @@ def test_the_verdict_is_that_of_z3(given_: tuple[Trace, ClockModel]) -> None:
     solved = system.solved()
     solver, times = in_z3(trace, model)
     assert isinstance(solved, Times) == (solver.check() == z3.sat)
-    finding = clock_bounds.check(believing(trace, model))
+    finding = clock_bounds.check(with_clock_model(trace, model))
     if finding.outcome is not NOT_ASKED:
         assert (finding.outcome is ACCEPTED) == isinstance(solved, Times)
     if isinstance(solved, NegativeCycle):
@@ -136,10 +136,15 @@ def test_consecutive_bounds_of_a_node_are_merged() -> None:
 
 def test_a_lease_bounds_a_section() -> None:
     events = [Event("a", 1, lock="L", holds=True, time=0), Event("a", 2, lock="L", holds=False, time=100)]
-    assert clock_bounds.check(believing(trace_of(events), ClockModel(drift_ppm=0, lease=100))).outcome is ACCEPTED
-    finding = clock_bounds.check(believing(trace_of(events), ClockModel(drift_ppm=0, lease=99)))
+    assert (
+        clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=0, lease=100))).outcome is ACCEPTED
+    )
+    finding = clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=0, lease=99)))
     assert "at least 100 ns after the lease began (t.jsonl:1), expected at most 99 ns" in finding.reason
-    assert clock_bounds.check(believing(trace_of(events), ClockModel(drift_ppm=20_000, lease=99))).outcome is ACCEPTED
+    assert (
+        clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=20_000, lease=99))).outcome
+        is ACCEPTED
+    )
 
 
 def test_check_is_skipped_without_bounds() -> None:
@@ -147,7 +152,7 @@ def test_check_is_skipped_without_bounds() -> None:
     assert clock_bounds.check(trace_of(events)).outcome is NOT_ASKED
     assert clock_bounds.check(trace_of(without(events, "time"), skew=1)).outcome is NOT_ASKED
     with pytest.raises(ValueError, match="less than a million"):
-        clock_bounds.check(believing(trace_of(events), ClockModel(drift_ppm=1_000_000)))
+        clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=1_000_000)))
 
 
 @settings(deadline=None)

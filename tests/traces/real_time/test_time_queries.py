@@ -16,11 +16,11 @@ from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.real_time.bounds_on_time import ClockModel
 from tests.support.executions import trace_of
-from tests.support.timed_executions import believing, in_z3, stamped, timed
+from tests.support.timed_executions import in_z3, stamped, timed, with_clock_model
 
 
 def check_trace(trace: Trace, **model: Any) -> TraceFinding:
-    return clock_bounds.check(believing(trace, ClockModel(**model)))
+    return clock_bounds.check(with_clock_model(trace, ClockModel(**model)))
 
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
@@ -32,7 +32,7 @@ def test_could_precede_agrees_with_z3(given_: tuple[Trace, ClockModel], data: st
     trace, model = given_
     solver, times = in_z3(trace, model)
     one, two = (data.draw(st.integers(0, len(times) - 1)) for _ in range(2))
-    found = could_precede.check(believing(trace, model), f":{one + 1}", f"t.jsonl:{two + 1}")
+    found = could_precede.check(with_clock_model(trace, model), f":{one + 1}", f"t.jsonl:{two + 1}")
     if one == two:
         assert (found.outcome, found.kind) == (UNKNOWN, "which event")
     elif solver.check() == z3.unsat:
@@ -78,7 +78,7 @@ def leased(draw: st.DrawFn) -> tuple[Trace, ClockModel]:
 @given(leased())
 def test_lease_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel]) -> None:
     trace, model = given_
-    found = clock_bounds.check(believing(trace, model))
+    found = clock_bounds.check(with_clock_model(trace, model))
     if found.outcome is TraceOutcome.NOT_ASKED:
         return
     solver, times = in_z3(trace, model)

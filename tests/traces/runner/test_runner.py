@@ -24,7 +24,7 @@ def outcomes(report):
 
 @pytest.fixture
 def replaced(monkeypatch):
-    """`replaced(name, run)`: a check does something else."""
+    """`replaced(name, run)` replaces the function of a check."""
 
     def install(name, run):
         rows = tuple(dataclasses.replace(check, run=run) if check.name == name else check for check in CHECKS)

@@ -11,7 +11,7 @@ import dscheck
 from dscheck.limits import OutOfTime
 from dscheck.traces.checks import linearizability
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace, one_by_one
+from tests.support.history_traces import history_trace, sequential_trace
 
 STALE = [("p", "write", 1, None), ("p", "write", 2, None), ("p", "read", None, 1)]
 APPENDS = [("p", "txn", [["append", "x", number]], None) for number in range(200)]
@@ -38,7 +38,7 @@ def never_returns(*_arguments, **_options):
     ],
 )
 def test_the_first_impossible_line_is_blamed(calls, line):
-    finding = linearizability.check(one_by_one(*calls))
+    finding = linearizability.check(sequential_trace(*calls))
     assert (finding.events[0].place.line, finding.data["first"]) == (line, True)
 
 
@@ -51,13 +51,13 @@ def test_an_unwritten_value_is_refuted_without_a_search():
 
 def test_a_history_that_cannot_be_shrunk_shows_the_last_state():
     calls = [("p", "inc", None, result) for result in [*range(1, 2001), 7]]
-    assert "the counter is 2000" in linearizability.check(one_by_one(*calls)).reason
+    assert "the counter is 2000" in linearizability.check(sequential_trace(*calls)).reason
 
 
 def test_the_verdict_survives_an_empty_budget(monkeypatch):
     monkeypatch.setattr(linearizability, "_WORK_PER_STAGE", 0)
     monkeypatch.setattr(linearizability, "_LOCATION_WORK_PER_OPERATION", 0)
-    finding = linearizability.check(one_by_one(*STALE))
+    finding = linearizability.check(sequential_trace(*STALE))
     assert finding.outcome is TraceOutcome.REJECTED
     assert "an earlier line may be impossible" in finding.reason
 
@@ -65,7 +65,7 @@ def test_the_verdict_survives_an_empty_budget(monkeypatch):
 @pytest.mark.parametrize("stage", ["checks.linearizability.shrink_refutation", "runner.verification.with_diagrams"])
 def test_the_verdict_survives_the_timeout(stage, monkeypatch):
     monkeypatch.setattr(f"dscheck.traces.{stage}", runs_out_of_time)
-    assert dscheck.verify(one_by_one(*STALE), checks="linearizability", timeout=1000).exit_code() == 1
+    assert dscheck.verify(sequential_trace(*STALE), checks="linearizability", timeout=1000).exit_code() == 1
 
 
 def test_the_timeout_covers_reading(monkeypatch):
@@ -76,7 +76,7 @@ def test_the_timeout_covers_reading(monkeypatch):
 
 
 def test_the_memory_limit_gives_unknown():
-    report = dscheck.verify(one_by_one(*STALE), max_memory=1 << 20)
+    report = dscheck.verify(sequential_trace(*STALE), max_memory=1 << 20)
     assert report.exit_code() == 3
     assert "within 1 MiB; raise --max-memory" in str(report)
 

@@ -14,7 +14,7 @@ from itertools import count, product
 import pytest
 
 from tests.engines.native.partitioned.test_cluster import QUIET
-from tests.support.native import COUNTERS, SIZES, as_plainly, generated, peer, system_of
+from tests.support.native import COUNTERS, SIZES, assert_matches_plain_store, generated, peer, system_of
 
 if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET.items() <= os.environ.items():
     pytest.skip("Ray is only started as test_cluster.py does it", allow_module_level=True)
@@ -60,7 +60,7 @@ def test_a_worker_is_killed_at_a_random_moment(seed, monkeypatch, tmp_path, capf
 
     in_round(monkeypatch, chance.randrange(75), kill)
     found = explored(address=f"local:{2 + seed % 2}", checkpoint=tmp_path if is_saved else None)
-    as_plainly(SYSTEM, found)
+    assert_matches_plain_store(SYSTEM, found)
     assert not capfd.readouterr().out
     then = "resumed from the checkpoint" if is_saved else "restarted, as there is no --checkpoint"
     assert found.notes == (
@@ -108,7 +108,7 @@ def test_cluster_sizes_memory_limits_and_disks(subject, monkeypatch, tmp_path):
             monkeypatch.setattr(cluster, "RayPool", lambda *given, most=taken + 10**7: RayPool(*given[:-1], most))
         found = explored(system, f"local:{workers}", disk=disk)
         assert found.notes[0] == f"explored by {workers} workers of the cluster"
-        as_plainly(system, found)
+        assert_matches_plain_store(system, found)
 
 
 @pytest.mark.slow
@@ -124,7 +124,7 @@ def test_a_whole_machine_is_lost(monkeypatch, tmp_path):
     finally:
         ray.shutdown()
         machines.shutdown()
-    as_plainly(SYSTEM, found)
+    assert_matches_plain_store(SYSTEM, found)
     assert found.notes[0] == "explored by 2 workers of the cluster"
     assert found.notes[1].startswith("a worker was lost")
 

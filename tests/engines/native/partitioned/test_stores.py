@@ -30,7 +30,7 @@ from tests.support.native import (
     PEERS,
     SIZES,
     SYSTEMS,
-    as_plainly,
+    assert_matches_plain_store,
     generated,
     machine,
     peer,
@@ -52,7 +52,7 @@ def in_every_way(system, folder, little: float, limits=None) -> None:
     for partitions, megabytes, disk in [*product([1], [1000, little], [None, folder]), (3, 1000, folder)]:
         with machine(megabytes, partitions):
             found = explored(system, limits, disk=disk)
-        as_plainly(system, found, limits=limits)
+        assert_matches_plain_store(system, found, limits=limits)
 
 
 @pytest.mark.parametrize("name", one_in(4, [(name,) for name in SYSTEMS], SYSTEMS))
@@ -79,7 +79,7 @@ def test_only_the_auto_store_falls_back_to_the_compact_store():
     with machine(3):
         found = explored(store="auto")
         assert explored(store="plain").end is SearchEnd.MAX_MEMORY
-    as_plainly(SYSTEM, found)
+    assert_matches_plain_store(SYSTEM, found)
     assert found.notes[0].endswith("the search restarted in the compact store")
 
 
@@ -114,7 +114,7 @@ def test_all_reductions_are_tried_before_the_compact_store(monkeypatch):
     heard = []
     with machine(3):
         found = explore_system(SYSTEM, observer=heard.append, native=NativeOptions(workers=2))
-    as_plainly(SYSTEM, found)
+    assert_matches_plain_store(SYSTEM, found)
     assert ["compact" in progress_line(replace(heard[at], states=1)) for at in (0, -1)] == [False, True]
 
 
@@ -128,7 +128,7 @@ def test_the_compact_store_is_tried_after_reductions_fill_the_memory(monkeypatch
     monkeypatch.setattr(dead_messages, "dead_messages", full)
     with machine(3):
         found = explore_system(SYSTEM, native=NativeOptions(workers=2))
-    as_plainly(SYSTEM, found)
+    assert_matches_plain_store(SYSTEM, found)
 
 
 def test_full_dictionaries_fall_back_to_whole_states_on_disk(tmp_path):
@@ -138,7 +138,7 @@ def test_full_dictionaries_fall_back_to_whole_states_on_disk(tmp_path):
     with machine(5):
         assert explored(system, store="auto").end is SearchEnd.MAX_MEMORY
         found = explored(system, store="auto", disk=tmp_path)
-    as_plainly(system, found)
+    assert_matches_plain_store(system, found)
     assert found.notes[0].endswith("with whole states")
     assert not list(tmp_path.iterdir())
 
@@ -179,7 +179,7 @@ def test_reductions_work_on_disk(reduce, tmp_path):
     text = (PEERS / "central.dsc").read_text() + "invariant short: len(Coordinator.queue) < 5\n"
     system = system_of(text, N=7)
     found = explore_system(system, native=NativeOptions(store="compact", disk=tmp_path), reduce=reduce)
-    as_plainly(system, found, reduce=reduce)
+    assert_matches_plain_store(system, found, reduce=reduce)
     assert any("MB were kept in" in note for note in found.notes)
     assert any("symmetry reduction" in note for note in found.notes)
 
@@ -195,7 +195,9 @@ def test_limits_are_those_of_the_plain_store(partitions):
             assert (found.statistics.states, found.end) == (most, end)
         assert explored(limits=Limits(timeout=0)).end is SearchEnd.TIMEOUT
         for more in ({"limits": Limits(max_depth=0)}, {"limits": Limits(max_depth=76)}, {"stop_at": bool}):
-            as_plainly(SYSTEM, explore_system(SYSTEM, native=NativeOptions(store="tree"), **more), **more)
+            assert_matches_plain_store(
+                SYSTEM, explore_system(SYSTEM, native=NativeOptions(store="tree"), **more), **more
+            )
 
 
 def test_ctrl_c_reports_partial_results():
@@ -216,7 +218,7 @@ def test_a_checkpoint_resumes_in_its_own_store(tmp_path):
         explored(limits=Limits(max_depth=55), store="auto", checkpoint=tmp_path)
     assert [path.name for path in tmp_path.iterdir()] == ["levels"]
     assert explored(limits=Limits(max_states=1), store="auto", checkpoint=tmp_path).statistics.depth == 55
-    as_plainly(SYSTEM, explored(store="auto", checkpoint=tmp_path, disk=tmp_path / "disk"))
+    assert_matches_plain_store(SYSTEM, explored(store="auto", checkpoint=tmp_path, disk=tmp_path / "disk"))
     journal = tmp_path / "levels" / "share.0"
     journal.write_bytes(b"\xff" + journal.read_bytes()[1:])
     with pytest.raises(CheckpointError, match="is damaged"):
@@ -249,7 +251,7 @@ def test_one_partition_is_stopped_before_it_is_restored(tmp_path, request):
         explored(limits=Limits(max_depth=37), checkpoint=tmp_path)
     with machine(pool=Stopping):
         assert explored(checkpoint=tmp_path).end is SearchEnd.INTERRUPTED
-    as_plainly(SYSTEM, explored(checkpoint=tmp_path))
+    assert_matches_plain_store(SYSTEM, explored(checkpoint=tmp_path))
 
 
 def test_too_little_memory_does_not_erase_a_checkpoint(tmp_path):
@@ -279,7 +281,7 @@ def test_losing_a_worker_in_any_call_does_not_change_the_result(tmp_path):
 
     with machine(partitions=3, pool=losing(is_lost)):
         found = explored(checkpoint=tmp_path)
-    as_plainly(SYSTEM, found)
+    assert_matches_plain_store(SYSTEM, found)
     assert found.notes[0].endswith("times; the search resumed from the checkpoint")
 
 
