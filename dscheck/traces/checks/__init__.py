@@ -116,9 +116,9 @@ def names_a_spec(model: str) -> bool:
 def _model(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
     """Return the model that the options name, or else the one that the header names."""
     if isinstance(options.object, type):
-        from dscheck.traces.histories.models.python_object import python_object
+        from dscheck.traces.histories.models.python_object import PythonObject
 
-        return python_object(options.object, _words(trace, options))
+        return PythonObject(options.object, _words(trace, options))
     if options.object is not None:
         model: ObjectType = options.object
         return model

@@ -16,11 +16,8 @@ from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcom
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, OBJECTS, detect_object, object_named
-from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, SET, ambiguous_echo, is_numeric_echo
-from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
-from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, is_acknowledgement
-from dscheck.traces.histories.models.registers import COMPARE
-from dscheck.traces.histories.models.transactions import MULTI_REGISTER
+from dscheck.traces.histories.models.containers import COUNTER, ambiguous_echo, is_numeric_echo
+from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
 from dscheck.traces.options import UNSET
 from dscheck.wording import counted
 
@@ -245,9 +242,9 @@ def _counts(history: History, groups: Groups, parts: Sequence[Partition], ignore
     }
     assumed = parts[0].assumed
     model = parts[0].object
-    if model in OBJECTS and model not in (LOCK, OWNED_LOCK):  # in the others, any successful operation can be illegal
+    if model.needs_reads:
         counts["reads"] = over_successful(
-            lambda operation: any(value is not None for value in _observed(operation, model, assumed))
+            lambda operation: any(value is not None for value in model.observed(operation, assumed))
         )
     if assumed.null_is_wildcard:
         counts["wildcard reads"] = over_successful(lambda operation: parts[0].object.wildcards(operation, assumed))
@@ -258,25 +255,10 @@ def _counts(history: History, groups: Groups, parts: Sequence[Partition], ignore
     return counts
 
 
-def _observed(operation: Operation, model: ObjectType, assumed: Assumptions) -> list[Any]:
-    """Return what a successful operation of a built-in model shows of the object's state. A wildcard shows nothing."""
-    function = operation.function.lower()
-    if model is MULTI_REGISTER:
-        call = model.call(operation, assumed)
-        return [] if call is None else [value for verb, _, value in model.accesses(call) if verb == "read"]
-    if function in COMPARE:
-        return [operation.argument]
-    if function not in model.updates:
-        return [] if model.wildcards(operation, assumed) else [operation.result]
-    tests_membership = model in (SET, ELEMENT_SET) and isinstance(operation.result, Truth)
-    has_result = tests_membership or function in assumed.numeric_results or not is_acknowledgement(operation)
-    return [operation.result] if has_result else []
-
-
 def _tests_absence(part: Partition) -> bool:
     """Whether a read of null could have been stale. Null is also what a missing field gives, so a value must occur."""
     return any(operation.argument is not None for operation in part.operations) and any(
-        operation.outcome == "ok" and _observed(operation, part.object, part.assumed) for operation in part.operations
+        operation.outcome == "ok" and part.object.observed(operation, part.assumed) for operation in part.operations
     )
 
 

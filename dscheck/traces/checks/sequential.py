@@ -25,12 +25,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
-from dscheck.traces.histories.linearizability.formatting import (
-    describe_state,
-    describe_with_location,
-    format_order,
-    witness,
-)
+from dscheck.traces.histories.linearizability.formatting import describe_with_location, format_order, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.program_order import ProgramSearch, Step
 from dscheck.traces.histories.linearizability.result import PartitionResult
@@ -188,7 +183,7 @@ def _explained_rejection(whole: _Programs, counts: dict[str, int]) -> TraceFindi
     before = ", ".join(describe_with_location(whole.operations[index]) for index in order[-MAX_SHOWN:]) or "nothing"
     refused = [
         f"{whole.operations[step.index].process}'s {describe_with_location(whole.operations[step.index])} is illegal: "
-        f"{describe_state(whole.parts[0].object, state, step.call)}"
+        f"{whole.parts[0].object.describe(state, step.call)}"
         for step, state in search.refused()[:4]
     ]
     subject = "this operation" if len(kept) == 1 else f"these {len(kept)} operations"

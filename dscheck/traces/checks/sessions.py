@@ -19,14 +19,8 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import History, Operation
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.histories.linearizability.formatting import (
-    describe_with_location,
-    format_value,
-    key_label,
-    key_prefix,
-    witness,
-)
-from dscheck.traces.histories.models.object_type import Assumptions
+from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
+from dscheck.traces.histories.models.object_type import Assumptions, format_value
 from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
 from dscheck.traces.options import UNSET
 

@@ -13,7 +13,7 @@ from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.writers.shiviz import described
-from dscheck.traces.histories.linearizability.formatting import format_value
+from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_timestamp
 from dscheck.traces.verdict import TraceResult

@@ -25,7 +25,7 @@ from dscheck.traces.histories.isolation.observations import (
     as_list,
     not_unique,
 )
-from dscheck.traces.histories.linearizability.formatting import format_value
+from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import reads_as
 
 Readers = dict[int, int]  # the transactions that read one version, each with the step of its read

@@ -14,7 +14,8 @@ from dscheck.traces.histories.isolation.anomalies import (
     common_name,
     cycle_name,
 )
-from dscheck.traces.histories.linearizability.formatting import describe_operation, format_value, location
+from dscheck.traces.histories.linearizability.formatting import describe_operation, location
+from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.transactions import micro_operations
 
 _ASSUMED = "* No read shows the order of these writes, but every other version order has a cycle too."

@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 
 from dscheck.traces.events.history import FAILED, OK, Operation, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, InvalidRead
-from dscheck.traces.histories.linearizability.formatting import format_value, key_label
-from dscheck.traces.histories.models.object_type import Assumptions
+from dscheck.traces.histories.linearizability.formatting import key_label
+from dscheck.traces.histories.models.object_type import Assumptions, format_value
 from dscheck.traces.histories.models.registers import EMPTY
 from dscheck.traces.histories.models.transactions import (
     MULTI_REGISTER,

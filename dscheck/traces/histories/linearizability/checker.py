@@ -61,7 +61,7 @@ def decide(
     """
     deadline = inf if seconds is None else time.monotonic() + seconds
     results = [PartitionResult(part, None, "search") for part in parts]
-    native = native and prunings == Prunings() and any(part.object.transition for part in parts)
+    native = native and prunings == Prunings() and any(part.object.is_native for part in parts)
     is_long = sum(len(part.items) for part in parts) >= NATIVE_FROM
     if native and is_long and shortcuts:
         first_turn = search_natively(parts, nodes, deadline=deadline, budget=budget, first_turn_only=True)
@@ -171,6 +171,6 @@ def _last_return_examined(search: Search) -> int:
     problem = search.problem
     if not problem.foresees:
         return search.deepest
-    if problem.object.reachable is None:
+    if not problem.object.looks_ahead:
         return len(problem.windows) - 1
     return max([search.deepest, *(target for target, _ in problem.targets(search.deepest))])

@@ -71,7 +71,7 @@ def _candidates(part: Partition, contradiction: Contradiction) -> Iterator[Hasha
         yield from _counter_results(part, contradiction)
     recent = _recent_values(part, refused)
     yield from islice(recent, 1)
-    if part.object.describe is None and part.object is not COUNTER and function in {"read", "take"}:
+    if not part.object.is_opaque and part.object is not COUNTER and function in {"read", "take"}:
         for attempt in contradiction.attempts:
             takes_an_end = function == "take" and isinstance(attempt.state, tuple)
             yield from ((*attempt.state[:1], *attempt.state[-1:]) or (None,)) if takes_an_end else (attempt.state,)

@@ -11,11 +11,8 @@ from dscheck.traces.events.operation_list import OperationList
 from dscheck.traces.finding import Witness
 from dscheck.traces.histories.linearizability.expectations import call_of, expected_results
 from dscheck.traces.histories.linearizability.formatting import (
-    CONTAINER_NOUNS,
     describe_operation,
-    describe_state,
     describe_with_location,
-    format_value,
     key_prefix,
     location,
     witness,
@@ -23,7 +20,8 @@ from dscheck.traces.histories.linearizability.formatting import (
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import Attempt, Contradiction
-from dscheck.traces.histories.models.object_type import Call
+from dscheck.traces.histories.models.object_type import Call, format_value
+from dscheck.traces.histories.models.registers import Cell
 
 MAX_ORDERS = 3
 MAX_ORDER_LENGTH = 6
@@ -107,7 +105,7 @@ def explain(
 
 
 def _state_before(refuted: PartitionResult) -> str:
-    return describe_state(refuted.part.object, refuted.states[0], refuted.part.items[refuted.culprit].call)
+    return refuted.part.object.describe(refuted.states[0], refuted.part.items[refuted.culprit].call)
 
 
 def _summary(part: Partition, contradiction: Contradiction) -> str:
@@ -134,7 +132,7 @@ def _attempt(part: Partition, tried: Attempt, contradiction: Contradiction) -> s
         if tried.refused == contradiction.operations[-1]
         else f"; illegal next: {describe_with_location(part.operations[tried.refused])}"
     )
-    return f"{before}, {describe_state(part.object, tried.state, part.items[tried.refused].call)}{refused}"
+    return f"{before}, {part.object.describe(tried.state, part.items[tried.refused].call)}{refused}"
 
 
 def _deciding(part: Partition, contradiction: Contradiction) -> int | None:
@@ -150,7 +148,7 @@ def _deciding(part: Partition, contradiction: Contradiction) -> int | None:
 
 def _is_overwritten(part: Partition) -> bool:
     """Whether the object is a register that always holds the last value written."""
-    is_cell = part.object.describe is None and part.object.name not in CONTAINER_NOUNS
+    is_cell = isinstance(part.object, Cell)
     return is_cell and bool(part.columns.where(lambda call: call.function in {"read", "write", "cas"}).all())
 
 
@@ -176,7 +174,7 @@ def _ruled_out(part: Partition, last: int, failed: OperationList) -> Iterator[st
     """Describe the operations that could have supplied the impossible value, and why they did not."""
     refused = part.items[last]
     needed = _value(refused.call, written=False)
-    if not isinstance(needed, tuple) or part.object.describe is not None:
+    if not isinstance(needed, tuple) or part.object.is_opaque:
         return
     key = part.operations[last].key
     failed = failed.select(failed.calls < refused.end)

@@ -1,18 +1,15 @@
-"""Formats the operations, values and states of a history for messages."""
+"""Formats the operations and keys of a history for messages."""
 
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Hashable, Sequence
 from contextlib import suppress
-from typing import Any
 
 from dscheck.traces.events.event import Place
 from dscheck.traces.events.history import TRANSACTION, Operation
 from dscheck.traces.finding import Witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.models.object_type import Call, ObjectType, State, Unknown
+from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.transactions import micro_operations
 
-CONTAINER_NOUNS = {"queue": "queue", "stack": "stack", "set": "set", "element-set": "set", "counter": "counter"}
-_MAX_VALUE_LENGTH = 48
 _MAX_MICRO_OPERATIONS = 6
 
 
@@ -59,24 +56,6 @@ def location(operation: Operation) -> Place:
     return operation.completed if operation.outcome == "ok" and operation.completed is not None else operation.invoked
 
 
-def format_value(value: Any) -> str:
-    """Format a recorded value, abbreviated if it is long."""
-    if value is None:
-        return "nil"
-    if value is Unknown.RESULT:
-        return "?"
-    if isinstance(value, bool):
-        return "true" if value else "false"
-    if isinstance(value, frozenset):
-        return _abbreviate("{" + ", ".join(sorted(map(format_value, value))) + "}")
-    if isinstance(value, Mapping):
-        entries = (f"{format_value(key)}: {format_value(entry)}" for key, entry in value.items())
-        return _abbreviate("{" + ", ".join(entries) + "}")
-    if isinstance(value, tuple):
-        return _abbreviate("[" + ", ".join(map(format_value, value)) + "]")
-    return _abbreviate(repr(value) if isinstance(value, str) else str(value))
-
-
 def format_order(part: Partition, order: Sequence[int]) -> tuple[str, ...]:
     """Format a linearization, one string per operation."""
     prefix = key_prefix(part.name)
@@ -91,23 +70,3 @@ def key_label(key: Hashable) -> str:
 def key_prefix(key: Hashable) -> str:
     """Return `key 'x': `, or an empty string if the history has no keys."""
     return "" if key is None else f"{key_label(key)}: "
-
-
-def describe_state(model: ObjectType, state: State, call: Call) -> str:
-    """Describe the part of a state that matters to a call."""
-    if model.describe is not None:
-        return model.describe(state)
-    if model.name in ("lock", "owned-lock"):
-        holder = "" if state in (None, "held") else f" by {state}"
-        return "the lock is free" if state is None else f"the lock is held{holder}"
-    if model.name == "multi-register":
-        keys = dict.fromkeys(key for verb, key, _ in model.accesses(call) if verb == "read")
-        return "the registers are " + ", ".join(f"{key} = {format_value(model.contents(state, key))}" for key in keys)
-    if model.name == "counter":
-        return f"the counter is {state or 0}"
-    return f"the {CONTAINER_NOUNS.get(model.name, 'value')} is {format_value(state)}"
-
-
-def _abbreviate(text: str) -> str:
-    """Keep mostly the end, because that is where growing values differ."""
-    return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[:8]}…{text[-(_MAX_VALUE_LENGTH - 9) :]}"

@@ -8,11 +8,10 @@ from dscheck.limits import WorkBudget
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.operation_list import OperationList
 from dscheck.traces.histories.linearizability.checker import decide
-from dscheck.traces.histories.linearizability.formatting import format_value
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.containers import COUNTER, DECREMENT, RETURNS_PREVIOUS
-from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
+from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, format_value
 
 
 def configuration_hint(refuted: PartitionResult, budget: WorkBudget, *, allows_wildcards: bool) -> str:

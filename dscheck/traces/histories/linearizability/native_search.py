@@ -182,9 +182,9 @@ def _bounded(value: object, limit: int) -> int:
 
 
 def _encode(parts: Sequence[Partition]) -> tuple[ObjectHistories, _StateNumbering] | None:
-    to_transition = parts[0].object.transition if parts else None
-    if to_transition is None:
+    if not parts or not parts[0].object.is_native:
         return None
+    to_transition = parts[0].object.transition
     columns = [ItemColumns.of(part.items) for part in parts]
     calls, kinds = _shared_calls(columns)
     transitions = [transition for call in calls if (transition := to_transition(call, parts[0].initial)) is not None]

@@ -12,10 +12,9 @@ from dscheck.traces.events.operation_list import NEVER
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.expectations import call_of
 from dscheck.traces.histories.linearizability.first_violation import valid_prefix
-from dscheck.traces.histories.linearizability.formatting import describe_state, format_value
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.models.object_type import Call, ObjectType, State
+from dscheck.traces.histories.models.object_type import Call, ObjectType, State, format_value
 
 _MAX_STATES_SHOWN = 3
 _MAX_RESULTS = 4
@@ -75,7 +74,7 @@ def readable_results(refuted: PartitionResult, order: Sequence[int]) -> tuple[st
     part = refuted.part
     read = part.operations[refuted.culprit]
     # Only a plain read returns the state itself.
-    if part.object.describe is not None or part.items[refuted.culprit].call.function != "read":
+    if part.object.is_opaque or part.items[refuted.culprit].call.function != "read":
         return ()
     returned_before = np.flatnonzero(part.columns.ends[np.asarray(order, int)] < read.call)
     preceding = returned_before.item(-1) + 1 if len(returned_before) else 0
@@ -111,7 +110,7 @@ def _state_text(model: ObjectType, state: State, call: Call | None) -> str:
     if model.name == "multi-register":
         keys = dict.fromkeys(key for verb, key, _ in model.accesses(call) if verb != "read") if call else {}
         return ", ".join(f"{key} = {format_value(model.contents(state, key))}" for key in keys)
-    if model.describe is None and isinstance(state, tuple | frozenset) and len(state) > _MAX_ELEMENTS_SHOWN:
+    if not model.is_opaque and isinstance(state, tuple | frozenset) and len(state) > _MAX_ELEMENTS_SHOWN:
         last = f", ending in {format_value(state[-1])}" if isinstance(state, tuple) else ""
         return f"{len(state):,} elements{last}"
-    return _STATE_SUBJECT.sub("", describe_state(model, state, call or Call("", None, None)))
+    return _STATE_SUBJECT.sub("", model.describe(state, call or Call("", None, None)))

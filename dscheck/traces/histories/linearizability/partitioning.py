@@ -12,7 +12,7 @@ from dscheck.traces.events.arrays import Numbers, grouped_order, np
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.operation_list import NEVER, Groups, OperationList
 from dscheck.traces.histories.linearizability.item_columns import ItemColumns
-from dscheck.traces.histories.models.object_type import Assumptions, Call, Item, ObjectType, State, by_key
+from dscheck.traces.histories.models.object_type import Assumptions, Call, Item, ObjectType, State
 
 
 @record
@@ -67,7 +67,7 @@ def distinct_operations(operations: OperationList, model: ObjectType) -> Groups:
 
 def objects_of(operations: OperationList, model: ObjectType) -> tuple[list[Hashable], Numbers]:
     """Return the names of the objects in order of appearance, and each operation's index into them."""
-    groups = operations.grouped_by("key") if model.part is by_key else operations.grouped_by("contents", "key")
+    groups = operations.grouped_by(*model.part_aspects)
     names, codes = _numbered(map(model.part, groups.representatives))
     return names, codes[groups.codes]
 

@@ -95,7 +95,7 @@ class Problem:
     @property
     def foresees(self) -> bool:
         """Whether pruning may discard a state before the search reaches the return that it contradicts."""
-        return self._possible is not None or (self.prunings.look_ahead > 0 and self.object.reachable is not None)
+        return self._possible is not None or (self.prunings.look_ahead > 0 and self.object.looks_ahead)
 
     def next_states(self, kind: int, state: int) -> tuple[int, ...]:
         """Return the states after a call; none if the call is illegal or its states are pruned."""
@@ -119,7 +119,6 @@ class Problem:
 
     def in_reach(self, window: int, state: int, target: int) -> bool:
         """Whether the operation that returns in the target window may still become legal from this state."""
-        assert self.object.reachable is not None
         available = self._available.get((window, target))
         if available is None:
             kinds = {kind for kind, _ in self.windows[window].choices}

@@ -12,10 +12,10 @@ from collections.abc import Hashable
 from math import inf
 from typing import Any
 
-from dscheck.traces.histories.linearizability.formatting import format_value, key_label
+from dscheck.traces.histories.linearizability.formatting import key_label
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.models.object_type import Item
+from dscheck.traces.histories.models.object_type import Item, format_value
 from dscheck.traces.histories.models.registers import EMPTY, Written, reads_as
 
 METHOD = "values read and written"

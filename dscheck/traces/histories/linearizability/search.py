@@ -54,7 +54,7 @@ class Search:
         last = len(problem.windows)
         dominates = problem.prunings.dominated
         is_dominated = self._is_dominated
-        looks_ahead = problem.prunings.look_ahead > 0 and problem.object.reachable is not None
+        looks_ahead = problem.prunings.look_ahead > 0 and problem.object.looks_ahead
         budget = nodes
         while opened and self.verdict is None and budget > 0:
             node = opened.pop()

@@ -13,13 +13,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.history import History, Operation
 from dscheck.traces.events.operation_list import NEVER, OperationList
 from dscheck.traces.histories.linearizability.explanation import Explanation
-from dscheck.traces.histories.linearizability.formatting import (
-    describe_operation,
-    format_value,
-    key_label,
-    location,
-    witness,
-)
+from dscheck.traces.histories.linearizability.formatting import describe_operation, key_label, location, witness
 from dscheck.traces.histories.linearizability.order_replay import (
     prefix_order,
     readable_results,
@@ -28,6 +22,7 @@ from dscheck.traces.histories.linearizability.order_replay import (
 )
 from dscheck.traces.histories.linearizability.partitioning import Partition, objects_of
 from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.time_formatting import UNITS_PER_SECOND
 
 WINDOW = 500  # Operations that a result keeps around a violation, unless a diagram was requested.

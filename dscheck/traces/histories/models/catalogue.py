@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from dscheck.traces.events.history import Operation
-from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, READ, SET, STACK
-from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK, RELEASE, was_refused
+from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, SET, STACK
+from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.registers import CAS_REGISTER, KEY_VALUE_STORE, REGISTER
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
@@ -43,25 +43,4 @@ def detect_object(operations: Sequence[Operation]) -> ObjectType | None:
     used = {operation.function.lower() for operation in operations}
     if not used:
         return None
-    return next((model for model in OBJECTS if used <= model.functions and _fits(model, operations, used)), None)
-
-
-def _fits(model: ObjectType, operations: Sequence[Operation], used: set[str]) -> bool:
-    """Distinguish between models whose operations have the same names."""
-    if model is LOCK:  # A lock that refuses a release tracks its owner.
-        return not any(operation.function.lower() in RELEASE and was_refused(operation) for operation in operations)
-    if model is COUNTER and used <= SET.functions:
-        return _adds_to_counter(operations)
-    return True
-
-
-def _adds_to_counter(operations: Sequence[Operation]) -> bool:
-    """Whether a history of adds and reads belongs to a counter rather than a set."""
-    adds = [operation for operation in operations if operation.function.lower() not in READ]
-    if not all(isinstance(add.argument, int | float | None) for add in adds):
-        return False
-    values_read = {operation.result for operation in operations if operation.function.lower() in READ} - {None}
-    if values_read:
-        return all(isinstance(value, int | float) for value in values_read)
-    returns_totals = any(isinstance(add.result, int | float) and add.result not in (0, 1, add.argument) for add in adds)
-    return returns_totals or all(add.argument is None for add in adds)
+    return next((model for model in OBJECTS if used <= model.functions and model.fits(operations)), None)

@@ -1,12 +1,13 @@
 """Sequential specifications of a counter, a set, a queue and a stack."""
 
-from collections import Counter
+import collections
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import replace
 from math import inf
 from typing import Any
 
 from dscheck.traces.events.history import Operation
+from dscheck.traces.events.operation_list import Aspect
 from dscheck.traces.events.recorded_values import Truth, frozen, text_of
 from dscheck.traces.histories.models.object_type import (
     Access,
@@ -18,11 +19,9 @@ from dscheck.traces.histories.models.object_type import (
     Transition,
     Unknown,
     boolean_result,
-    by_key,
     invalid_initial_value,
     invalid_result,
     is_acknowledgement,
-    no_context,
     require_success,
     result_of,
 )
@@ -42,55 +41,123 @@ PUSH = frozenset({"push"})
 POP = frozenset({"pop"})
 
 
-def _infer_numeric_results(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
-    """Find the operations that return numbers of their own. One result that is not an echo proves it."""
-    names = {
-        operation.function.lower()
-        for operation in operations
-        if isinstance(operation.result, int | float) and operation.result != operation.argument
-    }
-    return replace(assumed, numeric_results=RETURNS_PREVIOUS | names)
+class _Container(ObjectType):
+    """A model that treats all keys and processes alike."""
+
+    needs_reads = True
+
+    def context(self, functions: set[str]) -> tuple[Aspect, ...]:
+        return ()
+
+
+class _CountingContainer(_Container):
+    """A container that can be read, and whose updates may return numbers."""
+
+    def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+        """Find the operations that return numbers of their own. One result that is not an echo proves it."""
+        names = {
+            operation.function.lower()
+            for operation in operations
+            if isinstance(operation.result, int | float) and operation.result != operation.argument
+        }
+        return replace(assumed, numeric_results=RETURNS_PREVIOUS | names)
+
+    def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
+        return is_wildcard_read(operation, assumed)
 
 
 def _has_numeric_result(operation: Operation, assumed: Assumptions) -> bool:
     return isinstance(operation.result, int | float) and operation.function.lower() in assumed.numeric_results
 
 
-def _initial_count(assumed: Assumptions) -> State:
-    """Return the initial state. None is a counter that does not exist yet, which reads as 0 or as null."""
-    if not isinstance(assumed.value, int | None):
-        raise invalid_initial_value(assumed, "counter", "an integer")
-    return assumed.value
+class Counter(_CountingContainer):
+    """A number to which updates add."""
 
+    name = "counter"
+    noun = "counter"
+    functions = READ | INCREMENT | DECREMENT
+    updates = INCREMENT | DECREMENT
+    is_native = True
+    looks_ahead = True
 
-def _counter_call(operation: Operation, assumed: Assumptions) -> Call | None:
-    """Return a `read`, or an `add` whose result is the new value if one was recorded."""
-    function = operation.function.lower()
-    result: Any = operation.result
-    if function in READ:
-        if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
+    def initial(self, assumed: Assumptions) -> State:
+        """Return the initial state. None is a counter that does not exist yet, which reads as 0 or as null."""
+        if not isinstance(assumed.value, int | None):
+            raise invalid_initial_value(assumed, "counter", "an integer")
+        return assumed.value
+
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        count: Any = state or 0
+        if call.function == "read":
+            return (state,) if call.result in (state, count) else ()
+        count += call.argument
+        return (count,) if call.result in (None, count) else ()
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
+        """Return a `read`, or an `add` whose result is the new value if one was recorded."""
+        function = operation.function.lower()
+        result: Any = operation.result
+        if function in READ:
+            if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
+                return None
+            if not isinstance(result, int | float | None):
+                raise invalid_result(operation, "a counter is read as a number")
+            return Call("read", None, result)
+        require_success(operation)
+        amount = 1 if operation.argument is None else operation.argument
+        if not isinstance(amount, int | float):
+            raise ValueError(f"{operation.invoked}: a counter adds a number, not {text_of(amount)}")
+        if function in DECREMENT:
+            amount = -amount
+        if not _has_numeric_result(operation, assumed):
+            return Call("add", amount, None)
+        return Call("add", amount, result + amount if function in RETURNS_PREVIOUS else result)
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        function = operation.function.lower()
+        if function in READ:
+            return True
+        if function in assumed.numeric_results:
+            return _has_numeric_result(operation, assumed)
+        return is_acknowledgement(operation)
+
+    def fits(self, operations: Sequence[Operation]) -> bool:
+        """Whether a history of adds and reads belongs to a counter rather than a set."""
+        if not {operation.function.lower() for operation in operations} <= SET.functions:
+            return True
+        adds = [operation for operation in operations if operation.function.lower() not in READ]
+        if not all(isinstance(add.argument, int | float | None) for add in adds):
+            return False
+        values_read = {operation.result for operation in operations if operation.function.lower() in READ} - {None}
+        if values_read:
+            return all(isinstance(value, int | float) for value in values_read)
+        returns_totals = any(
+            isinstance(add.result, int | float) and add.result not in (0, 1, add.argument) for add in adds
+        )
+        return returns_totals or all(add.argument is None for add in adds)
+
+    def keeps_state(self, call: Call) -> bool:
+        return call.function == "read"
+
+    def reachable(self, state: State, wanted: Call, available: Sequence[Call]) -> bool:
+        """Whether some available call moves the counter in the direction of the value read."""
+        target: Any = wanted.result or 0
+        distance = target - (state or 0)
+        amounts: list[Any] = [call.argument for call in available]
+        return distance == 0 or any((amount > 0) == (distance > 0) for amount in amounts)
+
+    def transition(self, call: Call, initial: State) -> Transition | None:
+        amount: Any = call.argument or 0
+        result: Any = call.result
+        if not isinstance(amount, int) or not isinstance(result, int | None):
             return None
-        if not isinstance(result, int | float | None):
-            raise invalid_result(operation, "a counter is read as a number")
-        return Call("read", None, result)
-    require_success(operation)
-    amount = 1 if operation.argument is None else operation.argument
-    if not isinstance(amount, int | float):
-        raise ValueError(f"{operation.invoked}: a counter adds a number, not {text_of(amount)}")
-    if function in DECREMENT:
-        amount = -amount
-    if not _has_numeric_result(operation, assumed):
-        return Call("add", amount, None)
-    return Call("add", amount, result + amount if function in RETURNS_PREVIOUS else result)
+        if result is None:
+            return Transition(True, (None,)) if call.function == "read" else Transition(effect="add", operand=amount)
+        states = (result - amount,) if result != amount else (0, None)
+        return Transition(True, states) if call.function == "read" else Transition(True, states, "add", amount)
 
-
-def _counter_checks_result(operation: Operation, assumed: Assumptions) -> bool:
-    function = operation.function.lower()
-    if function in READ:
-        return True
-    if function in assumed.numeric_results:
-        return _has_numeric_result(operation, assumed)
-    return is_acknowledgement(operation)
+    def describe(self, state: State, call: Call) -> str:
+        return f"the counter is {state or 0}"
 
 
 def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
@@ -113,63 +180,99 @@ def ambiguous_echo(operations: Sequence[Operation], assumed: Assumptions) -> Ope
     return next((echo for echo in echoes if not is_confirmed or echo.function.lower() in _REDIS_COMMANDS), None)
 
 
-def _counter_step(state: State, call: Call) -> tuple[State, ...]:
-    count: Any = state or 0
-    if call.function == "read":
-        return (state,) if call.result in (state, count) else ()
-    count += call.argument
-    return (count,) if call.result in (None, count) else ()
+class _Set(_CountingContainer):
+    """The semantics that both models of a set share."""
+
+    noun = "set"
+    updates = SET_ADD | SET_REMOVE
+
+    def initial(self, assumed: Assumptions) -> State:
+        return frozenset(_initial_elements(assumed, self.name))
+
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        if call.function == "read":
+            return (state,) if state == call.result else ()
+        is_member = call.argument in state
+        if call.function == "contains":
+            return (state,) if is_member == call.result else ()
+        changes = is_member == (call.function == "remove")
+        if call.result not in (None, changes):
+            return ()
+        return (state ^ {call.argument} if changes else state,)
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
+        function = operation.function.lower()
+        if function in SET_ADD or function in SET_REMOVE:
+            return Call(
+                "add" if function in SET_ADD else "remove", operation.argument, _changed_set(operation, assumed)
+            )
+        if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
+            return None
+        if function in READ:
+            return Call("read", None, _elements_read(operation))
+        is_member = boolean_result(operation)
+        if is_member is None:
+            raise invalid_result(operation, "a membership test must return true, false, 1 or 0")
+        return Call("contains", operation.argument, is_member)
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        if operation.function.lower() in READ or boolean_result(operation) is not None:
+            return True
+        return is_acknowledgement(operation) and not _has_numeric_result(operation, assumed)
+
+    def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
+        return [operation.result] if isinstance(operation.result, Truth) else super().observed(operation, assumed)
+
+    def keeps_state(self, call: Call) -> bool:
+        return call.function in ("read", "contains") or call.result is False
+
+    def accesses(self, call: Call) -> Iterable[Access]:
+        if call.function == "read":
+            return (("read", None, call.result),)
+        if call.function == "contains":
+            return (("find", None, call.argument),) if call.result else ()
+        return (("add" if call.function == "add" else "remove", None, call.argument),)
 
 
-def _counter_transition(call: Call, _: State) -> Transition | None:
-    amount: Any = call.argument or 0
-    result: Any = call.result
-    if not isinstance(amount, int) or not isinstance(result, int | None):
-        return None
-    if result is None:
-        return Transition(True, (None,)) if call.function == "read" else Transition(effect="add", operand=amount)
-    states = (result - amount,) if result != amount else (0, None)
-    return Transition(True, states) if call.function == "read" else Transition(True, states, "add", amount)
+class WholeSet(_Set):
+    """A set that can be read as a whole."""
+
+    name = "set"
+    functions = SET_ADD | SET_REMOVE | SET_CONTAINS | READ
+    looks_ahead = True
+
+    def reachable(self, state: State, wanted: Call, available: Sequence[Call]) -> bool:
+        """Whether the available calls add every missing element and remove every surplus element."""
+        if wanted.function != "read":
+            return True
+        added = {call.argument for call in available if call.function == "add"}
+        removed = {call.argument for call in available if call.function == "remove"}
+        elements: Any = wanted.result
+        return bool(elements - state <= added and state - elements <= removed)
 
 
-def _counter_reachable(state: State, wanted: Call, available: Sequence[Call]) -> bool:
-    """Whether some available call moves the counter in the direction of the value read."""
-    target: Any = wanted.result or 0
-    distance = target - (state or 0)
-    amounts: list[Any] = [call.argument for call in available]
-    return distance == 0 or any((amount > 0) == (distance > 0) for amount in amounts)
+class ElementSet(_Set):
+    """A set that is never read as a whole, so that each element is an independent object."""
 
+    name = "element-set"
+    functions = SET_ADD | SET_REMOVE | SET_CONTAINS
+    finite = True
+    is_native = True
+    part_aspects = ("contents", "key")
 
-COUNTER = ObjectType(
-    name="counter",
-    functions=READ | INCREMENT | DECREMENT,
-    updates=INCREMENT | DECREMENT,
-    initial=_initial_count,
-    step=_counter_step,
-    keeps_state=lambda call: call.function == "read",
-    call=_counter_call,
-    checks_result=_counter_checks_result,
-    part=by_key,
-    infer=_infer_numeric_results,
-    wildcards=is_wildcard_read,
-    reachable=_counter_reachable,
-    context=no_context,
-    transition=_counter_transition,
-)
+    def part(self, operation: Operation) -> Hashable:
+        return operation.key, operation.argument
 
-
-def _set_call(operation: Operation, assumed: Assumptions) -> Call | None:
-    function = operation.function.lower()
-    if function in SET_ADD or function in SET_REMOVE:
-        return Call("add" if function in SET_ADD else "remove", operation.argument, _changed_set(operation, assumed))
-    if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
-        return None
-    if function in READ:
-        return Call("read", None, _elements_read(operation))
-    is_member = boolean_result(operation)
-    if is_member is None:
-        raise invalid_result(operation, "a membership test must return true, false, 1 or 0")
-    return Call("contains", operation.argument, is_member)
+    def transition(self, call: Call, initial: State) -> Transition:
+        """Translate a call of an object that consists of one element, whose membership is all that can change."""
+        member = initial | {call.argument}
+        absent = initial - {call.argument}
+        if call.function == "contains":
+            return Transition(True, (member if call.result else absent,))
+        before, after = (absent, member) if call.function == "add" else (member, absent)
+        if call.result is None:
+            return Transition(effect="set", operand=after)
+        return Transition(True, (before,), "set", after) if call.result else Transition(True, (after,))
 
 
 def _elements_read(operation: Operation) -> frozenset[Hashable]:
@@ -178,7 +281,7 @@ def _elements_read(operation: Operation) -> frozenset[Hashable]:
         raise invalid_result(operation, "a set is read as a list of its elements")
     elements = frozenset(listed)
     if len(elements) < len(listed):
-        [(duplicate, _)] = Counter(listed).most_common(1)
+        [(duplicate, _)] = collections.Counter(listed).most_common(1)
         raise invalid_result(operation, f"a set cannot contain {text_of(duplicate)} twice")
     return elements
 
@@ -189,54 +292,6 @@ def _changed_set(operation: Operation, assumed: Assumptions) -> bool | None:
     return boolean_result(operation) if reported else None
 
 
-def _set_checks_result(operation: Operation, assumed: Assumptions) -> bool:
-    if operation.function.lower() in READ or boolean_result(operation) is not None:
-        return True
-    return is_acknowledgement(operation) and not _has_numeric_result(operation, assumed)
-
-
-def _set_step(state: State, call: Call) -> tuple[State, ...]:
-    if call.function == "read":
-        return (state,) if state == call.result else ()
-    is_member = call.argument in state
-    if call.function == "contains":
-        return (state,) if is_member == call.result else ()
-    changes = is_member == (call.function == "remove")
-    if call.result not in (None, changes):
-        return ()
-    return (state ^ {call.argument} if changes else state,)
-
-
-def _element_transition(call: Call, initial: State) -> Transition:
-    """Translate a call of an object that consists of one element, whose membership is all that can change."""
-    member = initial | {call.argument}
-    absent = initial - {call.argument}
-    if call.function == "contains":
-        return Transition(True, (member if call.result else absent,))
-    before, after = (absent, member) if call.function == "add" else (member, absent)
-    if call.result is None:
-        return Transition(effect="set", operand=after)
-    return Transition(True, (before,), "set", after) if call.result else Transition(True, (after,))
-
-
-def _set_accesses(call: Call) -> Iterable[Access]:
-    if call.function == "read":
-        return (("read", None, call.result),)
-    if call.function == "contains":
-        return (("find", None, call.argument),) if call.result else ()
-    return (("add" if call.function == "add" else "remove", None, call.argument),)
-
-
-def _set_reachable(state: State, wanted: Call, available: Sequence[Call]) -> bool:
-    """Whether the available calls add every missing element and remove every surplus element."""
-    if wanted.function != "read":
-        return True
-    added = {call.argument for call in available if call.function == "add"}
-    removed = {call.argument for call in available if call.function == "remove"}
-    elements: Any = wanted.result
-    return bool(elements - state <= added and state - elements <= removed)
-
-
 def _initial_elements(assumed: Assumptions, model: str) -> list[Hashable]:
     if assumed.value is None:
         return []
@@ -245,121 +300,95 @@ def _initial_elements(assumed: Assumptions, model: str) -> list[Hashable]:
     return [frozen(element) for element in assumed.value]
 
 
-def _set(name: str, functions: frozenset[str], *, whole: bool) -> ObjectType:
-    return ObjectType(
-        name=name,
-        functions=functions,
-        updates=SET_ADD | SET_REMOVE,
-        initial=lambda assumed: frozenset(_initial_elements(assumed, name)),
-        step=_set_step,
-        keeps_state=lambda call: call.function in ("read", "contains") or call.result is False,
-        call=_set_call,
-        checks_result=_set_checks_result,
-        part=by_key if whole else lambda operation: (operation.key, operation.argument),
-        infer=_infer_numeric_results,
-        wildcards=is_wildcard_read,
-        accesses=_set_accesses,
-        finite=not whole,
-        reachable=_set_reachable if whole else None,
-        context=no_context,
-        transition=None if whole else _element_transition,
-    )
+class Buffer(_Container):
+    """A queue or a stack. Taking from an empty one returns null."""
 
+    def __init__(self, name: str, put: frozenset[str], take: frozenset[str], *, lifo: bool) -> None:
+        self.name = self.noun = name
+        self.functions = put | take
+        self.updates = put
+        self._take = take
+        self._lifo = lifo
 
-# If a set is never read as a whole, each element is an independent object.
-ELEMENT_SET = _set("element-set", SET_ADD | SET_REMOVE | SET_CONTAINS, whole=False)
-SET = _set("set", SET_ADD | SET_REMOVE | SET_CONTAINS | READ, whole=True)
+    def initial(self, assumed: Assumptions) -> State:
+        return tuple(_initial_elements(assumed, self.name))
 
-
-def _sequence(name: str, put: frozenset[str], take: frozenset[str], *, lifo: bool) -> ObjectType:
-    """Build the specification of a queue or a stack. Taking from an empty one returns null."""
-
-    def to_call(operation: Operation, _: Assumptions) -> Call:
-        if operation.function.lower() in take:
-            return Call("take", None, result_of(operation))
-        if operation.argument is None:
-            raise ValueError(
-                f"{operation.invoked}: nil cannot be in a {name}, because it means that the {name} is empty"
-            )
-        require_success(operation)
-        return Call("put", operation.argument, None)
-
-    def step(state: State, call: Call) -> tuple[State, ...]:
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
         if call.function == "put":
             return ((*state, call.argument),)
         if not state:
             return (state,) if call.result in (None, Unknown.RESULT) else ()
-        taken = state[-1] if lifo else state[0]
+        taken = state[-1] if self._lifo else state[0]
         if call.result not in (taken, Unknown.RESULT):
             return ()
-        return (state[:-1] if lifo else state[1:],)
+        return (state[:-1] if self._lifo else state[1:],)
 
-    return ObjectType(
-        name=name,
-        functions=put | take,
-        updates=put,
-        initial=lambda assumed: tuple(_initial_elements(assumed, name)),
-        step=step,
-        keeps_state=lambda call: call.function == "take" and call.result is None,
-        call=to_call,
-        checks_result=lambda operation, _: operation.function.lower() in take or is_acknowledgement(operation),
-        part=by_key,
-        accesses=_sequence_accesses,
-        helps=_sequence_helps,
-        foresight=lambda items, initial: _removal_order_test(items, initial, lifo=lifo),
-        context=no_context,
-    )
+    def call(self, operation: Operation, assumed: Assumptions) -> Call:
+        if operation.function.lower() in self._take:
+            return Call("take", None, result_of(operation))
+        if operation.argument is None:
+            raise ValueError(
+                f"{operation.invoked}: nil cannot be in a {self.name}, because it means that the {self.name} is empty"
+            )
+        require_success(operation)
+        return Call("put", operation.argument, None)
 
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        return operation.function.lower() in self._take or is_acknowledgement(operation)
 
-def _sequence_accesses(call: Call) -> Iterable[Access]:
-    if call.function == "put":
-        return (("add", None, call.argument),)
-    return () if call.result is None else (("find", None, call.result), ("remove", None, call.result))
+    def keeps_state(self, call: Call) -> bool:
+        return call.function == "take" and call.result is None
 
+    def accesses(self, call: Call) -> Iterable[Access]:
+        if call.function == "put":
+            return (("add", None, call.argument),)
+        return () if call.result is None else (("find", None, call.result), ("remove", None, call.result))
 
-def _sequence_helps(call: Call, needed: Sequence[Call], initial: State) -> bool:
-    """Dropping all puts and takes of a value keeps a sequence legal, unless the value was there initially."""
-    value = call.argument if call.function == "put" else call.result
-    if value is Unknown.RESULT or value in initial:
-        return True
-    return any(value in (other.argument, other.result) for other in needed)
+    def helps(self, call: Call, needed: Sequence[Call], initial: State) -> bool:
+        """Dropping all puts and takes of a value keeps a sequence legal, unless the value was there initially."""
+        value = call.argument if call.function == "put" else call.result
+        if value is Unknown.RESULT or value in initial:
+            return True
+        return any(value in (other.argument, other.result) for other in needed)
 
+    def foresight(self, items: Sequence[Item], initial: State) -> Callable[[State], bool] | None:
+        """Build a test of whether the contents can be removed in the recorded order; None unless values are distinct.
 
-def _removal_order_test(items: Sequence[Item], initial: State, *, lifo: bool) -> Callable[[State], bool] | None:
-    """Build a test of whether the contents can be removed in the recorded order; None unless values are distinct.
+        Of two stored values, the one that leaves first cannot be taken strictly after the other. The search can
+        therefore discard wrongly ordered contents when they arise, long before the wrong value comes out.
+        """
+        values: set[Hashable] = set(initial)
+        if len(values) < len(initial):
+            return None
+        take_called: dict[Hashable, float] = {}
+        take_returned: dict[Hashable, float] = {}
+        first_indeterminate_take = inf
+        for item in items:
+            if item.call.function == "put":
+                if item.call.argument in values or item.repeatable:
+                    return None
+                values.add(item.call.argument)
+            elif item.call.result is Unknown.RESULT:
+                first_indeterminate_take = min(first_indeterminate_take, item.called)
+            elif item.call.result is not None:
+                if item.call.result in take_called or item.repeatable:
+                    return None
+                take_called[item.call.result] = item.called
+                take_returned[item.call.result] = item.end
 
-    Of two stored values, the one that leaves first cannot be taken strictly after the other. The search can therefore
-    discard wrongly ordered contents when they arise, long before the wrong value comes out.
-    """
-    values: set[Hashable] = set(initial)
-    if len(values) < len(initial):
-        return None
-    take_called: dict[Hashable, float] = {}
-    take_returned: dict[Hashable, float] = {}
-    first_indeterminate_take = inf
-    for item in items:
-        if item.call.function == "put":
-            if item.call.argument in values or item.repeatable:
-                return None
-            values.add(item.call.argument)
-        elif item.call.result is Unknown.RESULT:
-            first_indeterminate_take = min(first_indeterminate_take, item.called)
-        elif item.call.result is not None:
-            if item.call.result in take_called or item.repeatable:
-                return None
-            take_called[item.call.result] = item.called
-            take_returned[item.call.result] = item.end
+        def can_leave(state: State) -> bool:
+            latest = -inf  # the latest invocation among the takes of the values that leave earlier
+            for value in reversed(state) if self._lifo else state:
+                if take_returned.get(value, inf) < latest:
+                    return False
+                latest = max(latest, min(take_called.get(value, inf), first_indeterminate_take))
+            return True
 
-    def can_leave(state: State) -> bool:
-        latest = -inf  # the latest invocation among the takes of the values that leave earlier
-        for value in reversed(state) if lifo else state:
-            if take_returned.get(value, inf) < latest:
-                return False
-            latest = max(latest, min(take_called.get(value, inf), first_indeterminate_take))
-        return True
-
-    return can_leave
+        return can_leave
 
 
-QUEUE = _sequence("queue", ENQUEUE, DEQUEUE, lifo=False)
-STACK = _sequence("stack", PUSH, POP, lifo=True)
+COUNTER = Counter()
+SET = WholeSet()
+ELEMENT_SET = ElementSet()
+QUEUE = Buffer("queue", ENQUEUE, DEQUEUE, lifo=False)
+STACK = Buffer("stack", PUSH, POP, lifo=True)

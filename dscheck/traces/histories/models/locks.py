@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from dscheck.traces.events.history import Operation
+from dscheck.traces.events.operation_list import Aspect
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
     Call,
@@ -11,7 +12,6 @@ from dscheck.traces.histories.models.object_type import (
     State,
     Transition,
     boolean_result,
-    by_key,
     invalid_initial_value,
     is_acknowledgement,
 )
@@ -27,68 +27,92 @@ def was_refused(operation: Operation) -> bool:
     return boolean_result(operation) is False and not is_acknowledgement(operation)
 
 
-def _initial_holder(assumed: Assumptions, *, owned: bool) -> State:
-    if assumed.value in (None, False, ""):
-        return FREE
-    if owned and not isinstance(assumed.value, str):
-        raise invalid_initial_value(assumed, "owned-lock", "the name of its holder")
-    if not isinstance(assumed.value, str | bool):
-        raise invalid_initial_value(assumed, "lock", "true, or the name of its holder")
-    return assumed.value if owned else _HELD
+class Lock(ObjectType):
+    """A lock that any process may release. Its state is `FREE` or its holder."""
 
+    name = "lock"
+    functions = updates = ACQUIRE | RELEASE
+    finite = True
+    is_native = True
 
-def _infer_tokens(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
-    """Find the operations that return fencing tokens, for which 0 is a token and not a refusal."""
-    names = {
-        operation.function.lower()
-        for operation in operations
-        if isinstance(operation.result, int) and not _checks_result(operation, assumed)
-    }
-    return replace(assumed, numeric_results=frozenset(names))
+    def initial(self, assumed: Assumptions) -> State:
+        if assumed.value in (None, False, ""):
+            return FREE
+        if not isinstance(assumed.value, str | bool):
+            raise invalid_initial_value(assumed, self.name, "true, or the name of its holder")
+        return _HELD
 
-
-def _call(operation: Operation, assumed: Assumptions, owner: str) -> Call:
-    function = operation.function.lower()
-    is_token = function in assumed.numeric_results and isinstance(operation.result, int)
-    return Call("acquire" if function in ACQUIRE else "release", owner, is_token or not was_refused(operation))
-
-
-def _checks_result(operation: Operation, _: Assumptions) -> bool:
-    return is_acknowledgement(operation) or boolean_result(operation) is not None
-
-
-def _step(state: State, call: Call) -> tuple[State, ...]:
-    if call.function == "acquire":
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        if call.function == "acquire":
+            if call.result is False:
+                return (state,) if state is not FREE else ()
+            return (call.argument,) if state is FREE else ()
         if call.result is False:
-            return (state,) if state is not FREE else ()
-        return (call.argument,) if state is FREE else ()
-    if call.result is False:
-        return (state,) if state != call.argument else ()
-    return (FREE,) if state == call.argument else ()
+            return (state,) if state != call.argument else ()
+        return (FREE,) if state == call.argument else ()
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call:
+        function = operation.function.lower()
+        is_token = function in assumed.numeric_results and isinstance(operation.result, int)
+        succeeded = is_token or not was_refused(operation)
+        return Call("acquire" if function in ACQUIRE else "release", self._holder(operation), succeeded)
+
+    def _holder(self, operation: Operation) -> str:
+        return _HELD
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        return is_acknowledgement(operation) or boolean_result(operation) is not None
+
+    def context(self, functions: set[str]) -> tuple[Aspect, ...]:
+        return ()
+
+    def fits(self, operations: Sequence[Operation]) -> bool:
+        """A lock that refuses a release tracks its owner."""
+        return not any(operation.function.lower() in RELEASE and was_refused(operation) for operation in operations)
+
+    def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+        """Find the operations that return fencing tokens, for which 0 is a token and not a refusal."""
+        names = {
+            operation.function.lower()
+            for operation in operations
+            if isinstance(operation.result, int) and not self.checks_result(operation, assumed)
+        }
+        return replace(assumed, numeric_results=frozenset(names))
+
+    def keeps_state(self, call: Call) -> bool:
+        return call.result is False
+
+    def transition(self, call: Call, initial: State) -> Transition:
+        before, after = (FREE, call.argument) if call.function == "acquire" else (call.argument, FREE)
+        return Transition(False, (before,)) if call.result is False else Transition(True, (before,), "set", after)
+
+    def describe(self, state: State, call: Call) -> str:
+        if state is FREE:
+            return "the lock is free"
+        return "the lock is held" if state == _HELD else f"the lock is held by {state}"
 
 
-def _transition(call: Call, _: State) -> Transition:
-    before, after = (FREE, call.argument) if call.function == "acquire" else (call.argument, FREE)
-    return Transition(False, (before,)) if call.result is False else Transition(True, (before,), "set", after)
+class OwnedLock(Lock):
+    """A lock that only the process that holds it may release."""
+
+    name = "owned-lock"
+
+    def initial(self, assumed: Assumptions) -> State:
+        if assumed.value in (None, False, ""):
+            return FREE
+        if not isinstance(assumed.value, str):
+            raise invalid_initial_value(assumed, self.name, "the name of its holder")
+        return assumed.value
+
+    def _holder(self, operation: Operation) -> str:
+        return operation.process
+
+    def context(self, functions: set[str]) -> tuple[Aspect, ...]:
+        return ("process",)
+
+    def fits(self, operations: Sequence[Operation]) -> bool:
+        return True
 
 
-def _lock(name: str, *, owned: bool) -> ObjectType:
-    return ObjectType(
-        name=name,
-        functions=ACQUIRE | RELEASE,
-        updates=ACQUIRE | RELEASE,
-        initial=lambda assumed: _initial_holder(assumed, owned=owned),
-        step=_step,
-        keeps_state=lambda call: call.result is False,
-        call=lambda operation, assumed: _call(operation, assumed, operation.process if owned else _HELD),
-        checks_result=_checks_result,
-        part=by_key,
-        infer=_infer_tokens,
-        finite=True,
-        context=lambda _: ("process",) if owned else (),
-        transition=_transition,
-    )
-
-
-LOCK = _lock("lock", owned=False)
-OWNED_LOCK = _lock("owned-lock", owned=True)
+LOCK = Lock()
+OWNED_LOCK = OwnedLock()

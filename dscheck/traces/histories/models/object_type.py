@@ -1,9 +1,10 @@
 """The interface of a sequential specification, against which a concurrent history is checked.
 
-A specification (a "model" on the command line) defines the states of an object and the effect of each operation. Its
-optional functions let the search prune. States and values are hashable.
+A specification (a "model" on the command line) defines the states of an object and the effect of each operation. States
+and values are hashable.
 """
 
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from enum import Enum
 from math import inf
@@ -23,6 +24,7 @@ Access = tuple[Literal["read", "write", "add", "remove", "find", "change"], Hash
 
 _Defined = TypeVar("_Defined")
 
+_MAX_VALUE_LENGTH = 48
 _BOOLEANS: dict[Hashable, bool] = {Truth.TRUE: True, Truth.FALSE: False, 1: True, 0: False}
 
 
@@ -113,75 +115,131 @@ class Assumptions:
     list_keys: frozenset[Hashable] = frozenset()
 
 
-@record
-class ObjectType:
-    """A sequential specification.
+class ObjectType(ABC):
+    """A sequential specification. The abstract methods define it; the defaults of all others are sound for any model.
 
     Attributes:
         name: the value of `--model` that selects it.
         functions: the names of all operations, including synonyms, in lower case.
         updates: the operations whose effect is known without their result.
-        initial: returns the initial state.
-        step: returns the possible states after a call; none if the object cannot produce that result.
-        keeps_state: whether a call is read-only wherever it is legal. The search linearizes such a call as soon as it
-            is legal (Horn & Kroening 2015).
-        call: converts an operation to canonical form, or returns None if it constrains nothing, like a read that timed
-            out. Raises ValueError for an argument or result of an unrecognised shape.
-        checks_result: whether `call` accounts for the recorded result of a successful operation. If not, the history
-            cannot be accepted.
-        part: returns the partition key. Different partitions are independent objects (Herlihy & Wing 1990).
-        infer: adds the conventions that the operations of a history reveal.
-        wildcards: returns the number of reads in a successful operation that match any value.
-        accesses: returns the data that a call reads and writes, for refutations without a search.
-        contents: returns the value that a state holds under a key of `accesses`.
+        noun: what `describe` calls the object.
+        is_opaque: its states are not recorded values, and its calls have a user's names, so that an explanation can
+            conclude nothing from either.
         finite: few states are reachable, however often a call is repeated.
-        guess_initial: returns a value that was read before any operation could have written it, or None.
-        reachable: returns False if no sequence of the given calls can make a read-only call legal.
-        helps: returns False if a call is irrelevant to the given calls: removing all such calls from a legal sequence
-            that starts in the given state leaves a legal sequence.
-        foresight: given all operations and the initial state, returns a necessary condition on the states of any
-            linearization, or None.
-        describe: formats a state; None if the plain value is clear.
-        exceeded_bounds: returns the bounds of a spec that the search ran into. They may have excluded a valid order.
-        context: given the lower-case names of a history's operations, returns what the functions above read of an
-            operation besides its function, argument, result and outcome. They are called for only one of the
-            operations that agree in all of these.
-        transition: given a call and the initial state, returns the equivalent of `step` for the native search, or None
-            if there is none.
+        needs_reads: a history tests nothing unless some operation has `observed` a value.
+        is_native: it defines `transition`.
+        looks_ahead: it defines `reachable`.
+        part_aspects: what `part` reads of an operation.
     """
 
     name: str
     functions: frozenset[str]
-    updates: frozenset[str]
-    initial: Callable[[Assumptions], State]
-    step: Callable[[State, Call], tuple[State, ...]]
-    keeps_state: Callable[[Call], bool]
-    call: Callable[[Operation, Assumptions], Call | None]
-    checks_result: Callable[[Operation, Assumptions], bool]
-    part: Callable[[Operation], Hashable]
-    infer: Callable[[Sequence[Operation], Assumptions], Assumptions] = lambda _, assumed: assumed
-    wildcards: Callable[[Operation, Assumptions], int] = lambda _, __: 0
-    accesses: Callable[[Call], Iterable[Access]] = lambda _: ()
-    contents: Callable[[State, Hashable], Any] = lambda state, _: state
-    finite: bool = False
-    guess_initial: Callable[[Sequence[Operation]], Any] = lambda _: None
-    reachable: Callable[[State, Call, Sequence[Call]], bool] | None = None
-    helps: Callable[[Call, Sequence[Call], State], bool] = lambda _, __, ___: True
-    foresight: Callable[[Sequence[Item], State], Callable[[State], bool] | None] = lambda _, __: None
-    describe: Callable[[State], str] | None = None
-    exceeded_bounds: Callable[[], tuple[str, ...]] = lambda: ()
-    context: Callable[[set[str]], tuple[Aspect, ...]] = lambda _: ("key", "process")
-    transition: Callable[[Call, State], Transition | None] | None = None
+    updates: frozenset[str] = frozenset()
+    noun = "value"
+    is_opaque = False
+    finite = False
+    needs_reads = False
+    is_native = False
+    looks_ahead = False
+    part_aspects: tuple[Aspect, ...] = ("key",)
 
+    # Semantics
 
-def no_context(_: set[str]) -> tuple[Aspect, ...]:
-    """The `context` of a model that treats all keys and processes alike."""
-    return ()
+    @abstractmethod
+    def initial(self, assumed: Assumptions) -> State:
+        """Return the initial state. Raise ValueError for an initial value that the object cannot hold."""
 
+    @abstractmethod
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        """Return the possible states after a call; none if the object cannot produce that result."""
 
-def by_key(operation: Operation) -> Hashable:
-    """Treat each key as an independent object."""
-    return operation.key
+    def part(self, operation: Operation) -> Hashable:
+        """Return the partition key. Different partitions must be independent objects (Herlihy & Wing 1990)."""
+        return operation.key
+
+    def exceeded_bounds(self) -> tuple[str, ...]:
+        """Return the bounds of a spec that the search ran into. They may have excluded a valid order."""
+        return ()
+
+    # Interpreting a history
+
+    @abstractmethod
+    def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
+        """Convert an operation to canonical form. Return None if it constrains nothing, like a read that timed out.
+
+        Raises:
+            ValueError: its argument or result has an unrecognised shape.
+        """
+
+    @abstractmethod
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        """Whether `call` accounts for the result of a successful operation. If not, the history is not accepted."""
+
+    def context(self, functions: set[str]) -> tuple[Aspect, ...]:
+        """Return what the methods read of an operation besides its contents, given the names that a history uses.
+
+        They are called for only one of the operations that agree in all of this, so a missing aspect is unsound.
+        """
+        return ("key", "process")
+
+    def fits(self, operations: Sequence[Operation]) -> bool:
+        """Whether detection may choose this model for operations whose names other models have too."""
+        return True
+
+    def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+        """Add the conventions that the operations of a history reveal."""
+        return assumed
+
+    def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
+        """Return the number of reads in a successful operation that match any value."""
+        return 0
+
+    def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
+        """Return what a successful operation shows of the state. A wildcard shows nothing."""
+        function = operation.function.lower()
+        if function not in self.updates:
+            return [] if self.wildcards(operation, assumed) else [operation.result]
+        return [operation.result] if function in assumed.numeric_results or not is_acknowledgement(operation) else []
+
+    # Pruning. A wrong answer here loses linearizations, and thus rejects a valid history.
+
+    def keeps_state(self, call: Call) -> bool:
+        """Whether a call is read-only wherever it is legal. The search then takes it as soon as it is legal."""
+        return False
+
+    def accesses(self, call: Call) -> Iterable[Access]:
+        """Return the data that a call reads and writes, for refutations. Report every update, or nothing."""
+        return ()
+
+    def contents(self, state: State, key: Hashable) -> Any:
+        """Return the value that a state holds under a key of `accesses`."""
+        return state
+
+    def reachable(self, state: State, wanted: Call, available: Sequence[Call]) -> bool:
+        """Return False if no sequence of the available calls can make a read-only call legal."""
+        return True
+
+    def helps(self, call: Call, needed: Sequence[Call], initial: State) -> bool:
+        """Return False if a call is irrelevant to the needed ones: a legal sequence stays so without all such calls."""
+        return True
+
+    def foresight(self, items: Sequence[Item], initial: State) -> Callable[[State], bool] | None:
+        """Return a necessary condition on the states of any linearization of the items, or None."""
+        return None
+
+    def transition(self, call: Call, initial: State) -> Transition | None:
+        """Return the exact equivalent of `step` for the native search, or None if there is none."""
+        return None
+
+    # Explaining a rejection
+
+    def describe(self, state: State, call: Call) -> str:
+        """Describe the part of a state that matters to a call."""
+        return f"the {self.noun} is {format_value(state)}"
+
+    def guess_initial(self, operations: Sequence[Operation]) -> Any:
+        """Return a value that was read before any operation could have written it, or None."""
+        return None
 
 
 def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> dict[str, _Defined]:
@@ -222,3 +280,26 @@ def invalid_result(operation: Operation, expectation: str) -> ValueError:
 def invalid_initial_value(assumed: Assumptions, model: str, expected: str) -> ValueError:
     """Build the error for an initial value that the object cannot hold."""
     return ValueError(f"{assumed.value!r} is not a valid initial value for the {model} model: expected {expected}")
+
+
+def format_value(value: Any) -> str:
+    """Format a recorded value, abbreviated if it is long."""
+    if value is None:
+        return "nil"
+    if value is Unknown.RESULT:
+        return "?"
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, frozenset):
+        return _abbreviate("{" + ", ".join(sorted(map(format_value, value))) + "}")
+    if isinstance(value, Mapping):
+        entries = (f"{format_value(key)}: {format_value(entry)}" for key, entry in value.items())
+        return _abbreviate("{" + ", ".join(entries) + "}")
+    if isinstance(value, tuple):
+        return _abbreviate("[" + ", ".join(map(format_value, value)) + "]")
+    return _abbreviate(repr(value) if isinstance(value, str) else str(value))
+
+
+def _abbreviate(text: str) -> str:
+    """Keep mostly the end, because that is where growing values differ."""
+    return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[:8]}…{text[-(_MAX_VALUE_LENGTH - 9) :]}"

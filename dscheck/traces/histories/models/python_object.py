@@ -22,7 +22,6 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
-    by_key,
     is_acknowledgement,
     require_success,
     result_of,
@@ -45,34 +44,6 @@ class _Method:
     name: str
     signature: inspect.Signature
     is_void: bool
-
-
-def python_object(model: type, words: Mapping[str, str]) -> ObjectType:
-    """Build the specification for one history. `words` maps recorded operation names to methods, in lower case.
-
-    Its functions raise `ModelError` if the class raises an unexpected exception, or has state that cannot be copied.
-    """
-    methods = _methods_of(model)
-    by_lower_name = {name.lower(): name for name in methods}
-    named = spellings(methods, {word: by_lower_name.get(name, name) for word, name in words.items()})
-    instances = _Instances(model)
-    is_keyed = any("key" in method.signature.parameters for method in methods.values())
-
-    def checks_result(operation: Operation, _: Assumptions) -> bool:
-        return not named[operation.function.lower()].is_void or is_acknowledgement(operation)
-
-    return ObjectType(
-        name=model.__name__,
-        functions=frozenset(named),
-        updates=frozenset(name for name, method in named.items() if method.is_void),
-        initial=instances.initial,
-        step=lambda state, call: instances.step(state, methods[call.function], call),
-        keeps_state=lambda _: False,
-        call=lambda operation, _: _call(named[operation.function.lower()], operation),
-        checks_result=checks_result,
-        part=(lambda _: None) if is_keyed else by_key,
-        describe=instances.describe,
-    )
 
 
 def _methods_of(model: type) -> dict[str, _Method]:
@@ -138,10 +109,22 @@ def _matches(returned: Any, recorded: Hashable) -> bool:
     return value == recorded
 
 
-class _Instances:
-    """Converts between instances and states, and runs their methods."""
+class PythonObject(ObjectType):
+    """The specification of one history. `words` maps recorded operation names to methods, in lower case.
 
-    def __init__(self, model: type) -> None:
+    Its methods raise `ModelError` if the class raises an unexpected exception, or has state that cannot be copied.
+    """
+
+    is_opaque = True
+
+    def __init__(self, model: type, words: Mapping[str, str]) -> None:
+        self._methods = _methods_of(model)
+        by_lower_name = {name.lower(): name for name in self._methods}
+        self._named = spellings(self._methods, {word: by_lower_name.get(name, name) for word, name in words.items()})
+        self._is_keyed = any("key" in method.signature.parameters for method in self._methods.values())
+        self.name = model.__name__
+        self.functions = frozenset(self._named)
+        self.updates = frozenset(name for name, method in self._named.items() if method.is_void)
         self._model = model
         self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
         self._shared = {
@@ -162,7 +145,8 @@ class _Instances:
         self._class_state = self._pickled_class_state()
         return self._pickled(instance)
 
-    def step(self, state: State, method: _Method, call: Call) -> tuple[State, ...]:
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        method = self._methods[call.function]
         instance = self._unpickled(state)
         arguments: Any = call.argument
         name = f"{self._model.__name__}.{method.name}"
@@ -185,7 +169,16 @@ class _Instances:
         is_legal = call.result is Unknown.RESULT or _matches(returned, call.result)
         return (self._pickled(instance),) if is_legal else ()
 
-    def describe(self, state: State) -> str:
+    def part(self, operation: Operation) -> Hashable:
+        return None if self._is_keyed else operation.key
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call:
+        return _call(self._named[operation.function.lower()], operation)
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        return not self._named[operation.function.lower()].is_void or is_acknowledgement(operation)
+
+    def describe(self, state: State, call: Call) -> str:
         instance = self._unpickled(state)
         attributes = getattr(instance, "__dict__", None)
         text = ", ".join(f"{name} = {value!r}" for name, value in attributes.items()) if attributes else repr(instance)

@@ -9,6 +9,7 @@ from enum import Enum
 from typing import Any
 
 from dscheck.traces.events.history import Operation
+from dscheck.traces.events.operation_list import Aspect
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.histories.models.object_type import (
     Access,
@@ -18,7 +19,6 @@ from dscheck.traces.histories.models.object_type import (
     State,
     Transition,
     boolean_result,
-    by_key,
     invalid_result,
     is_acknowledgement,
     require_success,
@@ -79,70 +79,150 @@ def is_wildcard_read(operation: Operation, assumed: Assumptions) -> bool:
     return assumed.null_is_wildcard and operation.result is None and operation.function.lower() in READ
 
 
-def _step(state: State, call: Call) -> tuple[State, ...]:
-    function = call.function
-    if function == "read":
-        return (state,) if reads_as(state, call.result) else ()
-    if function == "write":
-        return (call.argument,)
-    if function == "cas":
+class Cell(ObjectType):
+    """One value per key, with some of the operations read, write, compare-and-set, append and delete."""
+
+    needs_reads = True
+    is_native = True
+    looks_ahead = True
+
+    def __init__(self, name: str, functions: frozenset[str]) -> None:
+        self.name = name
+        self.functions = functions
+        self.updates = functions - READ - COMPARE
+        self.finite = functions.isdisjoint(APPEND)
+
+    def initial(self, assumed: Assumptions) -> State:
+        return initial_cell(frozen(assumed.value))
+
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        function = call.function
+        if function == "read":
+            return (state,) if reads_as(state, call.result) else ()
+        if function == "write":
+            return (call.argument,)
+        if function == "cas":
+            argument: Any = call.argument
+            old, new = argument
+            if call.result is False:
+                return () if reads_as(state, old) else (state,)
+            return (new,) if reads_as(state, old) else ()
+        if function == "delete":
+            existed = state is not None
+            return (None,) if existed == call.result else ()
+        return (appended(state, function, call.argument),)
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
+        function = operation.function.lower()
+        if function in READ:
+            if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
+                return None
+            return Call("read", None, operation.result)
+        if function in COMPARE:
+            return _compare_and_set(operation)
+        if function in DELETE:
+            existed = None if operation.result == operation.argument else boolean_result(operation)
+            return Call("write", None, None) if existed is None else Call("delete", None, existed)
+        require_success(operation)
+        if function in WRITE:
+            return Call("write", written_cell(operation.argument), None)
+        if operation.argument is None:
+            raise ValueError(f"{operation.invoked}: {operation.function} needs the appended value in `value`")
+        return Call(append_function(operation.key, operation.argument, assumed), operation.argument, None)
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        function = operation.function.lower()
+        if function in READ or function in COMPARE or is_acknowledgement(operation):
+            return True
+        return function in DELETE and boolean_result(operation) is not None
+
+    def context(self, functions: set[str]) -> tuple[Aspect, ...]:
+        return ("key",) if functions & APPEND else ()
+
+    def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+        keys = {
+            operation.key
+            for operation in operations
+            if operation.result and isinstance(operation.result, tuple) and operation.function.lower() in READ
+        }
+        return replace(assumed, list_keys=frozenset(keys))
+
+    def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
+        return is_wildcard_read(operation, assumed)
+
+    def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
+        return [operation.argument] if operation.function.lower() in COMPARE else super().observed(operation, assumed)
+
+    def keeps_state(self, call: Call) -> bool:
+        if call.function == "cas":
+            argument: Any = call.argument
+            old, new = argument
+            # An empty value would mark the cell as written.
+            return bool(call.result is False or (old == new and old not in EMPTY))
+        return call.function == "read"
+
+    def accesses(self, call: Call) -> Iterable[Access]:
         argument: Any = call.argument
-        old, new = argument
-        if call.result is False:
-            return () if reads_as(state, old) else (state,)
-        return (new,) if reads_as(state, old) else ()
-    if function == "delete":
-        existed = state is not None
-        return (None,) if existed == call.result else ()
-    return (appended(state, function, call.argument),)
+        match call.function:
+            case "read":
+                return (("read", None, call.result),)
+            case "write" | "delete":
+                return (("write", None, argument),)
+            case "cas":
+                return (("read", None, argument[0]), ("write", None, argument[1])) if call.result else ()
+            case "append":
+                return (("add", None, argument),)
+            case _:
+                return (("change", None, argument),)
 
+    def reachable(self, state: State, wanted: Call, available: Sequence[Call]) -> bool:
+        """Whether the value read equals or extends the current value, or a value that an available call writes."""
+        value = wanted.result
+        if wanted.function != "read" or reads_as(state, value):
+            return True
+        for call in available:
+            if call.function in ("append", "concat"):
+                if _may_extend(value, state):
+                    return True
+            else:
+                argument: Any = call.argument
+                written = argument[1] if call.function == "cas" else argument
+                if reads_as(written, value) or (isinstance(value, str | tuple) and _may_extend(value, written)):
+                    return True
+        return False
 
-def _states_reading_as(value: Hashable) -> tuple[State, ...]:
-    return (written_cell(value), None) if value in EMPTY else (value,)
-
-
-def _transition(call: Call, _: State) -> Transition | None:
-    argument: Any = call.argument
-    match call.function:
-        case "read":
-            return Transition(True, _states_reading_as(call.result))
-        case "write":
-            return Transition(effect="set", operand=argument)
-        case "cas" if _keeps_state(call):
-            return Transition(call.result is not False, _states_reading_as(argument[0]))
-        case "cas":
-            return Transition(True, _states_reading_as(argument[0]), "set", argument[1])
-        case "delete":
-            return Transition(not call.result, (None,), "set", None)
-        case _:
-            return None
-
-
-def _keeps_state(call: Call) -> bool:
-    if call.function == "cas":
+    def transition(self, call: Call, initial: State) -> Transition | None:
         argument: Any = call.argument
-        old, new = argument
-        return bool(call.result is False or (old == new and old not in EMPTY))  # An empty value would mark it written.
-    return call.function == "read"
+        match call.function:
+            case "read":
+                return Transition(True, _states_reading_as(call.result))
+            case "write":
+                return Transition(effect="set", operand=argument)
+            case "cas" if self.keeps_state(call):
+                return Transition(call.result is not False, _states_reading_as(argument[0]))
+            case "cas":
+                return Transition(True, _states_reading_as(argument[0]), "set", argument[1])
+            case "delete":
+                return Transition(not call.result, (None,), "set", None)
+            case _:
+                return None
 
-
-def _call(operation: Operation, assumed: Assumptions) -> Call | None:
-    function = operation.function.lower()
-    if function in READ:
-        if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
-            return None
-        return Call("read", None, operation.result)
-    if function in COMPARE:
-        return _compare_and_set(operation)
-    if function in DELETE:
-        existed = None if operation.result == operation.argument else boolean_result(operation)
-        return Call("write", None, None) if existed is None else Call("delete", None, existed)
-    require_success(operation)
-    if function in WRITE:
-        return Call("write", written_cell(operation.argument), None)
-    if operation.argument is None:
-        raise ValueError(f"{operation.invoked}: {operation.function} needs the appended value in `value`")
-    return Call(append_function(operation.key, operation.argument, assumed), operation.argument, None)
+    def guess_initial(self, operations: Sequence[Operation]) -> Any:
+        if not self.finite:
+            return None  # Appends produce values that no operation writes.
+        first_write: dict[Hashable, int] = {}
+        for operation in operations:
+            new = operation.argument
+            if operation.function.lower() in COMPARE:
+                new = new[1] if isinstance(new, tuple) and len(new) == 2 else None
+            if operation.function.lower() not in READ:
+                first_write.setdefault(initial_cell(new), operation.call)
+        for operation in operations:
+            if operation.returned is not None and operation.function.lower() in READ:
+                value = initial_cell(operation.result)
+                if value is not None and first_write.get(value, operation.returned) >= operation.returned:
+                    return value
+        return None
 
 
 def _compare_and_set(operation: Operation) -> Call:
@@ -156,52 +236,8 @@ def _compare_and_set(operation: Operation) -> Call:
     return Call("cas", (old, written_cell(new)), succeeded)
 
 
-def _checks_result(operation: Operation, _: Assumptions) -> bool:
-    function = operation.function.lower()
-    if function in READ or function in COMPARE or is_acknowledgement(operation):
-        return True
-    return function in DELETE and boolean_result(operation) is not None
-
-
-def _infer_lists(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
-    keys = {
-        operation.key
-        for operation in operations
-        if operation.result and isinstance(operation.result, tuple) and operation.function.lower() in READ
-    }
-    return replace(assumed, list_keys=frozenset(keys))
-
-
-def _accesses(call: Call) -> Iterable[Access]:
-    argument: Any = call.argument
-    match call.function:
-        case "read":
-            return (("read", None, call.result),)
-        case "write" | "delete":
-            return (("write", None, argument),)
-        case "cas":
-            return (("read", None, argument[0]), ("write", None, argument[1])) if call.result else ()
-        case "append":
-            return (("add", None, argument),)
-        case _:
-            return (("change", None, argument),)
-
-
-def _reachable(state: State, wanted: Call, available: Sequence[Call]) -> bool:
-    """Whether the value read equals or extends the current value, or a value that an available call writes."""
-    value = wanted.result
-    if wanted.function != "read" or reads_as(state, value):
-        return True
-    for call in available:
-        if call.function in ("append", "concat"):
-            if _may_extend(value, state):
-                return True
-        else:
-            argument: Any = call.argument
-            written = argument[1] if call.function == "cas" else argument
-            if reads_as(written, value) or (isinstance(value, str | tuple) and _may_extend(value, written)):
-                return True
-    return False
+def _states_reading_as(value: Hashable) -> tuple[State, ...]:
+    return (written_cell(value), None) if value in EMPTY else (value,)
 
 
 def _may_extend(value: Hashable, prefix: Hashable) -> bool:
@@ -213,44 +249,6 @@ def _may_extend(value: Hashable, prefix: Hashable) -> bool:
     return True
 
 
-def _guess_initial(operations: Sequence[Operation]) -> Any:
-    first_write: dict[Hashable, int] = {}
-    for operation in operations:
-        new = operation.argument
-        if operation.function.lower() in COMPARE:
-            new = new[1] if isinstance(new, tuple) and len(new) == 2 else None
-        if operation.function.lower() not in READ:
-            first_write.setdefault(initial_cell(new), operation.call)
-    for operation in operations:
-        if operation.returned is not None and operation.function.lower() in READ:
-            value = initial_cell(operation.result)
-            if value is not None and first_write.get(value, operation.returned) >= operation.returned:
-                return value
-    return None
-
-
-def _cell(name: str, functions: frozenset[str], *, finite: bool) -> ObjectType:
-    return ObjectType(
-        name=name,
-        functions=functions,
-        updates=functions - READ - COMPARE,
-        initial=lambda assumed: initial_cell(frozen(assumed.value)),
-        step=_step,
-        keeps_state=_keeps_state,
-        call=_call,
-        checks_result=_checks_result,
-        part=by_key,
-        infer=_infer_lists,
-        wildcards=is_wildcard_read,
-        accesses=_accesses,
-        finite=finite,
-        guess_initial=_guess_initial if finite else lambda _: None,
-        reachable=_reachable,
-        context=lambda used: ("key",) if used & APPEND else (),
-        transition=_transition,
-    )
-
-
-REGISTER = _cell("register", READ | WRITE, finite=True)
-CAS_REGISTER = _cell("cas-register", READ | WRITE | COMPARE, finite=True)
-KEY_VALUE_STORE = _cell("kv", READ | WRITE | COMPARE | APPEND | DELETE, finite=False)
+REGISTER = Cell("register", READ | WRITE)
+CAS_REGISTER = Cell("cas-register", READ | WRITE | COMPARE)
+KEY_VALUE_STORE = Cell("kv", READ | WRITE | COMPARE | APPEND | DELETE)

@@ -5,7 +5,7 @@ calling process. All other parameters are arguments, matched by name or by posit
 """
 
 import re
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Mapping, Sequence
 from typing import Any
 
 from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Optional, Value
@@ -24,7 +24,6 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
-    by_key,
     invalid_initial_value,
     is_acknowledgement,
     spellings,
@@ -94,9 +93,6 @@ class SpecObjects:
         self._system = system
         self._actions = actions_of(system, make)
         self._first = initial_states_of(system)
-        self._slots = [variable.name.rpartition(".")[2] for variable, _ in layout_of(system).slots]
-        self._is_ghost = [variable.ghost for variable, _ in layout_of(system).slots]
-        self._domains = [variable.domain for variable, _ in layout_of(system).slots]
 
     @property
     def actions(self) -> tuple[str, ...]:
@@ -105,82 +101,98 @@ class SpecObjects:
 
     def object(self, words: Mapping[str, str]) -> ObjectType:
         """Build the specification for one history. `words` maps recorded operation names to actions."""
-        named = spellings(self._actions, words)
-        clients = _Numbered()
-        outside: list[Failed] = []
-        keyed = any(parameter.name == KEY for action in self._actions.values() for parameter in action.parameters)
+        return _SpecObject(self._system, self._actions, self._first, words)
 
-        def step(state: State, call: Call) -> tuple[State, ...]:
-            arguments: Any = call.argument
-            states: dict[State, None] = {}
-            for before in state.states if isinstance(state, _AnyOf) else (state,):
-                for result in _results(call):
-                    after = self._actions[call.function].after(before, arguments, result)
-                    states |= dict.fromkeys(after.states)
-                    outside.extend(after.outside)
-            return tuple(states)
 
-        return ObjectType(
-            name=self._system.protocol,
-            functions=frozenset(named),
-            updates=frozenset(name for name, action in named.items() if action.result is None),
-            initial=self._initial,
-            step=step,
-            keeps_state=self._keeps_state,
-            call=lambda operation, _: _call(named[operation.function.lower()], operation, clients),
-            checks_result=lambda operation, _: _checks_result(named[operation.function.lower()], operation),
-            part=(lambda _: None) if keyed else by_key,
-            finite=all(isinstance(_inner(domain), Bool | Int | Enum | Id) for domain in self._domains),
-            describe=self._describe,
-            exceeded_bounds=lambda: tuple(
-                dict.fromkeys(transition.failure.message.replace("{value}", transition.value) for transition in outside)
-            ),
-        )
+class _SpecObject(ObjectType):
+    """The specification of one history. It remembers the clients and the exceeded bounds of that history."""
 
-    def _keeps_state(self, call: Call) -> bool:
+    is_opaque = True
+
+    def __init__(
+        self, system: System, actions: Mapping[str, SpecAction], first: Sequence[State], words: Mapping[str, str]
+    ) -> None:
+        self._system = system
+        self._actions = actions
+        self._first = first
+        variables = [variable for variable, _ in layout_of(system).slots]
+        self._slots = [variable.name.rpartition(".")[2] for variable in variables]
+        self._is_ghost = [variable.ghost for variable in variables]
+        self._domains = [variable.domain for variable in variables]
+        self._named = spellings(actions, words)
+        self._is_keyed = any(parameter.name == KEY for action in actions.values() for parameter in action.parameters)
+        self._clients = _Numbered()
+        self._outside: list[Failed] = []
+        self.name = system.protocol
+        self.functions = frozenset(self._named)
+        self.updates = frozenset(name for name, action in self._named.items() if action.result is None)
+        self.finite = all(isinstance(_inner(domain), Bool | Int | Enum | Id) for domain in self._domains)
+
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        arguments: Any = call.argument
+        states: dict[State, None] = {}
+        for before in state.states if isinstance(state, _AnyOf) else (state,):
+            for result in _results(call):
+                after = self._actions[call.function].after(before, arguments, result)
+                states |= dict.fromkeys(after.states)
+                self._outside.extend(after.outside)
+        return tuple(states)
+
+    def part(self, operation: Operation) -> Hashable:
+        return None if self._is_keyed else operation.key
+
+    def exceeded_bounds(self) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(step.failure.message.replace("{value}", step.value) for step in self._outside))
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call:
+        action = self._named[operation.function.lower()]
+        _require_no_surplus_argument(action, operation)
+        arguments = tuple(_argument(action, parameter, operation, self._clients) for parameter in action.parameters)
+        return Call(action.name, arguments, _result(action, operation, self._clients))
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        """Return False for a null result where the action must return a value."""
+        result = self._named[operation.function.lower()].result
+        return result is None or operation.result is not None or isinstance(result.domain, Bool | Optional)
+
+    def keeps_state(self, call: Call) -> bool:
         if len(self._first) > 1:
             return False  # Even a read narrows the set of initial states.
         arguments: Any = call.argument
         return not any(self._actions[call.function].writes(arguments, result) for result in _results(call))
 
-    def _initial(self, start: Assumptions) -> State:
-        if start.value is None:
+    def initial(self, assumed: Assumptions) -> State:
+        if assumed.value is None:
             return self._first[0] if len(self._first) == 1 else _AnyOf(tuple(self._first))
-        given = start.value if isinstance(start.value, Mapping) else None
+        given = assumed.value if isinstance(assumed.value, Mapping) else None
         if given is None and len(self._slots) == 1:
-            given = {self._slots[0]: start.value}
+            given = {self._slots[0]: assumed.value}
         if given is None or not set(given) <= set(self._slots):
-            raise invalid_initial_value(start, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
+            raise invalid_initial_value(assumed, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
         states: dict[State, None] = {}
         for first in self._first:
-            values = [self._given(start, given, slot, value) for slot, value in enumerate(first)]
+            values = [self._given(assumed, given, slot, value) for slot, value in enumerate(first)]
             states[tuple(values)] = None
         return next(iter(states)) if len(states) == 1 else _AnyOf(tuple(states))
 
-    def _given(self, start: Assumptions, given: Mapping[str, Any], slot: int, value: Value) -> Value:
+    def _given(self, assumed: Assumptions, given: Mapping[str, Any], slot: int, value: Value) -> Value:
         name = self._slots[slot]
         if name not in given:
             return value
         matches = _Numbered().typed.values(given[name], self._domains[slot])
         if matches is None or len(matches) != 1:
-            raise invalid_initial_value(start, self._system.protocol, f"a value of the type of `{name}`")
+            raise invalid_initial_value(assumed, self._system.protocol, f"a value of the type of `{name}`")
         return matches[0]
 
-    def _describe(self, state: State) -> str:
+    def describe(self, state: State, call: Call) -> str:
         if isinstance(state, _AnyOf):
-            return " or ".join(self._describe(initial) for initial in state.states[:3])
+            return " or ".join(self.describe(initial, call) for initial in state.states[:3])
         texts = [
             f"{self._slots[slot]} = {show(value, self._domains[slot], self._system.singletons)}"
             for slot, value in enumerate(state)
             if not self._is_ghost[slot]
         ]
         return ", ".join(texts) if texts else "the object has no state"
-
-
-def _call(action: SpecAction, operation: Operation, clients: _Numbered) -> Call | None:
-    _require_no_surplus_argument(action, operation)
-    arguments = tuple(_argument(action, parameter, operation, clients) for parameter in action.parameters)
-    return Call(action.name, arguments, _result(action, operation, clients))
 
 
 def _require_no_surplus_argument(action: SpecAction, operation: Operation) -> None:
@@ -196,11 +208,6 @@ def _require_no_surplus_argument(action: SpecAction, operation: Operation) -> No
             f"{operation.invoked}: {action.name} takes {', '.join(names) or 'no argument'}, not {text_of(recorded)}. "
             "Add a parameter to the action, or do not record the argument"
         )
-
-
-def _checks_result(action: SpecAction, operation: Operation) -> bool:
-    """Return False for a null result where the action must return a value."""
-    return action.result is None or operation.result is not None or isinstance(action.result.domain, Bool | Optional)
 
 
 def _argument(action: SpecAction, parameter: Parameter, operation: Operation, clients: _Numbered) -> Value:

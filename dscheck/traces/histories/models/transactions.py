@@ -18,6 +18,7 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
+    format_value,
     invalid_initial_value,
     invalid_result,
     is_acknowledgement,
@@ -109,35 +110,6 @@ def _steps(call: Call) -> tuple[MicroOperation, ...]:
     return call.argument
 
 
-def _step(state: State, call: Call) -> tuple[State, ...]:
-    registers = dict(state)
-    for function, key, value in _steps(call):
-        if function == "write":
-            registers[key] = value
-        elif function != "read":
-            registers[key] = appended(registers.get(key), function, value)
-        elif not reads_as(registers.get(key), value):
-            return ()
-    return (frozenset(registers.items()),)
-
-
-def _call(operation: Operation, assumed: Assumptions) -> Call | None:
-    succeeded = operation.outcome == "ok"
-    recorded = micro_operations(operation)
-    if succeeded and not isinstance(operation.result, tuple) and any(map(_is_null_read, recorded)):
-        raise invalid_result(operation, "its result must repeat the micro-operations with the values that were read")
-    steps: list[MicroOperation] = []
-    for step in recorded:
-        function, key, value = step
-        if function == "write":
-            steps.append((function, key, written_cell(value)))
-        elif function == "append":
-            steps.append((append_function(key, value, assumed), key, value))
-        elif succeeded and not _is_wildcard(step, assumed):
-            steps.append(step)
-    return Call("txn", tuple(steps), None if succeeded else Unknown.RESULT) if steps else None
-
-
 def _is_null_read(step: MicroOperation) -> bool:
     function, _, value = step
     return function == "read" and value is None
@@ -149,15 +121,6 @@ def _is_wildcard(step: MicroOperation, assumed: Assumptions) -> bool:
     return dict(_initial(assumed)).get(step[1]) is not None
 
 
-def _checks_result(operation: Operation, _: Assumptions) -> bool:
-    """Whether the result describes the transaction that was invoked. Only the values read may differ."""
-    if operation.argument is None:
-        return True
-    return _without_read_values(_parse(operation.argument, operation.invoked)) == _without_read_values(
-        micro_operations(operation)
-    )
-
-
 def _without_read_values(steps: Sequence[MicroOperation]) -> list[MicroOperation]:
     return [(function, key, None if function == "read" else value) for function, key, value in steps]
 
@@ -167,61 +130,111 @@ def initial_value_of(key: Hashable, initial: Mapping[Hashable, Any]) -> Any:
     return initial.get(str(key) if key.__class__ is int and key not in initial else key)
 
 
-def _infer(operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
-    """Find the keys that are read as lists, and the integer keys whose initial values are given by strings."""
-    steps = [step for operation in operations for step in micro_operations(operation)]
-    lists = frozenset(
-        key for function, key, value in steps if function == "read" and value and isinstance(value, tuple)
-    )
-    initial = assumed.value
-    if isinstance(initial, Mapping):
-        numbered = {key: initial_value_of(key, initial) for _, key, _ in steps if key.__class__ is int}
-        initial = {**initial, **{key: value for key, value in numbered.items() if value is not None}}
-    return replace(assumed, value=initial, list_keys=lists)
+class MultiRegister(ObjectType):
+    """Registers and lists that transactions access atomically. A state is a set of pairs of a key and its cell."""
 
+    name = "multi-register"
+    functions = TRANSACTION
+    needs_reads = True
 
-def _accesses(call: Call) -> Iterator[Access]:
-    for function, key, value in _steps(call):
-        if function == "read":
-            yield "read", key, value
-        elif function == "write":
-            yield "write", key, value
-        else:
-            yield "add" if function == "append" else "change", key, value
+    def initial(self, assumed: Assumptions) -> State:
+        return _initial(assumed)
 
-
-def _guess_initial(operations: Sequence[Operation]) -> Any:
-    first_write: dict[tuple[Hashable, Hashable], int] = {}
-    lists: set[Hashable] = set()
-    reads: list[tuple[int, Hashable, Hashable]] = []
-    for operation in operations:
-        for function, key, value in micro_operations(operation):
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        registers = dict(state)
+        for function, key, value in _steps(call):
             if function == "write":
-                first_write.setdefault((key, value), operation.call)
+                registers[key] = value
+            elif function != "read":
+                registers[key] = appended(registers.get(key), function, value)
+            elif not reads_as(registers.get(key), value):
+                return ()
+        return (frozenset(registers.items()),)
+
+    def part(self, operation: Operation) -> Hashable:
+        return None
+
+    def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
+        succeeded = operation.outcome == "ok"
+        recorded = micro_operations(operation)
+        if succeeded and not isinstance(operation.result, tuple) and any(map(_is_null_read, recorded)):
+            raise invalid_result(
+                operation, "its result must repeat the micro-operations with the values that were read"
+            )
+        steps: list[MicroOperation] = []
+        for step in recorded:
+            function, key, value = step
+            if function == "write":
+                steps.append((function, key, written_cell(value)))
             elif function == "append":
-                lists.add(key)
-            elif operation.returned is not None and value is not None:
-                reads.append((operation.returned, key, value))
-    initial: dict[Hashable, Hashable] = {}
-    for returned, key, value in sorted(reads, key=lambda read: read[0]):
-        if key not in lists and first_write.get((key, value), returned) >= returned:
-            initial.setdefault(key, value)
-    return initial or None
+                steps.append((append_function(key, value, assumed), key, value))
+            elif succeeded and not _is_wildcard(step, assumed):
+                steps.append(step)
+        return Call("txn", tuple(steps), None if succeeded else Unknown.RESULT) if steps else None
+
+    def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
+        """Whether the result describes the transaction that was invoked. Only the values read may differ."""
+        if operation.argument is None:
+            return True
+        return _without_read_values(_parse(operation.argument, operation.invoked)) == _without_read_values(
+            micro_operations(operation)
+        )
+
+    def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+        """Find the keys that are read as lists, and the integer keys whose initial values are given by strings."""
+        steps = [step for operation in operations for step in micro_operations(operation)]
+        lists = frozenset(
+            key for function, key, value in steps if function == "read" and value and isinstance(value, tuple)
+        )
+        initial = assumed.value
+        if isinstance(initial, Mapping):
+            numbered = {key: initial_value_of(key, initial) for _, key, _ in steps if key.__class__ is int}
+            initial = {**initial, **{key: value for key, value in numbered.items() if value is not None}}
+        return replace(assumed, value=initial, list_keys=lists)
+
+    def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
+        return sum(_is_wildcard(step, assumed) for step in micro_operations(operation))
+
+    def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
+        call = self.call(operation, assumed)
+        return [] if call is None else [value for function, _, value in _steps(call) if function == "read"]
+
+    def keeps_state(self, call: Call) -> bool:
+        return all(function == "read" for function, _, _ in _steps(call))
+
+    def accesses(self, call: Call) -> Iterator[Access]:
+        for function, key, value in _steps(call):
+            if function == "read":
+                yield "read", key, value
+            elif function == "write":
+                yield "write", key, value
+            else:
+                yield "add" if function == "append" else "change", key, value
+
+    def contents(self, state: State, key: Hashable) -> Any:
+        return dict(state).get(key)
+
+    def describe(self, state: State, call: Call) -> str:
+        keys = dict.fromkeys(key for function, key, _ in _steps(call) if function == "read")
+        return "the registers are " + ", ".join(f"{key} = {format_value(self.contents(state, key))}" for key in keys)
+
+    def guess_initial(self, operations: Sequence[Operation]) -> Any:
+        first_write: dict[tuple[Hashable, Hashable], int] = {}
+        lists: set[Hashable] = set()
+        reads: list[tuple[int, Hashable, Hashable]] = []
+        for operation in operations:
+            for function, key, value in micro_operations(operation):
+                if function == "write":
+                    first_write.setdefault((key, value), operation.call)
+                elif function == "append":
+                    lists.add(key)
+                elif operation.returned is not None and value is not None:
+                    reads.append((operation.returned, key, value))
+        initial: dict[Hashable, Hashable] = {}
+        for returned, key, value in sorted(reads, key=lambda read: read[0]):
+            if key not in lists and first_write.get((key, value), returned) >= returned:
+                initial.setdefault(key, value)
+        return initial or None
 
 
-MULTI_REGISTER = ObjectType(
-    name="multi-register",
-    functions=TRANSACTION,
-    updates=frozenset(),
-    initial=_initial,
-    step=_step,
-    keeps_state=lambda call: all(function == "read" for function, _, _ in _steps(call)),
-    call=_call,
-    checks_result=_checks_result,
-    part=lambda _: None,
-    infer=_infer,
-    wildcards=lambda operation, assumed: sum(_is_wildcard(step, assumed) for step in micro_operations(operation)),
-    accesses=_accesses,
-    contents=lambda state, key: dict(state).get(key),
-    guess_initial=_guess_initial,
-)
+MULTI_REGISTER = MultiRegister()
