@@ -9,8 +9,16 @@ from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import History, HistoryError, Operation, first_overlap
-from dscheck.traces.events.operation_list import NEVER, Groups, OperationList, bulk_history_of
+from dscheck.traces.events.history import (
+    INDETERMINATE,
+    NEVER,
+    OK,
+    Groups,
+    HistoryError,
+    Operation,
+    OperationTable,
+    history_of,
+)
 from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
@@ -52,7 +60,7 @@ class PreparedHistory:
         caveats: sentences about the results that were tested or deliberately left unchecked, each preceded by a space.
     """
 
-    history: History
+    history: OperationTable
     model: ObjectType
     parts: Sequence[Partition]
     allows_wildcards: bool
@@ -78,13 +86,13 @@ def prepare(
     """
     words = built_in_words(conventions)
     try:
-        history = bulk_history_of(trace, {} if isinstance(model, ObjectType) else words)
+        history = history_of(trace.events, {} if isinstance(model, ObjectType) else words)
     except HistoryError as error:
         return _unpaired(check, error)
-    if not history.operations and not history.failed:
+    if not history:
         return TraceFinding(check, TraceOutcome.NOT_ASKED, "The trace has no operations.")
-    operations = OperationList.of(history.operations)
-    if (operations.returns == NEVER).all():
+    operations = history.effective
+    if not history.count_of(OK):
         return _nothing_succeeded(check, history)
     named = object_named(model) if isinstance(model, str) else model
     chosen = named or detect_object(operations.distinct.representatives)
@@ -93,8 +101,8 @@ def prepare(
         return TraceFinding(check, TraceOutcome.NOT_ASKED, _unknown_operations(functions, named))
     ignored = chosen.updates & {*conventions.ignored_results, *map(words.get, conventions.ignored_results)}
     if ignored:
-        operations = operations.changed(lambda operation: _without_result(operation, ignored))
-        history = replace(history, operations=operations)
+        history = history.changed(lambda operation: _without_result(operation, ignored))
+        operations = history.effective
     is_jepsen = _is_jepsen(trace)
     allows_wildcards = is_jepsen and not conventions.strict_null
     try:
@@ -138,8 +146,8 @@ def _unpaired(check: str, error: HistoryError) -> TraceFinding:
     return TraceFinding(check, TraceOutcome.UNKNOWN, reason, events=tuple(events), kind=_MALFORMED)
 
 
-def _nothing_succeeded(check: str, history: History) -> TraceFinding:
-    counts = {"failed": len(history.failed), "never returned": len(history.operations)}
+def _nothing_succeeded(check: str, history: OperationTable) -> TraceFinding:
+    counts = {"failed": len(history.failed), "never returned": len(history.effective)}
     reason = (
         "No operation succeeded, so the history tests nothing. Check that the clients reached the system, and that a "
         "success is recorded as `ok`."
@@ -170,7 +178,7 @@ def _without_result(operation: Operation, ignored: frozenset[str]) -> Operation:
 
 
 def _evidence(
-    history: History, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str], *, is_jepsen: bool
+    history: OperationTable, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str], *, is_jepsen: bool
 ) -> Evidence:
     model = parts[0].object
     assumed = parts[0].assumed
@@ -179,19 +187,17 @@ def _evidence(
         if operation.outcome == "ok" and not model.checks_result(operation, assumed):
             unchecked.setdefault(operation.function.lower(), []).append((operation, size))
     omissions = [_unchecked_results(model, name, group) for name, group in unchecked.items() if name not in ignored]
-    if not any((part.columns.ends != NEVER).any() for part in parts):
+    if not any((part.ends != NEVER).any() for part in parts):
         reason = "Every successful operation is empty or a wildcard read, so the history tests nothing."
         omissions.append(Omission("no success", reason, "Record more operations, or pass --strict-null."))
-    for operation in history.irregular.wrong_key[:1]:
+    for operation in islice(history.with_wrong_key(), 1):
         reason = f"The completion at {operation.completed} names another key than its invocation ({operation.invoked})."
         omissions.append(Omission(_MALFORMED, reason, "Give both events the same key, and pair them by an id in `op`."))
     omissions += islice(_stray_results(history, ignored), 1)
     # Jepsen echoes arguments by convention.
     if model is COUNTER and not is_jepsen and any(is_numeric_echo(first, assumed) for first in groups.representatives):
         omissions += islice(_ambiguous_echoes(parts), 1)
-    examined = (*groups.representatives, *OperationList.of(history.failed).distinct.representatives)
-    functions = tuple(sorted({operation.function for operation in examined}))
-    return Evidence(history.event_count, functions, tuple(omissions))
+    return Evidence(history.event_count, history.functions(), tuple(omissions))
 
 
 def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
@@ -206,9 +212,9 @@ def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
             )
 
 
-def _stray_results(history: History, ignored: frozenset[str]) -> Iterator[Omission]:
+def _stray_results(history: OperationTable, ignored: frozenset[str]) -> Iterator[Omission]:
     """Find results that were recorded in another field, while `value` is absent or only echoes the argument."""
-    for operation in history.irregular.stray_results:
+    for operation in history.with_stray_result():
         if operation.stray_result is not None and operation.function.lower() not in ignored:
             name, _ = operation.stray_result
             reason = f"The field `{name}` at {operation.completed} looks like a result, but only `value` is checked."
@@ -229,16 +235,18 @@ def _unchecked_results(model: ObjectType, function: str, groups: Sequence[tuple[
     return Omission("unchecked result", reason, remedy)
 
 
-def _counts(history: History, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str]) -> dict[str, int]:
+def _counts(
+    history: OperationTable, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str]
+) -> dict[str, int]:
     def over_successful(function: Callable[[Operation], int]) -> int:
         weighted = zip(groups.representatives, groups.sizes(), strict=True)
         return sum(size * function(operation) for operation, size in weighted if operation.outcome == "ok")
 
     counts = {
-        "operations": len(history.operations),
+        "operations": len(history.effective),
         "objects": len(parts),
         "failed": len(history.failed),
-        "never returned": len(history.operations) - over_successful(lambda _: 1),
+        "never returned": history.count_of(INDETERMINATE),
     }
     assumed = parts[0].assumed
     model = parts[0].object
@@ -287,7 +295,7 @@ def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) ->
     finding = replace(finding, evidence=prepared.evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
         return replace(finding, reason=finding.reason + prepared.caveats)
-    overlapping = first_overlap(prepared.history)
+    overlapping = _first_overlap(prepared.history.effective)
     if finding.outcome is not TraceOutcome.REJECTED or overlapping is None:
         return finding
     reason = (
@@ -295,3 +303,14 @@ def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) ->
         "program order is undefined. Record each thread as its own process."
     )
     return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="order")
+
+
+def _first_overlap(operations: OperationTable) -> Operation | None:
+    """Return the first operation that a process invoked before its previous successful operation returned."""
+    last_return: dict[str, int] = {}
+    for operation in operations:
+        if operation.call < last_return.get(operation.process, -1):
+            return operation
+        if operation.returned is not None:
+            last_return[operation.process] = operation.returned
+    return None

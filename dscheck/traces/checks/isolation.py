@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
+from itertools import chain
 from typing import Any
 
 from dscheck.host.interpreter import gc_paused
@@ -11,7 +12,15 @@ from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, assumptions_of, built_in_words
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import FAILED, INDETERMINATE, OK, TRANSACTION, HistoryError, OperationTable
+from dscheck.traces.events.history import (
+    FAILED,
+    INDETERMINATE,
+    OK,
+    TRANSACTION,
+    HistoryError,
+    OperationTable,
+    history_of,
+)
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.histories.isolation.anomalies import UNWRITTEN_VALUE
@@ -60,7 +69,7 @@ def check(
     """
     with gc_paused():
         try:
-            table = OperationTable(trace.events, built_in_words(conventions))
+            table = history_of(trace.events, built_in_words(conventions))
             if not len(table):
                 return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "The trace has no transactions.")
             if _has_several_objects(table):
@@ -80,10 +89,10 @@ def check(
         levels = Levels(known, table)
         levels.decide(level, seconds)
     counts = {
-        "transactions": len(table) - table.count(FAILED),
+        "transactions": len(table) - table.count_of(FAILED),
         "keys": len(known.keys),
-        "failed": table.count(FAILED),
-        "never returned": table.count(INDETERMINATE),
+        "failed": table.count_of(FAILED),
+        "never returned": table.count_of(INDETERMINATE),
     }
     finding = replace(_finding(trace, table, levels, level), counts=counts, evidence=evidence)
     if with_order and finding.data["levels"][STRICT]:
@@ -120,7 +129,7 @@ def _require_transactions(table: OperationTable) -> None:
             f"Isolation applies to transactions, but the history has {listed_values(others)}. Record each transaction "
             f"as one operation `txn`, or rename it with --word {shell_command([others[0]])}=txn."
         )
-    for operation in table.irregular_operations():
+    for operation in chain(table.with_wrong_key(), table.with_stray_result()):
         raise Untraceable(
             f"The completion at {operation.completed} has a result outside `value`, or another `key` than its "
             "invocation. Record the micro-operations with the values read in `value`."
@@ -150,7 +159,7 @@ def _finding(trace: Trace, table: OperationTable, levels: Levels, level: Isolati
     summary = _summary(satisfied)
     if satisfied[level]:
         permitted = "" if anomaly is None else f", which permits their {anomaly_name(anomaly)}"
-        subject = counted(len(table) - table.count(FAILED), "transaction")
+        subject = counted(len(table) - table.count_of(FAILED), "transaction")
         reason = f"{subject} checked against {level}{permitted}.\n{summary}"
         return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, data=data)
     if anomaly is not None and satisfied[level] is False:

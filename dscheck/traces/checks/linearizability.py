@@ -93,7 +93,7 @@ def check(
 
 
 def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, listed: bool) -> TraceFinding:
-    count = len(prepared.history.operations)
+    count = len(prepared.history.effective)
     subject = f"{counted(count, 'operation')} on {counted(len(results), 'object')} ({prepared.model.name})"
     reason = f"{subject} {'is' if count == 1 else 'are'} linearizable.{prepared.caveats}"
     order = tuple(text for result in results for text in format_order(result.part, result.order)) if listed else ()
@@ -105,7 +105,7 @@ def _rejected(
 ) -> TraceFinding:
     """Explain a rejection as well as the budgets and the limits allow."""
     refuted = next(result for result in results if result.linearizable is False)
-    location_work = _LOCATION_WORK_PER_OPERATION * len(prepared.history.operations)
+    location_work = _LOCATION_WORK_PER_OPERATION * len(prepared.history.effective)
     location_work += _WORK_PER_STAGE + _LOCATION_WORK_FACTOR * verdict_work
     is_first = False
     explanation = None

@@ -27,7 +27,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, format_order, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.program_order import ProgramSearch, Step
+from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import minimize
 from dscheck.traces.histories.models.object_type import ObjectType
@@ -47,7 +47,7 @@ class _Programs:
 
     parts: tuple[Partition, ...]
     operations: tuple[Operation, ...]
-    programs: tuple[tuple[Step, ...], ...]
+    programs: tuple[tuple[ProgramStep, ...], ...]
 
     def search(self) -> ProgramSearch:
         return ProgramSearch(self.parts[0].object, [part.initial for part in self.parts], self.programs)
@@ -120,14 +120,14 @@ def _programs(parts: Sequence[Partition]) -> _Programs:
         for index, operation in enumerate(part.operations):
             steps.append((operation.call, operation, number, part, index))
     steps.sort(key=lambda step: step[0])
-    programs: dict[str, list[Step]] = {}
+    programs: dict[str, list[ProgramStep]] = {}
     for position, (_, operation, number, part, index) in enumerate(steps):
         item = part.items[index]
         optional = item.returned is None
         if not (optional and part.object.keeps_state(item.call)):
-            step = Step(position, number, item.call, optional, operation.process)
+            step = ProgramStep(position, number, item.call, optional, operation.process)
             programs.setdefault(operation.process, []).append(step)
-    kept: list[tuple[Step, ...]] = []
+    kept: list[tuple[ProgramStep, ...]] = []
     for program in programs.values():
         *before, last = program
         kept.append((*(step for step in before if not step.optional), last))

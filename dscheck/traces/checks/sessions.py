@@ -16,7 +16,7 @@ from dscheck.record import record
 from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, finish_by_program_order, prepare
 from dscheck.traces.event_descriptions import each_of
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import History, Operation
+from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
@@ -60,15 +60,15 @@ def check(trace: Trace, *, initial: Any = UNSET, conventions: Conventions = DEFA
     prepared = prepare(CHECK, trace, None, initial, conventions)
     if isinstance(prepared, TraceFinding):
         return prepared
-    return finish_by_program_order(_decide(prepared.history, prepared.parts[0].assumed), prepared)
+    return finish_by_program_order(_decide(list(prepared.history.effective), prepared.parts[0].assumed), prepared)
 
 
-def _decide(history: History, assumed: Assumptions) -> TraceFinding:
+def _decide(history: Sequence[Operation], assumed: Assumptions) -> TraceFinding:
     first = frozen(assumed.value)
     keys: dict[Hashable, list[Operation]] = {}
-    for operation in history.operations:
+    for operation in history:
         keys.setdefault(operation.key, []).append(operation)
-    changed = {access.key for access in history.operations if access.function.lower() not in READ | WRITE}
+    changed = {access.key for access in history if access.function.lower() not in READ | WRITE}
     ambiguous: list[Hashable] = []
     for key, operations in keys.items():
         written = [operation.argument for operation in operations if operation.function.lower() in WRITE]

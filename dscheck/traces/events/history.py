@@ -3,14 +3,17 @@
 The vocabulary is Jepsen's. `invoke` starts an operation, `ok` means that it took effect, and `fail` that it did not.
 `info` marks an indeterminate operation, which may take effect at any later time or never. An operation that is still
 open at the end of the trace is also indeterminate.
+
+A long history has few *distinct* operations: those that differ in function, argument, result or outcome. A model needs
+to interpret only one of each, and no other `Operation` is built unless it is shown.
 """
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
-from itertools import compress
-from typing import Any, Literal
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Any, Literal, overload
 
 from dscheck.record import record
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, np
 from dscheck.traces.events.event import NOTHING, Event, Place
 from dscheck.traces.events.packed_events import RESULT_FIELDS, REVISION_FIELDS, PackedEvents, SharedFields, packed
 from dscheck.traces.events.recorded_values import Truth, frozen
@@ -23,9 +26,11 @@ ACKNOWLEDGEMENTS = (None, Truth.TRUE, "ok", "OK")  # results that only confirm s
 
 OK, FAILED, INDETERMINATE = range(3)  # outcomes in an `OperationTable`
 OPEN = -1  # the position of a completion that is missing
+NEVER = (1 << 31) - 1  # the position of the return of an operation that did not succeed
 _OUTCOMES = {"ok": OK, "fail": FAILED}
 
 OperationOutcome = Literal["ok", "fail", "info"]
+Aspect = Literal["contents", "key", "process"]  # The contents are the function, argument, result and outcome.
 _Invocation = tuple[int, Event]  # an invocation event and its position in the trace
 
 
@@ -70,102 +75,169 @@ class Operation:
 
 
 @record
-class Irregularities:
-    """The operations whose completion has more than the checks read, in invocation order.
+class Groups:
+    """A partition of a list of operations.
 
     Attributes:
-        wrong_key: those whose completion names another key than their invocation.
-        stray_results: those that have a result in another field than `value`.
+        representatives: the first operation of each group, in invocation order.
+        codes: the group of each operation.
     """
 
-    wrong_key: tuple[Operation, ...] = ()
-    stray_results: tuple[Operation, ...] = ()
+    representatives: Sequence[Operation]
+    codes: Numbers
+
+    def where(self, predicate: Callable[[Operation], bool]) -> Marks:
+        """Return a mask of the operations whose representative satisfies a predicate."""
+        return np.fromiter(map(predicate, self.representatives), bool, len(self.representatives))[self.codes]
+
+    def sizes(self) -> list[int]:
+        """Return the number of operations in each group."""
+        sizes: list[int] = np.bincount(self.codes).tolist()
+        return sizes
 
 
-@record
-class History:
-    """The operations of a trace, in invocation order.
+class OperationTable(Sequence[Operation]):
+    """Operations of a trace as columns, in invocation order. An `Operation` is built only when it is accessed.
 
-    Attributes:
-        operations: the successful and the indeterminate operations.
-        failed: the operations that certainly had no effect.
-        event_count: the number of invocations and completions.
-    """
-
-    operations: Sequence[Operation]
-    failed: Sequence[Operation]
-    irregular: Irregularities
-    event_count: int
-
-
-class OperationTable:
-    """The operations of a trace as columns, in invocation order. An `Operation` is built only when it is accessed.
-
-    The events must be in real-time order. A process may have several open operations if each has its own id. `words`
-    has replacement names for operations, by their recorded names in lower case.
+    `history_of` returns the table of all operations. Any selection from it is again a table.
 
     Attributes:
-        calls: the position of each invocation in the trace.
+        events: all events of the trace.
+        calls: the position of each invocation among them.
         ends: the position of each completion, or `OPEN`.
         outcomes: `OK`, `FAILED` or `INDETERMINATE`.
-
-    Raises:
-        HistoryError: a completion matches no invocation, or two open operations cannot be distinguished.
     """
 
-    def __init__(self, events: Sequence[Event], words: Mapping[str, str] = NOTHING) -> None:
-        self.events = packed(events)
-        self._words = words
-        self.calls, self.ends = _alternating_pairs(self.events) or _paired_positions(events)
-        outcomes = self.events.map_rows(lambda row: _OUTCOMES.get(row.kind, INDETERMINATE), np.int8)
-        self.outcomes = np.where(self.ends == OPEN, INDETERMINATE, outcomes[self.ends])
+    def __init__(
+        self,
+        events: PackedEvents,
+        calls: Numbers,
+        ends: Numbers,
+        outcomes: Numbers,
+        build: Callable[[int, int], Operation],
+    ) -> None:
+        self.events = events
+        self.calls = calls
+        self.ends = ends
+        self.outcomes = outcomes
+        self._build = build
+        self._groups: dict[tuple[Aspect, ...], Groups] = {}
 
     def __len__(self) -> int:
         return len(self.calls)
 
-    def __getitem__(self, number: int) -> Operation:
-        call = self.calls.item(number)
-        end = self.ends.item(number)
-        return _operation((call, self.events[call]), self._words, end, None if end == OPEN else self.events[end])
+    @overload
+    def __getitem__(self, index: int) -> Operation: ...
+    @overload
+    def __getitem__(self, index: slice) -> "OperationTable": ...
+    def __getitem__(self, index: int | slice) -> "Operation | OperationTable":
+        if isinstance(index, slice):
+            return self.select(index)
+        return self._build(self.calls.item(index), self.ends.item(index))
+
+    def __iter__(self) -> Iterator[Operation]:
+        return map(self._build, self.calls.data, self.ends.data)
+
+    def select(self, chosen: Numbers | Marks | slice) -> "OperationTable":
+        """Return the operations at some indices, or under a mask."""
+        return OperationTable(self.events, self.calls[chosen], self.ends[chosen], self.outcomes[chosen], self._build)
+
+    def changed(self, change: Callable[[Operation], Operation]) -> "OperationTable":
+        """Return the table with a change to the contents of each operation.
+
+        Groups are formed from the recorded columns, so the change must depend on nothing but the contents.
+        """
+        build = self._build
+        return OperationTable(self.events, self.calls, self.ends, self.outcomes, lambda *pair: change(build(*pair)))
+
+    @cached_property
+    def effective(self) -> "OperationTable":
+        """The operations that may have taken effect: the successful and the indeterminate ones."""
+        return self.select(self.outcomes != FAILED)
+
+    @cached_property
+    def failed(self) -> "OperationTable":
+        """The operations that certainly had no effect."""
+        return self.select(self.outcomes == FAILED)
+
+    @property
+    def returns(self) -> Numbers:
+        """The position of each successful completion, or `NEVER`."""
+        return np.where(self.outcomes == OK, self.ends, NEVER)
 
     @property
     def event_count(self) -> int:
         """The number of invocations and completions."""
         return len(self) + int((self.ends != OPEN).sum())
 
-    def count(self, outcome: int) -> int:
+    def count_of(self, outcome: int) -> int:
         """Return the number of operations with an outcome."""
         return int((self.outcomes == outcome).sum())
 
-    def function_codes(self) -> Numbers:
-        """Return numbers that are equal for operations of the same name."""
-        return self.events.row_codes(_name)[self.calls]
-
     def functions(self) -> tuple[str, ...]:
         """Return the distinct names of the operations, sorted."""
-        return operation_names(self.events, self._words)
+        _, firsts = dense_codes([self.events.row_codes(_name)[self.calls]])
+        return tuple(sorted({operation.function for operation in self.select(firsts)}))
 
     def values(self) -> Iterator[tuple[Any, Any]]:
         """Yield the values of each invocation and its completion as recorded. The latter is arbitrary if it is open."""
         return zip(self.events.values_at(self.calls), self.events.values_at(self.ends), strict=True)
 
-    def irregular_operations(self) -> Iterator[Operation]:
-        """Yield the operations whose completion names another key, or may have its result in another field."""
+    @property
+    def distinct(self) -> Groups:
+        """Groups of operations that have the same contents."""
+        return self.grouped_by("contents")
+
+    def grouped_by(self, *aspects: Aspect) -> Groups:
+        """Return groups of operations that agree in some aspects. Operations that agree may still be in two groups."""
+        if aspects not in self._groups:
+            codes, firsts = dense_codes([column for aspect in aspects for column in self._codes(aspect)])
+            self._groups[aspects] = Groups(list(self.select(firsts)), codes)
+        return self._groups[aspects]
+
+    def _codes(self, aspect: Aspect) -> list[Numbers]:
+        """Return a code for each recorded field from which `_operation` derives an aspect. 0 is an absent field."""
+        if aspect == "process":
+            return [self.events.row_codes(lambda row: row.node)[self.calls]]
+        column = self.events.codes("key" if aspect == "key" else "value")
+        invoked = column[self.calls]
+        completed = np.where(self.ends == OPEN, 0, column[self.ends])
+        if aspect == "key":
+            return [np.where(invoked == 0, completed, invoked)]
+        return [self.events.row_codes(_name)[self.calls], self.outcomes, invoked, completed]
+
+    def with_wrong_key(self) -> Iterator[Operation]:
+        """Yield the operations whose completion names another key than their invocation."""
         keys = self.events.codes("key")
-        suspect = (keys[self.ends] != keys[self.calls]) & (keys[self.ends] != 0) & (keys[self.calls] != 0)
-        suspect |= self.events.with_other_fields(RESULT_FIELDS)[self.ends]
-        for number in np.flatnonzero(suspect & (self.ends != OPEN)).tolist():
-            operation = self[number]
-            if has_stray_result(operation) or _names_another_key(self.events[self.ends.item(number)], operation):
+        invoked, completed = keys[self.calls], keys[self.ends]
+        suspects = self.select((invoked != completed) & (invoked != 0) & (completed != 0) & (self.ends != OPEN))
+        for operation, end in zip(suspects, suspects.ends.data, strict=True):
+            if frozen(self.events[end].key) != operation.key:  # Equal keys can have two codes.
                 yield operation
 
-    def irregularities(self) -> Irregularities:
-        """Return the irregular operations by kind."""
-        irregular = list(self.irregular_operations())
-        numbers = np.searchsorted(self.calls, [operation.call for operation in irregular])
-        completions = (self.events[end] for end in self.ends[numbers].tolist())
-        wrong_key = compress(irregular, map(_names_another_key, completions, irregular))
-        return Irregularities(tuple(wrong_key), tuple(filter(has_stray_result, irregular)))
+    def with_stray_result(self) -> Iterator[Operation]:
+        """Yield the operations whose result is in another field, while `value` is absent or echoes the argument."""
+        suspects = self.select(self.events.with_other_fields(RESULT_FIELDS)[self.ends] & (self.ends != OPEN))
+        return filter(_has_stray_result, suspects)
+
+
+def history_of(events: Sequence[Event], words: Mapping[str, str] = NOTHING) -> OperationTable:
+    """Pair events, which must be in real-time order, into operations.
+
+    A process may have several open operations if each has its own id. `words` has replacement names for operations,
+    by their recorded names in lower case.
+
+    Raises:
+        HistoryError: a completion matches no invocation, or two open operations cannot be distinguished.
+    """
+    columns = packed(events)
+    calls, ends = _alternating_pairs(columns) or _paired_positions(events)
+    outcomes = columns.map_rows(lambda row: _OUTCOMES.get(row.kind, INDETERMINATE), np.int8)
+
+    def build(call: int, end: int) -> Operation:
+        return _operation((call, columns[call]), words, end, None if end == OPEN else columns[end])
+
+    return OperationTable(columns, calls, ends, np.where(ends == OPEN, INDETERMINATE, outcomes[ends]), build)
 
 
 def operation_names(events: Sequence[Event], words: Mapping[str, str]) -> tuple[str, ...]:
@@ -174,8 +246,7 @@ def operation_names(events: Sequence[Event], words: Mapping[str, str]) -> tuple[
     return tuple(sorted({words.get(name.lower(), name) for name in names}))
 
 
-def has_stray_result(operation: Operation) -> bool:
-    """Whether another field holds more than an acknowledgement, while `value` is absent or echoes the argument."""
+def _has_stray_result(operation: Operation) -> bool:
     if operation.stray_result is None or operation.result not in (None, operation.argument):
         return False
     return operation.stray_result[1] not in (*ACKNOWLEDGEMENTS, operation.argument)
@@ -183,10 +254,6 @@ def has_stray_result(operation: Operation) -> bool:
 
 def _is_operation(event: Event | SharedFields) -> bool:
     return event.kind in OPERATION_KINDS and event.node.lstrip(":") != FAULT_INJECTOR
-
-
-def _names_another_key(completion: Event, invoked: Event | Operation) -> bool:
-    return completion.key is not None and invoked.key is not None and frozen(completion.key) != frozen(invoked.key)
 
 
 def _pairs(events: Sequence[Event]) -> Iterator[tuple[_Invocation, int, Event | None]]:
@@ -237,17 +304,6 @@ def _alternating_pairs(events: PackedEvents) -> tuple[Numbers, Numbers] | None:
     renamed = (names[invocations] != names[completions]) & events.marks("function")[completions]
     ids = events.codes("op")
     return None if renamed.any() or (ids[invocations] != ids[completions]).any() else (calls, ends)
-
-
-def first_overlap(history: History) -> Operation | None:
-    """Return the first operation that a process invoked before its previous successful operation returned."""
-    last_return: dict[str, int] = {}
-    for operation in history.operations:
-        if operation.call < last_return.get(operation.process, -1):
-            return operation
-        if operation.returned is not None:
-            last_return[operation.process] = operation.returned
-    return None
 
 
 def _recorded_id(event: Event) -> str | None:

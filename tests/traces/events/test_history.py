@@ -6,12 +6,12 @@ from dscheck.traces.checks import linearizability, sequential, sessions
 from dscheck.traces.events.history import HistoryError
 from dscheck.traces.finding import TraceOutcome
 from tests.support.history_traces import history_trace
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 
 
 def test_operation_has_argument_result_and_both_locations() -> None:
     trace = history_trace(("a", "invoke", ":cas", [1, 2]), ("b", "invoke", "read", None), ("a", "ok", "cas", [1, 2]))
-    cas, read = history_of(trace).operations
+    cas, read = checked_history(trace).effective
     assert (cas.process, cas.function, cas.argument, cas.result) == ("a", "cas", (1, 2), (1, 2))
     assert (cas.call, cas.returned, cas.invoked.line, cas.completed and cas.completed.line) == (0, 2, 1, 3)
     assert (read.outcome, read.returned, read.completed) == ("info", None, None)
@@ -25,9 +25,9 @@ def test_failed_operations_are_dropped_and_crashed_ones_are_indeterminate() -> N
         ("b", "info", "write", "timed-out"),
         ("nemesis", "info", "start", None),
     )
-    history = history_of(trace)
+    history = checked_history(trace)
     assert [operation.argument for operation in history.failed] == [1]
-    [crashed] = history.operations
+    [crashed] = history.effective
     assert (crashed.argument, crashed.result, crashed.returned) == (2, None, None)
 
 
@@ -52,7 +52,7 @@ def test_malformed_history_is_reported_with_its_line(name: str) -> None:
     lines, message = WRONG[name]
     trace = history_trace(*lines)
     with pytest.raises(HistoryError) as caught:
-        history_of(trace)
+        checked_history(trace)
     assert str(caught.value) == message
     for check in (linearizability.check, sequential.check, sessions.check):
         found = check(trace)

@@ -8,7 +8,7 @@ from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import detect_object, object_named
 from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 
@@ -72,7 +72,7 @@ def test_small_histories(name: str) -> None:
 )
 def test_the_object_is_guessed_from_the_functions(functions: str, name: str) -> None:
     trace = sequential_trace(*(("a", function, None, None) for function in functions.split()))
-    guessed = detect_object(history_of(trace).operations)
+    guessed = detect_object(checked_history(trace).effective)
     assert guessed is object_named(name)
 
 

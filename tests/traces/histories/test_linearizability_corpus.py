@@ -16,7 +16,7 @@ from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
 pytestmark = pytest.mark.skipif(
@@ -57,8 +57,8 @@ def test_key_value_logs(name: str) -> None:
 def test_the_order_of_the_largest_log_explains_it() -> None:
     from dscheck.traces.histories.linearizability.checker import decide
 
-    history = history_of(trace_of(CORPUS / "porcupine/kv/c50-ok.txt"))
-    results = decide(partition(history.operations, object_named("kv"), Assumptions()), nodes=100_000)
+    history = checked_history(trace_of(CORPUS / "porcupine/kv/c50-ok.txt"))
+    results = decide(partition(history.effective, object_named("kv"), Assumptions()), nodes=100_000)
     assert len(results) == 10
     assert all(is_linearization(result.part, result.order) for result in results)
 

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -12,6 +13,7 @@ from hypothesis import strategies as st
 from dscheck.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations
@@ -21,7 +23,7 @@ from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 
 VALUE = st.integers(1, 3)
 MAYBE = st.none() | VALUE
@@ -134,7 +136,7 @@ def test_every_algorithm_agrees_with_brute_force(name: str) -> None:
     @given(traces(CALLS[name]))
     @settings(max_examples=60, deadline=None)
     def agree(trace: Trace) -> None:
-        for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
+        for part in partition(checked_history(trace).effective, object_named(name), Assumptions()):
             expected = has_order(part)
             for prunings in PRUNINGS:
                 [result] = decide([part], nodes=100_000, prunings=prunings, shortcuts=False)
@@ -166,12 +168,7 @@ def _is_first_impossible(part: Partition, failing: int | None) -> bool:
 
 def _known_until(part: Partition, end: int) -> Partition:
     """What had begun by then; what is still open counts with what it returned later, but need not happen."""
-    items = []
-    for item in part.items:
-        if item.called <= end:
-            returned = item.returned if item.returned is not None and item.returned <= end else None
-            items.append(type(item)(item.call, item.called, returned))
-    return Partition(part.name, part.object, part.initial, (), tuple(items))
+    return replace(part, ends=np.where(part.ends <= end, part.ends, NEVER)).select(np.flatnonzero(part.called <= end))
 
 
 @pytest.mark.parametrize("name", sorted(CALLS))
@@ -179,7 +176,7 @@ def test_shrunk_conflict_holds_regardless_of_other_operations(name: str) -> None
     @given(traces(CALLS[name]))
     @settings(max_examples=60, deadline=None)
     def contradicts(trace: Trace) -> None:
-        for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
+        for part in partition(checked_history(trace).effective, object_named(name), Assumptions()):
             if has_order(part):
                 continue
             returned = [index for index, item in enumerate(part.items) if item.returned is not None]
@@ -192,10 +189,7 @@ def test_shrunk_conflict_holds_regardless_of_other_operations(name: str) -> None
 
 def _released(part: Partition, duty: set[int]) -> Partition:
     """All but some operations may take effect later, or never; what is known of their results stays."""
-    items = [
-        item if index in duty else type(item)(item.call, item.called, None) for index, item in enumerate(part.items)
-    ]
-    return Partition(part.name, part.object, part.initial, part.operations, tuple(items))
+    return replace(part, ends=np.where([index in duty for index in range(len(part))], part.ends, NEVER))
 
 
 SIMULATED = ["register", "queue", "set", "kv"]
@@ -256,7 +250,7 @@ def test_special_cases_and_looking_ahead_agree_with_the_plain_search(name: str) 
     @given(simulated(name))
     @settings(max_examples=150, deadline=None)
     def agree(trace: Trace) -> None:
-        for part in partition(history_of(trace).operations, object_named(name), Assumptions()):
+        for part in partition(checked_history(trace).effective, object_named(name), Assumptions()):
             [plain] = decide(
                 [part],
                 nodes=1_000_000,

@@ -26,7 +26,7 @@ from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
 from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 from tests.traces.histories.test_linearizability_properties import PLAIN, has_order
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
@@ -118,12 +118,8 @@ def happened(
     """One object's part of such a history."""
     made = SimulatedObject(chance, name, values=values, lies=chance.random() < 0.5, initial=initial)
     trace = made.trace(chance.randrange(1, operations + 1), chance.randrange(1, 5), crash=crash)
-    parts = partition(history_of(trace).operations, object_named(name), Assumptions(initial, given=True))
-    return parts[0] if parts else part_without_operations(name)
-
-
-def part_without_operations(name: str) -> Partition:
-    return Partition(None, object_named(name), object_named(name).initial(Assumptions()), (), ())  # type: ignore[arg-type]
+    parts = partition(checked_history(trace).effective, object_named(name), Assumptions(initial, given=True))
+    return parts[0] if parts else happened(chance, name, operations, values=values, crash=crash, initial=initial)
 
 
 CASES = [("cas-register", 0.3, None), ("cas-register", 0.3, 0), ("queue", 0.0, None), ("stack", 0.0, None)]

@@ -23,7 +23,7 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
 from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 from tests.support.simulated_histories import simulated_lines, simulated_trace
 
 MODELS = ["register", "cas-register", "kv", "lock", "owned-lock", "counter", "element-set"]
@@ -36,7 +36,7 @@ def seeds(few, many):
 
 
 def parts_of(trace, model, initial=None):
-    return partition(history_of(trace).operations, object_named(model), Assumptions(initial))
+    return partition(checked_history(trace).effective, object_named(model), Assumptions(initial))
 
 
 def has_order(part, items):

@@ -11,7 +11,7 @@ from dscheck.traces.checks.sequential import check
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceOutcome
 from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 
 Calls = list[tuple[str, str, Any, Any, str]]
 
@@ -116,7 +116,7 @@ def test_an_operation_that_never_returned_may_take_effect_after_what_its_process
             (process, "ok" if returns else "info", function, result, key),
         ]
     trace = history_trace(*lines)
-    expected = TraceOutcome.ACCEPTED if orders(history_of(trace).operations) else TraceOutcome.REJECTED
+    expected = TraceOutcome.ACCEPTED if orders(checked_history(trace).effective) else TraceOutcome.REJECTED
     if not any(returns for _, returns in calls):
         expected = TraceOutcome.UNKNOWN
     assert check(trace).outcome is expected

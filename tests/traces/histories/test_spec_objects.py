@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -24,7 +25,7 @@ from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.runner.specs import STEPPER, system_as_declared
 from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import history_of
+from tests.support.plain_history import checked_history
 from tests.traces.histories.test_linearizability_properties import CALLS, has_order, traces
 
 SPECS = Path(__file__).parents[3] / "specs"
@@ -52,11 +53,11 @@ def test_spec_agrees_with_the_built_in_model(built_in: str) -> None:
     @given(traces(CALLS[built_in]))
     @settings(max_examples=150, deadline=None)
     def agree(trace: Trace) -> None:
-        operations = history_of(trace).operations
+        operations = checked_history(trace).effective
         for own, other in zip(
             partition(operations, spec, Assumptions()),
             partition(
-                [operation for operation in operations if not _says_nothing(operation)],
+                operations.select(~operations.distinct.where(_says_nothing)),
                 object_named(built_in),
                 Assumptions(),
             ),
@@ -86,7 +87,7 @@ def amount(most: int) -> st.SearchStrategy[int]:
 )))  # fmt: skip
 @settings(max_examples=150, deadline=None)
 def test_account_spec_agrees_with_brute_force(trace: Trace) -> None:
-    for part in partition(history_of(trace).operations, spec_object("bank_account", MAX="100"), Assumptions()):
+    for part in partition(checked_history(trace).effective, spec_object("bank_account", MAX="100"), Assumptions()):
         expected = has_order(part)
         assert decide([part], nodes=100_000)[0].linearizable is expected
         assert expected is _solvent(part)
@@ -104,7 +105,7 @@ def _solvent(part: Any) -> bool:
         possible = call.result is Unknown.RESULT or enough in call.result
         return (state - call.argument[0] * enough,) if possible else ()
 
-    return has_order(replace(part, object=replace(part.object, step=step), initial=0))
+    return has_order(replace(part, object=SimpleNamespace(step=step), initial=0))
 
 
 LEASE = """protocol Lease "who asks, of what, and a first holder that nobody knows"

@@ -15,11 +15,11 @@ from dscheck.limits import WorkBudget
 from dscheck.traces.histories.linearizability.distinct_values import distinct_queue, growing_set
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.problem import Problem, Prunings
+from dscheck.traces.histories.linearizability.problem import EncodedHistory, Prunings
 from dscheck.traces.histories.linearizability.refutations import refute_by_values
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.revisions import by_revision
-from dscheck.traces.histories.linearizability.search import Search
+from dscheck.traces.histories.linearizability.search import LinearizationSearch
 from dscheck.traces.histories.linearizability.zones import unique_writes
 from dscheck.traces.long_runs import report_progress
 
@@ -62,7 +62,7 @@ def decide(
     deadline = inf if seconds is None else time.monotonic() + seconds
     results = [PartitionResult(part, None, "search") for part in parts]
     native = native and prunings == Prunings() and any(part.object.is_native for part in parts)
-    is_long = sum(len(part.items) for part in parts) >= NATIVE_FROM
+    is_long = sum(len(part) for part in parts) >= NATIVE_FROM
     if native and is_long and shortcuts:
         first_turn = search_natively(parts, nodes, deadline=deadline, budget=budget, first_turn_only=True)
         native = first_turn is not None
@@ -84,7 +84,7 @@ def decide(
 
 def shortcut_for(part: Partition) -> PartitionResult | None:
     """Return the result of the first special case that applies, or None if a search is needed."""
-    built = replace(part, items=tuple(part.items))
+    built = replace(part)  # The items of this copy are freed afterwards, which matters for a long history.
     result = next((result for shortcut in SHORTCUTS if (result := shortcut(built)) is not None), None)
     return None if result is None else replace(result, part=part)
 
@@ -98,13 +98,13 @@ def _undecided(results: Sequence[PartitionResult]) -> list[int]:
 
 def _try_shortcuts(results: list[PartitionResult]) -> None:
     undecided = _undecided(results)
-    total = sum(len(results[number].part.items) for number in undecided)
+    total = sum(len(results[number].part) for number in undecided)
     done = reported = 0
     for number in undecided:
         results[number] = shortcut_for(results[number].part) or results[number]
         if results[number].linearizable is False:
             return
-        done += len(results[number].part.items)
+        done += len(results[number].part)
         if done - reported >= _OPERATIONS_BETWEEN_REPORTS:
             report_progress("operations tested without a search", done, total)
             reported = done
@@ -120,7 +120,7 @@ class _PythonSearches:
         self._prunings = prunings
         self._budget = budget
         self._deadline = deadline
-        self._searches: dict[int, Search] = {}
+        self._searches: dict[int, LinearizationSearch] = {}
         self._nodes = 0
 
     def run(self, max_nodes: int) -> None:
@@ -135,7 +135,9 @@ class _PythonSearches:
         """Search one partition up to a number of nodes, and return whether to continue with the others."""
         part = self._results[number].part
         search = self._searches.pop(number, None)
-        search = search or Search(Problem(part.object, part.initial, part.items, self._prunings, self._budget))
+        search = search or LinearizationSearch(
+            EncodedHistory(part.object, part.initial, part.items, self._prunings, self._budget)
+        )
         while search.verdict is None and search.nodes < limit and time.monotonic() < self._deadline:
             before = search.nodes
             search.run(min(NODES_BETWEEN_CLOCK_READS, limit - search.nodes))
@@ -151,7 +153,7 @@ class _PythonSearches:
         self._nodes += nodes
 
 
-def _search_result(part: Partition, search: Search) -> PartitionResult:
+def _search_result(part: Partition, search: LinearizationSearch) -> PartitionResult:
     windows = search.problem.windows
     last = _last_return_examined(search) if search.verdict is False else None
     return PartitionResult(
@@ -166,7 +168,7 @@ def _search_result(part: Partition, search: Search) -> PartitionResult:
     )
 
 
-def _last_return_examined(search: Search) -> int:
+def _last_return_examined(search: LinearizationSearch) -> int:
     """Return the last window that a failed search depended on. Pruning may look beyond the deepest one reached."""
     problem = search.problem
     if not problem.foresees:

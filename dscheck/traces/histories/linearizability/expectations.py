@@ -12,8 +12,8 @@ from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.problem import Problem, Prunings
-from dscheck.traces.histories.linearizability.search import Search
+from dscheck.traces.histories.linearizability.problem import EncodedHistory, Prunings
+from dscheck.traces.histories.linearizability.search import LinearizationSearch
 from dscheck.traces.histories.linearizability.shrinking import NODES_PER_TRIAL, Attempt, Contradiction
 from dscheck.traces.histories.models.containers import COUNTER, RETURNS_PREVIOUS
 from dscheck.traces.histories.models.object_type import Call, State
@@ -35,15 +35,15 @@ def expected_results(part: Partition, contradiction: Contradiction, budget: Work
         if len(tried) == _MAX_TRIED:
             break
         call = call_of(part, replace(part.operations[last], result=result))
-        if call is not None and call != part.items[last].call and call not in tried.values():
+        if call is not None and call != part.item(last).call and call not in tried.values():
             tried[result] = call
     orders: dict[Hashable, Attempt] = {}
-    prefix, indices = part.prefix(part.items[last].end)
+    prefix, indices = part.prefix(part.item(last).end)
     position = int(np.searchsorted(indices, last))
-    native = len(part.items) >= NATIVE_FROM
+    native = len(part) >= NATIVE_FROM
     with suppress(BudgetExhausted):
         for result, call in tried.items():
-            changed = replace(prefix, items=prefix.columns.with_call(position, call))
+            changed = prefix.with_call(position, call)
             if (before := _order_before(changed, position, budget, native=native)) is not None:
                 order, state = before
                 orders[result] = Attempt(indices[np.asarray(order, np.int64)].data, state, last)
@@ -63,8 +63,8 @@ def call_of(part: Partition, operation: Operation) -> Call | None:
 def _candidates(part: Partition, contradiction: Contradiction) -> Iterator[Hashable]:
     """Yield candidate results: the latest value seen, then the possible states, then earlier values."""
     refused = part.operations[contradiction.operations[-1]]
-    function = part.items[contradiction.operations[-1]].call.function
-    if isinstance(refused.result, Truth) or isinstance(part.items[contradiction.operations[-1]].call.result, bool):
+    function = part.item(contradiction.operations[-1]).call.function
+    if isinstance(refused.result, Truth) or isinstance(part.item(contradiction.operations[-1]).call.result, bool):
         yield from Truth
         return
     if part.object is COUNTER:
@@ -81,18 +81,18 @@ def _candidates(part: Partition, contradiction: Contradiction) -> Iterator[Hasha
 def _counter_results(part: Partition, contradiction: Contradiction) -> Iterator[Hashable]:
     last = contradiction.operations[-1]
     returns_previous = part.operations[last].function.lower() in RETURNS_PREVIOUS
-    amount: Any = 0 if returns_previous else part.items[last].call.argument or 0
+    amount: Any = 0 if returns_previous else part.item(last).call.argument or 0
     return ((attempt.state or 0) + amount for attempt in contradiction.attempts)
 
 
 def _recent_values(part: Partition, refused: Operation) -> Iterator[Hashable]:
-    invoked_before = int(np.searchsorted(part.columns.called, refused.returned or 0))
+    invoked_before = int(np.searchsorted(part.called, refused.returned or 0))
     for index in range(invoked_before - 1, -1, -1)[:_MAX_RECENT]:
         other = part.operations[index]
         if other.call != refused.call:
             if other.function == refused.function and other.outcome == "ok":
                 yield other.result
-            elif part.items[index].call.function in {"write", "put"}:
+            elif part.item(index).call.function in {"write", "put"}:
                 yield other.argument
 
 
@@ -100,7 +100,7 @@ def _order_before(
     part: Partition, last: int, budget: WorkBudget, *, native: bool
 ) -> tuple[Sequence[int], State] | None:
     """Return what precedes an operation in a linearization, and the state after that, if one is found quickly."""
-    size = len(part.items)
+    size = len(part)
     nodes = NODES_PER_TRIAL + 2 * size
     results = search_natively([part], 4 * nodes, budget=budget, with_states=True) if native else None
     order: Sequence[int]
@@ -110,7 +110,7 @@ def _order_before(
         states = results[0].states
     else:
         prunings = Prunings() if size <= _SHORT else Prunings(look_ahead=1, foresight=False)
-        search = Search(Problem(part.object, part.initial, part.items, prunings, budget))
+        search = LinearizationSearch(EncodedHistory(part.object, part.initial, part.items, prunings, budget))
         search.run(nodes)
         steps = search.witness()
         order = [step.item for step in steps]

@@ -1,13 +1,12 @@
 """Explains in a few lines why a history is not linearizable."""
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator
 from itertools import groupby, islice
 
 from dscheck.limits import WorkBudget
 from dscheck.record import record
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.history import Operation
-from dscheck.traces.events.operation_list import OperationList
+from dscheck.traces.events.history import OperationTable
 from dscheck.traces.finding import Witness
 from dscheck.traces.histories.linearizability.expectations import call_of, expected_results
 from dscheck.traces.histories.linearizability.formatting import (
@@ -57,7 +56,7 @@ def explain_briefly(refuted: PartitionResult) -> Explanation:
     reason = refuted.reason or "no order explains the operations up to this return"
     if refuted.states:
         reason += f". After one legal order of the earlier operations, {_state_before(refuted)}"
-    indices = sorted(set(refuted.conflicting) - {last}, key=lambda index: part.items[index].end)[-MAX_OPERATIONS:]
+    indices = sorted(set(refuted.conflicting) - {last}, key=lambda index: part.item(index).end)[-MAX_OPERATIONS:]
     others = [witness(part.operations[index], _role(part, index, None, last)) for index in indices]
     culprit = witness(part.operations[last], _IMPOSSIBLE)
     text = f"{key_prefix(part.name)}{describe_with_location(part.operations[last])} is impossible: {reason}."
@@ -65,7 +64,7 @@ def explain_briefly(refuted: PartitionResult) -> Explanation:
 
 
 def explain(
-    refuted: PartitionResult, contradiction: Contradiction, failed: Sequence[Operation], budget: WorkBudget
+    refuted: PartitionResult, contradiction: Contradiction, failed: OperationTable, budget: WorkBudget
 ) -> Explanation:
     """Explain a refutation in detail.
 
@@ -85,7 +84,7 @@ def explain(
     orders = tuple(_attempt(part, attempt, contradiction) for attempt in attempts)
     instead = f"expected {' or '.join(map(format_value, results))}" if results else "which is impossible"
     heading = f"{key_prefix(part.name)}{describe_with_location(operation)}, {instead}: {_summary(part, contradiction)}"
-    details = list(_ruled_out(part, last, OperationList.of(failed)))
+    details = list(_ruled_out(part, last, failed))
     if refuted.reason and not details and last == refuted.culprit:
         details.append(refuted.reason)
     if refuted.states and not orders and last == refuted.culprit:
@@ -105,13 +104,13 @@ def explain(
 
 
 def _state_before(refuted: PartitionResult) -> str:
-    return refuted.part.object.describe(refuted.states[0], refuted.part.items[refuted.culprit].call)
+    return refuted.part.object.describe(refuted.states[0], refuted.part.item(refuted.culprit).call)
 
 
 def _summary(part: Partition, contradiction: Contradiction) -> str:
     count = len(contradiction.operations)
-    end = part.items[contradiction.operations[-1]].end
-    others = int((part.columns.called < end).sum()) - count
+    end = part.item(contradiction.operations[-1]).end
+    others = int((part.called < end).sum()) - count
     text = "no order explains " + ("this operation" if count == 1 else f"these {count} operations")
     if others:
         text += f", whatever the other {'one' if others == 1 else others} did"
@@ -132,24 +131,24 @@ def _attempt(part: Partition, tried: Attempt, contradiction: Contradiction) -> s
         if tried.refused == contradiction.operations[-1]
         else f"; illegal next: {describe_with_location(part.operations[tried.refused])}"
     )
-    return f"{before}, {part.object.describe(tried.state, part.items[tried.refused].call)}{refused}"
+    return f"{before}, {part.object.describe(tried.state, part.item(tried.refused).call)}{refused}"
 
 
 def _deciding(part: Partition, contradiction: Contradiction) -> int | None:
     """Return the latest operation that wrote or saw a different value and returned before the impossible one began."""
-    refused = part.items[contradiction.operations[-1]]
+    refused = part.item(contradiction.operations[-1])
     needed = _value(refused.call, written=False)
     if needed is None or not _is_overwritten(part):
         return None
-    before = [index for index in contradiction.operations if part.items[index].end < refused.called]
-    other = [index for index in before if _left(part.items[index].call) not in (None, needed)]
-    return max(other, key=lambda index: part.items[index].called, default=None)
+    before = [index for index in contradiction.operations if part.item(index).end < refused.called]
+    other = [index for index in before if _left(part.item(index).call) not in (None, needed)]
+    return max(other, key=lambda index: part.item(index).called, default=None)
 
 
 def _is_overwritten(part: Partition) -> bool:
     """Whether the object is a register that always holds the last value written."""
     is_cell = isinstance(part.object, Cell)
-    return is_cell and bool(part.columns.where(lambda call: call.function in {"read", "write", "cas"}).all())
+    return is_cell and bool(part.where(lambda call: call.function in {"read", "write", "cas"}).all())
 
 
 def _left(call: Call) -> Hashable:
@@ -158,10 +157,10 @@ def _left(call: Call) -> Hashable:
 
 def _role(part: Partition, index: int, deciding: int | None, last: int) -> str:
     """Describe how an operation relates to the impossible one."""
-    item = part.items[index]
-    refused = part.items[last]
-    if deciding is not None and item.call.function != "read" and item.end < part.items[deciding].called:
-        verb = "overwritten before" if part.items[deciding].call.function == "read" else "overwritten by"
+    item = part.item(index)
+    refused = part.item(last)
+    if deciding is not None and item.call.function != "read" and item.end < part.item(deciding).called:
+        verb = "overwritten before" if part.item(deciding).call.function == "read" else "overwritten by"
         if _left(item.call) == _value(refused.call, written=False):
             return f"ruled out: {verb} :{location(part.operations[deciding]).line}"
     where = f":{location(part.operations[last]).line}"
@@ -170,9 +169,9 @@ def _role(part: Partition, index: int, deciding: int | None, last: int) -> str:
     return f"ended before {where} began" if item.end < refused.called else f"overlaps {where}"
 
 
-def _ruled_out(part: Partition, last: int, failed: OperationList) -> Iterator[str]:
+def _ruled_out(part: Partition, last: int, failed: OperationTable) -> Iterator[str]:
     """Describe the operations that could have supplied the impossible value, and why they did not."""
-    refused = part.items[last]
+    refused = part.item(last)
     needed = _value(refused.call, written=False)
     if not isinstance(needed, tuple) or part.object.is_opaque:
         return
@@ -190,8 +189,8 @@ def _ruled_out(part: Partition, last: int, failed: OperationList) -> Iterator[st
     if failed_writes:
         skipped = "… " if len(failed_writes) > _MAX_FAILED else ""
         yield f"ruled out, recorded as failed: {skipped}{', '.join(failed_writes[-_MAX_FAILED:])}"
-    writers = part.columns.where(writes_needed)
-    late_writers = np.flatnonzero(writers & (part.columns.called > refused.end))
+    writers = part.where(writes_needed)
+    late_writers = np.flatnonzero(writers & (part.called > refused.end))
     if len(late_writers):
         late = part.operations[late_writers.item(0)]
         yield f"ruled out, invoked only after that return: {describe_operation(late)} ({late.invoked})"
@@ -202,9 +201,9 @@ def _ruled_out(part: Partition, last: int, failed: OperationList) -> Iterator[st
 
 def _writers(part: Partition, contradiction: Contradiction) -> Iterator[Witness]:
     """Yield the relaxed operations that write a value that the contradiction reads."""
-    needed = {_value(part.items[index].call, written=False) for index in contradiction.operations} - {None}
+    needed = {_value(part.item(index).call, written=False) for index in contradiction.operations} - {None}
     for index in contradiction.helpers:
-        if _value(part.items[index].call, written=True) in needed:
+        if _value(part.item(index).call, written=True) in needed:
             yield witness(part.operations[index], "may take effect at any time from its invocation")
 
 

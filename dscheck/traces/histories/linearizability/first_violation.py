@@ -60,16 +60,16 @@ def valid_prefix(refuted: PartitionResult) -> tuple[Partition, Numbers]:
 
 
 def _end_of_culprit(refuted: PartitionResult) -> float:
-    return refuted.part.items[refuted.culprit].end
+    return refuted.part.item(refuted.culprit).end
 
 
 def _bisect(refuted: PartitionResult, budget: WorkBudget) -> Iterator[PartitionResult]:
     yield refuted
     part = refuted.part
-    ends = part.columns.ends[part.columns.by_return()]
+    ends = part.ends[part.by_return()]
 
     def rank(index: int) -> int:
-        return int(np.searchsorted(ends, part.items[index].end))
+        return int(np.searchsorted(ends, part.item(index).end))
 
     low = refuted.explained
     high = len(ends) if refuted.failing is None else rank(refuted.failing)
@@ -104,6 +104,6 @@ def _reindex(result: PartitionResult, part: Partition, indices: Numbers) -> Part
     """Translate the result for a prefix, which consists of the operations at `indices`, to the whole partition."""
     if result.linearizable is not False:
         return PartitionResult(part, result.linearizable, result.method)
-    failing = result.part.columns.by_return().item(-1) if result.failing is None else result.failing
+    failing = result.part.by_return().item(-1) if result.failing is None else result.failing
     conflicting = tuple(indices.item(index) for index in result.conflicting)
     return replace(result, part=part, conflicting=conflicting, failing=indices.item(failing))

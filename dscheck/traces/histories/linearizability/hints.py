@@ -1,12 +1,10 @@
 """Suggests options for a rejection that may come from a wrong assumption instead of a faulty system."""
 
-from collections.abc import Sequence
 from dataclasses import replace
 
 from dscheck.host.terminal import shell_command
 from dscheck.limits import WorkBudget
-from dscheck.traces.events.history import Operation
-from dscheck.traces.events.operation_list import OperationList
+from dscheck.traces.events.history import OperationTable
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
@@ -23,8 +21,7 @@ def configuration_hint(refuted: PartitionResult, budget: WorkBudget, *, allows_w
     part = refuted.part
     if part.object is COUNTER:
         return _previous_value_hint(part, budget)
-    operations = OperationList.of(part.operations)
-    initial = None if part.assumed.given else part.object.guess_initial(operations.distinct.representatives)
+    initial = None if part.assumed.given else part.object.guess_initial(part.operations.distinct.representatives)
     if initial is None:
         return ""
     assumed = Assumptions(initial, given=True, null_is_wildcard=allows_wildcards)
@@ -39,7 +36,7 @@ def configuration_hint(refuted: PartitionResult, budget: WorkBudget, *, allows_w
 def _previous_value_hint(part: Partition, budget: WorkBudget) -> str:
     names = sorted((part.assumed.numeric_results & COUNTER.updates) - RETURNS_PREVIOUS)
     words = {name: "fetch-sub" if name in DECREMENT else "fetch-add" for name in names}
-    renamed = OperationList.of(part.operations).changed(
+    renamed = part.operations.changed(
         lambda operation: replace(operation, function=words.get(operation.function.lower(), operation.function))
     )
     if not words or not _is_linearizable(renamed, COUNTER, part.assumed, budget):
@@ -48,7 +45,5 @@ def _previous_value_hint(part: Partition, budget: WorkBudget) -> str:
     return f"Updates were assumed to return the new value. If they return the previous value, pass {options}."
 
 
-def _is_linearizable(
-    operations: Sequence[Operation], model: ObjectType, assumed: Assumptions, budget: WorkBudget
-) -> bool:
+def _is_linearizable(operations: OperationTable, model: ObjectType, assumed: Assumptions, budget: WorkBudget) -> bool:
     return all(result.linearizable for result in decide(partition(operations, model, assumed), budget=budget))

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING
 from dscheck.host.cores import usable_cores
 from dscheck.limits import WorkBudget
 from dscheck.traces.events.arrays import Numbers, dense_codes, np
-from dscheck.traces.events.operation_list import NEVER
-from dscheck.traces.histories.linearizability.item_columns import ItemColumns
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.object_type import Call, State, Transition
@@ -88,7 +87,7 @@ class NativeTrials:
     @staticmethod
     def of(part: Partition) -> "NativeTrials | None":
         """Return None if the history is very short, or if the native search does not apply."""
-        encoded = _encode([part]) if len(part.items) >= NATIVE_FROM else None
+        encoded = _encode([part]) if len(part) >= NATIVE_FROM else None
         library = None if encoded is None else native_library()
         return None if encoded is None or library is None else NativeTrials(library, encoded[0])
 
@@ -185,8 +184,7 @@ def _encode(parts: Sequence[Partition]) -> tuple[ObjectHistories, _StateNumberin
     if not parts or not parts[0].object.is_native:
         return None
     to_transition = parts[0].object.transition
-    columns = [ItemColumns.of(part.items) for part in parts]
-    calls, kinds = _shared_calls(columns)
+    calls, kinds = _shared_calls(parts)
     transitions = [transition for call in calls if (transition := to_transition(call, parts[0].initial)) is not None]
     if len(transitions) < len(calls):
         return None
@@ -196,19 +194,18 @@ def _encode(parts: Sequence[Partition]) -> tuple[ObjectHistories, _StateNumberin
         initial_states = np.array([numbering.number(part.initial) for part in parts], np.int64)
     except OverflowError:
         return None
-    starts = np.cumsum([0, *map(len, columns)])
-    called = np.concatenate([items.called for items in columns])
-    returned = np.concatenate([items.ends for items in columns])
+    starts = np.cumsum([0, *map(len, parts)])
+    called = np.concatenate([part.called for part in parts])
+    returned = np.concatenate([part.ends for part in parts])
     return ObjectHistories(starts, initial_states, rows, kinds, called, returned), numbering
 
 
-def _shared_calls(columns: Sequence[ItemColumns]) -> tuple[Sequence[Call], Numbers]:
-    """Return the calls that some objects use, and the index of each item's call."""
-    if all(items.calls is columns[0].calls for items in columns):
-        kinds = np.concatenate([items.kinds for items in columns])
-        codes, firsts = dense_codes([kinds])
-        return [columns[0].calls[kind] for kind in kinds[firsts].tolist()], codes
-    return ItemColumns.of([item for items in columns for item in items]).distinct_calls
+def _shared_calls(parts: Sequence[Partition]) -> tuple[Sequence[Call], Numbers]:
+    """Return the calls that some objects of one history use, and the index of each operation's call."""
+    assert all(part.calls is parts[0].calls for part in parts)
+    kinds = np.concatenate([part.kinds for part in parts])
+    codes, firsts = dense_codes([kinds])
+    return [parts[0].calls[kind] for kind in kinds[firsts].tolist()], codes
 
 
 def _results(

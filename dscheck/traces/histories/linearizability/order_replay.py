@@ -8,7 +8,7 @@ from itertools import islice
 
 from dscheck.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.operation_list import NEVER
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.expectations import call_of
 from dscheck.traces.histories.linearizability.first_violation import valid_prefix
@@ -39,10 +39,10 @@ def prefix_order(refuted: PartitionResult, budget: WorkBudget) -> list[int] | No
 
 def without_needless_updates(part: Partition, order: Sequence[int]) -> list[int]:
     """Drop each indeterminate operation after whose successor the state is the same without it."""
-    is_optional = part.columns.ends[np.asarray(order, int)] == NEVER
+    is_optional = part.ends[np.asarray(order, int)] == NEVER
     if not is_optional.any():
         return list(order)
-    calls = _calls(part, order)
+    calls = part.calls_at(order)
     states: _States = (part.initial,)
     needed = []
     for rank, optional in enumerate(is_optional.tolist()):
@@ -58,7 +58,7 @@ def without_needless_updates(part: Partition, order: Sequence[int]) -> list[int]
 
 def state_texts(part: Partition, order: Sequence[int], skipped: int) -> list[str]:
     """Describe the state after the first `skipped` operations, and after each later one if it changes the state."""
-    calls = _calls(part, order)
+    calls = part.calls_at(order)
     texts = []
     previous: _States | None = None
     for rank, states in islice(enumerate(_replay(part, calls)), skipped, None):
@@ -74,21 +74,16 @@ def readable_results(refuted: PartitionResult, order: Sequence[int]) -> tuple[st
     part = refuted.part
     read = part.operations[refuted.culprit]
     # Only a plain read returns the state itself.
-    if part.object.is_opaque or part.items[refuted.culprit].call.function != "read":
+    if part.object.is_opaque or part.item(refuted.culprit).call.function != "read":
         return ()
-    returned_before = np.flatnonzero(part.columns.ends[np.asarray(order, int)] < read.call)
+    returned_before = np.flatnonzero(part.ends[np.asarray(order, int)] < read.call)
     preceding = returned_before.item(-1) + 1 if len(returned_before) else 0
     results = []
-    for states in islice(_replay(part, _calls(part, order)), preceding, None):
+    for states in islice(_replay(part, part.calls_at(order)), preceding, None):
         call = call_of(part, replace(read, result=states[0])) if len(states) == 1 else None
         if call is not None and part.object.keeps_state(call) and part.object.step(states[0], call):
             results.append(format_value(states[0]))
     return tuple(dict.fromkeys(reversed(results)))[:_MAX_RESULTS]
-
-
-def _calls(part: Partition, order: Sequence[int]) -> list[Call]:
-    columns = part.columns
-    return [columns.calls[kind] for kind in columns.kinds[np.asarray(order, int)].tolist()]
 
 
 def _replay(part: Partition, calls: Sequence[Call]) -> Iterator[_States]:

@@ -3,42 +3,86 @@
 A history is linearizable if and only if the history of each object is (locality; Herlihy & Wing 1990).
 """
 
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import replace
+from functools import cached_property
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.events.arrays import Numbers, grouped_order, np
-from dscheck.traces.events.history import Operation
-from dscheck.traces.events.operation_list import NEVER, Groups, OperationList
-from dscheck.traces.histories.linearizability.item_columns import ItemColumns
+from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, grouped_order, np
+from dscheck.traces.events.history import NEVER, Groups, OperationTable
 from dscheck.traces.histories.models.object_type import Assumptions, Call, Item, ObjectType, State
 
 
 @record
 class Partition:
-    """The history of one object.
+    """The history of one object: a view of the operation table, with each operation as a call of the model.
 
     Attributes:
         name: the partition key; None if the history has only one object.
         object: its sequential specification.
         initial: its initial state.
+        assumed: the assumptions under which the operations were converted to calls.
         operations: the operations that constrain a linearization, in invocation order.
-        items: the same operations in the form that the search uses.
-        assumed: the assumptions under which the operations were converted to items.
+        calls: a table of different calls, which several objects may share.
+        kinds: the index of each operation's call in that table.
+        ends: the position by which each operation must take effect, or `NEVER`. In a prefix, this is not its return.
     """
 
     name: Hashable
     object: ObjectType
     initial: State
-    operations: Sequence[Operation]
-    items: Sequence[Item]
-    assumed: Assumptions = Assumptions()
+    assumed: Assumptions
+    operations: OperationTable
+    calls: Sequence[Call]
+    kinds: Numbers
+    ends: Numbers
+
+    def __len__(self) -> int:
+        return len(self.kinds)
 
     @property
-    def columns(self) -> ItemColumns:
-        """The items as columns."""
-        return ItemColumns.of(self.items)
+    def called(self) -> Numbers:
+        """The position of each invocation."""
+        return self.operations.calls
+
+    def item(self, index: int) -> Item:
+        """Return the call and the interval of one operation."""
+        return self._item(self.kinds.item(index), self.called.item(index), self.ends.item(index))
+
+    @cached_property
+    def items(self) -> tuple[Item, ...]:
+        """Those of all operations, for algorithms in Python that visit each one anyway."""
+        return tuple(map(self._item, self.kinds.data, self.called.data, self.ends.data))
+
+    def _item(self, kind: int, called: int, end: int) -> Item:
+        return Item(self.calls[kind], called, None if end == NEVER else end)
+
+    def calls_at(self, indices: Sequence[int]) -> list[Call]:
+        """Return the calls of some operations."""
+        return [self.calls[kind] for kind in self.kinds[np.asarray(indices, int)].tolist()]
+
+    @cached_property
+    def distinct_calls(self) -> tuple[list[Call], Numbers]:
+        """The calls that this object uses, in order of appearance, and each operation's index into them."""
+        codes, firsts = dense_codes([self.kinds])
+        return [self.calls[kind] for kind in self.kinds[firsts].tolist()], codes
+
+    def where(self, predicate: Callable[[Call], bool]) -> Marks:
+        """Return a mask of the operations whose call satisfies a predicate."""
+        calls, codes = self.distinct_calls
+        return np.fromiter(map(predicate, calls), bool, len(calls))[codes]
+
+    def by_return(self) -> Numbers:
+        """Return the indices of the operations that returned, in the order of their returns."""
+        returned = np.flatnonzero(self.ends != NEVER)
+        return returned[np.argsort(self.ends[returned], kind="stable")]
+
+    def select(self, indices: Numbers) -> "Partition":
+        """Return the history of the operations at some ascending indices."""
+        return replace(
+            self, operations=self.operations.select(indices), kinds=self.kinds[indices], ends=self.ends[indices]
+        )
 
     def prefix(self, end: float) -> "tuple[Partition, Numbers]":
         """Return the history up to a position, and the indices that its operations have here.
@@ -46,39 +90,38 @@ class Partition:
         An operation that is still open keeps the result that it returned later, but need not have taken effect. If it
         is read-only, it is irrelevant.
         """
-        columns = self.columns
-        is_open = (columns.called < end) & (columns.ends > end)
-        indices = np.flatnonzero((columns.ends <= end) | (is_open & ~columns.where(self.object.keeps_state)))
-        ends = np.where(is_open, NEVER, columns.ends)
-        items = ItemColumns(columns.calls, columns.kinds, columns.called, ends)
-        return replace(self, items=items).select(indices), indices
+        is_open = (self.called < end) & (self.ends > end)
+        indices = np.flatnonzero((self.ends <= end) | (is_open & ~self.where(self.object.keeps_state)))
+        return replace(self, ends=np.where(is_open, NEVER, self.ends)).select(indices), indices
 
-    def select(self, indices: Numbers) -> "Partition":
-        """Return the history of the operations at some ascending indices."""
-        operations = OperationList.of(self.operations).select(indices)
-        return replace(self, operations=operations, items=self.columns.select(indices))
+    def with_call(self, index: int, call: Call) -> "Partition":
+        """Return the history with another call for one operation."""
+        used, codes = self.distinct_calls
+        calls = used if call in used else [*used, call]
+        kinds = codes.copy()
+        kinds[index] = calls.index(call)
+        return replace(self, calls=calls, kinds=kinds)
 
 
-def distinct_operations(operations: OperationList, model: ObjectType) -> Groups:
+def distinct_operations(operations: OperationTable, model: ObjectType) -> Groups:
     """Return groups of operations that a model cannot tell apart."""
     functions = {operation.function.lower() for operation in operations.distinct.representatives}
     return operations.grouped_by("contents", *model.context(functions))
 
 
-def objects_of(operations: OperationList, model: ObjectType) -> tuple[list[Hashable], Numbers]:
+def objects_of(operations: OperationTable, model: ObjectType) -> tuple[list[Hashable], Numbers]:
     """Return the names of the objects in order of appearance, and each operation's index into them."""
     groups = operations.grouped_by(*model.part_aspects)
     names, codes = _numbered(map(model.part, groups.representatives))
     return names, codes[groups.codes]
 
 
-def partition(operations: Sequence[Operation], model: ObjectType, assumed: Assumptions) -> list[Partition]:
+def partition(operations: OperationTable, model: ObjectType, assumed: Assumptions) -> list[Partition]:
     """Infer the recording conventions of a history and split it by object, keeping the invocation order.
 
     Raises:
         ValueError: the model cannot interpret the initial value or an operation. The message gives the location.
     """
-    operations = OperationList.of(operations)
     groups = distinct_operations(operations, model)
     assumed = model.infer(groups.representatives, assumed)
     calls: list[Call | None] = [model.call(operation, assumed) for operation in groups.representatives]
@@ -90,9 +133,9 @@ def partition(operations: Sequence[Operation], model: ObjectType, assumed: Assum
     kept = kept[grouped_order(objects[kept], len(names))]
     ends = np.bincount(objects[kept], minlength=len(names)).cumsum().tolist()
     operations = operations.select(kept)
-    items = ItemColumns(table, kinds[kept], operations.calls, operations.returns)
+    kinds, returns = kinds[kept], operations.returns
     return [
-        Partition(name, model, initial, operations[start:end], items[start:end], assumed)
+        Partition(name, model, initial, assumed, operations[start:end], table, kinds[start:end], returns[start:end])
         for name, start, end in zip(names, [0, *ends], ends, strict=False)
     ]
 

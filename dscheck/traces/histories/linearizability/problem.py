@@ -60,7 +60,7 @@ class Window:
     optional: int
 
 
-class Problem:
+class EncodedHistory:
     """The history of one object, with numbered calls and states and a memoized transition function."""
 
     def __init__(

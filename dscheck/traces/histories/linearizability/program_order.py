@@ -16,7 +16,7 @@ Node = tuple[tuple[int, ...], tuple[State, ...]]
 
 
 @record
-class Step:
+class ProgramStep:
     """An operation in the program of a process.
 
     Attributes:
@@ -37,7 +37,7 @@ class Step:
 class ProgramSearch:
     """A resumable search. Call `run` until it returns a verdict."""
 
-    def __init__(self, kind: ObjectType, initial: Sequence[State], programs: Sequence[Sequence[Step]]) -> None:
+    def __init__(self, kind: ObjectType, initial: Sequence[State], programs: Sequence[Sequence[ProgramStep]]) -> None:
         self.kind = kind
         self.programs = programs
         self.nodes = 0
@@ -87,7 +87,7 @@ class ProgramSearch:
         """Return the order that was found, if any."""
         return self.order_to(self._end) if self._end is not None else []
 
-    def refused(self) -> list[tuple[Step, State]]:
+    def refused(self) -> list[tuple[ProgramStep, State]]:
         """Return the illegal next operations at the furthest node, each with the state of its object."""
         positions, states = self.furthest
         heads = [
@@ -118,7 +118,7 @@ class ProgramSearch:
         return successors
 
 
-def _earlier(late: Step, programs: Sequence[Sequence[Step]]) -> list[tuple[int, int]]:
+def _earlier(late: ProgramStep, programs: Sequence[Sequence[ProgramStep]]) -> list[tuple[int, int]]:
     """Return the main program of a late step's process, and the number of its steps that must come first."""
     return [
         (number, sum(step.index < late.index for step in program))

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 
 from dscheck.record import record
-from dscheck.traces.events.operation_list import NEVER
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import State
 
@@ -41,18 +41,18 @@ class PartitionResult:
         """The index of the operation that a refutation blames."""
         if self.failing is not None:
             return self.failing
-        returned = [index for index in self.conflicting if self.part.items[index].returned is not None]
-        return last_to_return(self.part, returned or range(len(self.part.items)))
+        returned = [index for index in self.conflicting if self.part.item(index).returned is not None]
+        return last_to_return(self.part, returned or range(len(self.part)))
 
     @property
     def returns(self) -> int:
         """The number of operations that returned."""
-        return int((self.part.columns.ends != NEVER).sum())
+        return int((self.part.ends != NEVER).sum())
 
 
 def last_to_return(part: Partition, indices: Iterable[int]) -> int:
     """Return the index of the operation that returned last among the given ones."""
-    return max(indices, key=lambda index: part.items[index].returned or -1)
+    return max(indices, key=lambda index: part.item(index).returned or -1)
 
 
 def is_linearization(part: Partition, order: Sequence[int]) -> bool:

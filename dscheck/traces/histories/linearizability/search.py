@@ -8,7 +8,7 @@ first impossible one.
 from collections.abc import Iterator
 
 from dscheck.record import record
-from dscheck.traces.histories.linearizability.problem import Problem
+from dscheck.traces.histories.linearizability.problem import EncodedHistory
 
 Node = tuple[int, int, int]  # returns passed, state, mask
 
@@ -16,17 +16,17 @@ MAX_STUCK = 64  # the number of deepest nodes that are kept for the explanation
 
 
 @record
-class Step:
+class LinearizationStep:
     """One step of a linearization: the index of an operation, and the number of the state after it."""
 
     item: int
     state: int
 
 
-class Search:
+class LinearizationSearch:
     """A resumable search. Call `run` until it returns a verdict."""
 
-    def __init__(self, problem: Problem) -> None:
+    def __init__(self, problem: EncodedHistory) -> None:
         self.problem = problem
         self.nodes = 0
         self.deepest = -1
@@ -92,11 +92,11 @@ class Search:
             self.verdict = False
         return self.verdict
 
-    def witness(self) -> list[Step]:
+    def witness(self) -> list[LinearizationStep]:
         """Return the linearization that was found. It omits the optional operations that did not take effect."""
         return self.order_to(self._end) if self._end is not None else []
 
-    def order_to(self, node: Node) -> list[Step]:
+    def order_to(self, node: Node) -> list[LinearizationStep]:
         """Return the operations on the path to a node, in the order in which they took effect."""
         chain: list[tuple[Node, Node, int]] = []
         here = node
@@ -109,7 +109,7 @@ class Search:
             steps += yielded
         return steps
 
-    def _between(self, before: Node, after: Node, bit: int) -> list[Step]:
+    def _between(self, before: Node, after: Node, bit: int) -> list[LinearizationStep]:
         passed, state, mask = before
         if bit < 0:
             kind = -bit - 1
@@ -120,7 +120,7 @@ class Search:
             kind = next(kind for kind, bits in self.problem.windows[passed].choices if bit in bits)
         for reached in self.problem.next_states(kind, state):
             if self._settled((passed, reached, mask | bit)) == after:
-                return [Step(item, reached), *self._settling((passed, reached, mask | bit))]
+                return [LinearizationStep(item, reached), *self._settling((passed, reached, mask | bit))]
         raise LookupError("a search node is not a successor of its recorded parent")
 
     def _repeated(self, passed: int, kind: int) -> int:
@@ -156,7 +156,7 @@ class Search:
                 legal |= bit
         return legal
 
-    def _settling(self, node: Node) -> Iterator[Step]:
+    def _settling(self, node: Node) -> Iterator[LinearizationStep]:
         """Yield the operations that `_settled` linearizes."""
         passed, state, mask = node
         windows = self.problem.windows
@@ -166,7 +166,7 @@ class Search:
             while new:
                 bit = new & -new
                 new ^= bit
-                yield Step(self.problem.item_in(passed, bit), state)
+                yield LinearizationStep(self.problem.item_in(passed, bit), state)
             if not mask & windows[passed].bit:
                 return
             mask ^= windows[passed].bit

@@ -9,7 +9,6 @@ required refute the real history too.
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import replace
 from itertools import filterfalse, islice
 
 from dscheck.limits import BudgetExhausted, WorkBudget
@@ -17,9 +16,9 @@ from dscheck.record import record
 from dscheck.traces.events.arrays import grouped_order, np
 from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.problem import Problem, Prunings
+from dscheck.traces.histories.linearizability.problem import EncodedHistory, Prunings
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.linearizability.search import Search
+from dscheck.traces.histories.linearizability.search import LinearizationSearch
 from dscheck.traces.histories.models.object_type import Item, State
 
 NODES_PER_TRIAL = 2_000
@@ -65,11 +64,11 @@ class Contradiction:
 def shrink_refutation(refuted: PartitionResult, budget: WorkBudget) -> Contradiction | None:
     """Reduce a refutation to a few operations. Return None if that fails within the budget, or is not worth trying."""
     part = refuted.part
-    end = part.items[refuted.culprit].end
-    returned = np.flatnonzero(part.columns.ends <= end).data
+    end = part.item(refuted.culprit).end
+    returned = np.flatnonzero(part.ends <= end).data
     if refuted.reason and not part.object.finite and len(returned) > _SHORT_HISTORY:
         return None  # The refutation is already small, and a search over growing states would be expensive.
-    suspects = sorted({refuted.culprit, *(index for index in refuted.conflicting if part.items[index].end <= end)})
+    suspects = sorted({refuted.culprit, *(index for index in refuted.conflicting if part.item(index).end <= end)})
     contradiction = shrink(part, suspects, budget) if refuted.conflicting else None
     return contradiction or shrink(part, returned, budget)
 
@@ -87,7 +86,7 @@ def shrink(part: Partition, candidates: Sequence[int], budget: WorkBudget | None
     """
     budget = budget or WorkBudget()
     indices = np.asarray(candidates, np.int64)
-    by_return = indices[np.argsort(part.columns.ends[indices], kind="stable")].data
+    by_return = indices[np.argsort(part.ends[indices], kind="stable")].data
     contradiction = _Shrinking(part, budget, repeatable=True).shrink(by_return) if part.object.finite else None
     return contradiction or _Shrinking(part, budget, repeatable=False).shrink(by_return)
 
@@ -110,13 +109,13 @@ def minimize(kept: list[int], suffice: Callable[[list[int]], bool]) -> list[int]
 
 class _Shrinking:
     def __init__(self, part: Partition, budget: WorkBudget, *, repeatable: bool) -> None:
-        self._part = part = replace(part, items=part.columns)
+        self._part = part
         self._budget = budget
         self._repeatable = repeatable
         self._smallest: list[int] = []
         self._helpers: tuple[int, ...] = ()
         self._native = NativeTrials.of(part)
-        calls, kinds = part.columns.distinct_calls
+        calls, kinds = part.distinct_calls
         ends = np.bincount(kinds).cumsum().tolist()
         by_kind = grouped_order(kinds, len(calls)).data
         self._updates = [
@@ -184,14 +183,18 @@ class _Shrinking:
             self._helpers = tuple(helpers)
         return is_refuted
 
-    def _search(self, required: Sequence[int], prunings: Prunings, nodes: int) -> tuple[Search, tuple[int, ...]]:
+    def _search(
+        self, required: Sequence[int], prunings: Prunings, nodes: int
+    ) -> tuple[LinearizationSearch, tuple[int, ...]]:
         """Search with only some operations required. Also return the indices of the operations that take part."""
         part = self._part
-        items = {index: part.items[index] for index in required}
+        items = {index: part.item(index) for index in required}
         for index in self._relaxed(required):
-            items[index] = Item(part.items[index].call, part.items[index].called, None, self._repeatable)
+            items[index] = Item(part.calls[part.kinds.item(index)], part.called.item(index), None, self._repeatable)
         indices = sorted(items)
-        search = Search(Problem(part.object, part.initial, [items[index] for index in indices], prunings, self._budget))
+        search = LinearizationSearch(
+            EncodedHistory(part.object, part.initial, [items[index] for index in indices], prunings, self._budget)
+        )
         search.run(nodes)
         return search, tuple(indices)
 
@@ -199,9 +202,8 @@ class _Shrinking:
         """Return the other updates that may take effect before the last required operation returns."""
         part = self._part
         required_set = set(required)
-        items = [part.items[index] for index in required]
-        needed = [item.call for item in items]
-        invoked = bisect_left(part.columns.called.data, max(item.end for item in items))
+        needed = part.calls_at(required)
+        invoked = bisect_left(part.called.data, max(map(part.ends.item, required)))
         self._budget.spend(len(self._updates) * (1 + len(required) // 16))
         relaxed: list[int] = []
         for call, equal in self._updates:

@@ -10,8 +10,7 @@ from dscheck.record import record
 from dscheck.results.timeline import OperationEnd, Timeline, TimelineOperation
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.events.history import History, Operation
-from dscheck.traces.events.operation_list import NEVER, OperationList
+from dscheck.traces.events.history import FAILED, NEVER, Operation, OperationTable
 from dscheck.traces.histories.linearizability.explanation import Explanation
 from dscheck.traces.histories.linearizability.formatting import describe_operation, key_label, location, witness
 from dscheck.traces.histories.linearizability.order_replay import (
@@ -44,38 +43,12 @@ class TimelineRequest:
     from_line: int | None = None
 
 
-class _ObjectOperations:
-    """All operations on one object, including those that failed or constrain nothing. Each is built on request.
-
-    Attributes:
-        calls: the positions of their invocations, ascending.
-        returns: the position of each successful completion, or `NEVER`.
-    """
-
-    def __init__(self, effective: OperationList, failed: OperationList) -> None:
-        self._effective = effective
-        self._failed = failed
-        calls = np.concatenate([effective.calls, failed.calls])
-        self._indices = np.argsort(calls)
-        self.calls = calls[self._indices]
-        self.returns = np.concatenate([effective.returns, failed.returns])[self._indices]
-
-    def __len__(self) -> int:
-        return len(self.calls)
-
-    def __getitem__(self, number: int) -> Operation:
-        index = self._indices.item(number)
-        return self._effective[index] if index < len(self._effective) else self._failed[index - len(self._effective)]
-
-    def invoked_at(self, positions: Numbers) -> list[Operation]:
-        """Return the operations that are invoked at the given positions."""
-        return [self[number] for number in np.searchsorted(self.calls, positions).tolist()]
-
-
 class TimelineBuilder:
     """Builds the timelines of one history. Only the operations that a timeline keeps are unpacked."""
 
-    def __init__(self, trace: Trace, history: History, parts: Sequence[Partition], request: TimelineRequest) -> None:
+    def __init__(
+        self, trace: Trace, history: OperationTable, parts: Sequence[Partition], request: TimelineRequest
+    ) -> None:
         self._events = trace.events
         self._units_per_second = UNITS_PER_SECOND[trace.header.unit]
         self._first_event = trace.events[0]
@@ -112,28 +85,27 @@ class TimelineBuilder:
 
     def _first_operations(self, line: int) -> Iterator[Operation]:
         """Yield the first operation of each object that is invoked at or after a line."""
-        operations, _, objects = self._objects[0]
+        operations = self._history.effective
+        objects = self._objects[1][self._history.outcomes != FAILED]
         start = next((index for index, call in enumerate(operations) if call.invoked.line >= line), len(operations))
         firsts = np.sort(np.unique(objects[start:], return_index=True)[1])
         return (operations[start + index] for index in firsts.tolist())
 
     @cached_property
-    def _objects(self) -> list[tuple[OperationList, dict[Hashable, int], Numbers]]:
-        """The operations that may have an effect and those that failed, each with the numbers of their objects."""
-        groups = []
-        for operations in map(OperationList.of, (self._history.operations, self._history.failed)):
-            names, objects = objects_of(operations, self._parts[0].object)
-            groups.append((operations, {name: number for number, name in enumerate(names)}, objects))
-        return groups
+    def _objects(self) -> tuple[dict[Hashable, int], Numbers]:
+        """The number of each object by its name, and that of each operation's object."""
+        names, objects = objects_of(self._history, self._parts[0].object)
+        return {name: number for number, name in enumerate(names)}, objects
 
-    def _operations_of(self, part: Partition) -> _ObjectOperations:
-        selections = (calls.select(objects == numbers.get(part.name, -1)) for calls, numbers, objects in self._objects)
-        return _ObjectOperations(*selections)
+    def _operations_of(self, part: Partition) -> OperationTable:
+        """Return all operations on an object, including those that failed or constrain nothing."""
+        numbers, objects = self._objects
+        return self._history.select(objects == numbers[part.name])
 
     def _timeline(
         self,
         part: Partition,
-        operations: _ObjectOperations,
+        operations: OperationTable,
         order: Sequence[int] | None,
         focus: Operation,
         limit: int,
@@ -151,20 +123,19 @@ class TimelineBuilder:
         kept = np.concatenate([window, operations.calls[overlaps], [focus.call]])
 
         # The states are right only for a contiguous part of the order, so keep all operations of that part.
-        columns = part.columns
         needed = without_needless_updates(part, () if order is None else order)
-        linearized = columns.called[np.asarray(needed, int)]
+        linearized = part.called[np.asarray(needed, int)]
         end = _first_true(linearized > window[-1])
         skipped = _first_true(np.isin(linearized[:end], kept))
         shown = linearized[skipped:end]
         initial, *states = state_texts(part, needed[:end], skipped)
         state_after = dict(zip(shown.tolist(), states, strict=True))
 
-        is_update = ~columns.where(part.object.keeps_state)
-        pending = np.setdiff1d(columns.called[(columns.ends == NEVER) & is_update], linearized)
+        is_update = ~part.where(part.object.keeps_state)
+        pending = np.setdiff1d(part.called[(part.ends == NEVER) & is_update], linearized)
         kept = np.unique(np.concatenate([kept, shown, pending[pending < window[0]][-_MAX_EARLIER_PENDING:]]))
 
-        calls = operations.invoked_at(kept)
+        calls = list(operations.select(np.searchsorted(operations.calls, kept)))
         indices = {call.call: index for index, call in enumerate(calls)}
         roles = _roles(calls, explanation)
         unused = set(pending.tolist())

@@ -6,8 +6,7 @@ from dataclasses import replace
 from math import inf
 from typing import Any
 
-from dscheck.traces.events.history import Operation
-from dscheck.traces.events.operation_list import Aspect
+from dscheck.traces.events.history import Aspect, Operation
 from dscheck.traces.events.recorded_values import Truth, frozen, text_of
 from dscheck.traces.histories.models.object_type import (
     Access,

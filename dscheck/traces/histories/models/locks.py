@@ -3,8 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.traces.events.history import Operation
-from dscheck.traces.events.operation_list import Aspect
+from dscheck.traces.events.history import Aspect, Operation
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
     Call,

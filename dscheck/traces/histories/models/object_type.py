@@ -12,8 +12,7 @@ from typing import Any, Literal, TypeVar
 
 from dscheck.record import record
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.history import ACKNOWLEDGEMENTS, Operation
-from dscheck.traces.events.operation_list import Aspect
+from dscheck.traces.events.history import ACKNOWLEDGEMENTS, Aspect, Operation
 from dscheck.traces.events.recorded_values import Truth, text_of
 
 State = Any  # hashable, and opaque outside its specification

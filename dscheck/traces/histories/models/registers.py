@@ -8,8 +8,7 @@ from dataclasses import replace
 from enum import Enum
 from typing import Any
 
-from dscheck.traces.events.history import Operation
-from dscheck.traces.events.operation_list import Aspect
+from dscheck.traces.events.history import Aspect, Operation
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.histories.models.object_type import (
     Access,
