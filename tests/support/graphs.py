@@ -83,7 +83,7 @@ def questions(
     runs: tuple[BoundQuery, ...] = (),
     faults: tuple[bool, ...] = (False, False, True),
 ) -> Queries:
-    """Build the queries for a `ExplicitGraph`. Rules 0 and 1 are actions, and rule 2 is a fault."""
+    """Build the queries for an `ExplicitGraph`. Rules 0 and 1 are actions, and rule 2 is a fault."""
     kinds = (
         dict.fromkeys(invariants, "invariant")
         | dict.fromkeys(steps, "step")

@@ -21,7 +21,9 @@ def report_as_github(report: Report | TraceReport) -> str:
         for finding in findings_of(report)
         if finding.kind != "met"
     )
-    notices = (_command("notice", "note", str(each), each.file, each.line) for each in caveats_of_passes(report))
+    notices = (
+        _command("notice", "note", str(caveat), caveat.file, caveat.line) for caveat in caveats_of_passes(report)
+    )
     return "".join((*problems, *notices))
 
 
