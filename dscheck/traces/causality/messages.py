@@ -150,15 +150,18 @@ def matched_messages(events: Sequence[Event]) -> Matching:
     )
 
 
-def incomplete_broadcasts(events: PackedEvents, declared: Sequence[str]) -> Numbers:
-    """Return the sends to `*` or a synonym whose id some other node never receives. A declared one may lack events."""
+def incomplete_broadcasts(events: PackedEvents, matching: Matching, declared: Sequence[str]) -> Numbers:
+    """Return the sends to `*` or a synonym that some other node never receives. A declared one may lack events."""
     msg, peers, peer = events.messages()
     to_all = np.array([bool(name) and name in BROADCAST_PEERS for name in peers], bool)[peer]
     sends = np.flatnonzero(kinds_of(events, ("send",)) & to_all & (msg >= 0))
     names, node = events.nodes()
-    has_it = kinds_of(events, ("send", "recv")) & np.isin(msg, msg[sends])
-    ids = np.unique(msg[has_it].astype(np.int64) * len(names) + node[has_it]) // len(names)
-    incomplete: Numbers = sends[np.bincount(ids)[msg[sends]] < len({*names, *declared})]
+    possible = np.array([(got, sent) for got, sends in matching.candidates.items() for sent in sends], np.int64)
+    got, sent = np.hstack([[matching.send_of.deliveries, matching.send_of.sends], possible.reshape(-1, 2).T])
+    broadcast = np.unique(msg.astype(np.int64) * len(names) + node, return_inverse=True)[1]  # by id and sender
+    reached = np.unique((broadcast[sent] * len(names) + node[got])[node[got] != node[sent]]) // len(names)
+    receivers = np.bincount(reached, minlength=len(events))[broadcast[sends]]
+    incomplete: Numbers = sends[receivers < len({*names, *declared}) - 1]
     return incomplete
 
 
@@ -178,6 +181,7 @@ class _SharedIds:
     def __init__(self, events: PackedEvents, msg: Numbers, ends: Ends) -> None:
         self._columns = (ends.node, events.numbers("seq"), np.arange(len(events)), ends.peer, events.messages()[2])
         self._msg = msg
+        self._peers = events.messages()[1]
         self.send_of: dict[int, int] = {}
         self.ambiguous: dict[int, int | None] = {}
         self.candidates: dict[int, tuple[int, ...]] = {}
@@ -193,13 +197,15 @@ class _SharedIds:
         for message in sent.keys() | delivered.keys():
             by_receiver = _grouped(delivered.get(message, ()), attrgetter("node"))
             by_peer = _grouped(sent.get(message, ()), attrgetter("peer"))
+            choices: list[list[tuple[int, ...]]] = []
             for node, group in by_receiver.items():
                 # A send that names this node excludes those to a foreign peer, which then is another node.
                 to_it = [*(by_peer.get(node) or by_peer.get(_FOREIGN, [])), *by_peer.get(_ANYONE, ())]
-                self._match_at_node(sorted(to_it), group)
+                choices += self._match_at_node(sorted(to_it), group)
+            self._credit_senders(choices)
             for copies in _grouped(sent.get(message, ()), attrgetter("node", "peer_code")).values():
                 # Sends without a peer may each have gone to another receiver.
-                allowed = max(1, len(by_receiver)) if copies[0].peer == _ANYONE else 1
+                allowed = 1 if self._peers[copies[0].peer_code] else max(1, len(by_receiver))
                 self.repeated += [(copies[0].event, copy.event) for copy in copies[allowed:]]
 
     def _by_id(self, indices: Numbers) -> dict[int, list[_End]]:
@@ -210,8 +216,12 @@ class _SharedIds:
             groups.setdefault(message, []).append(end)
         return groups
 
-    def _match_at_node(self, sends: list[_End], deliveries: list[_End]) -> None:
-        """Match the deliveries of one id at one node with the sends that may have gone there."""
+    def _match_at_node(self, sends: list[_End], deliveries: list[_End]) -> list[list[tuple[int, ...]]]:
+        """Match the deliveries of one id at one node with the sends that may have gone there.
+
+        Returns:
+            For each delivery without a known sender, the copies of each sender that it may account for.
+        """
         by_sender = _grouped(sends, attrgetter("node"))
         copies = {sender: tuple(send.event for send in group) for sender, group in by_sender.items()}
         any_copy = tuple(send.event for send in sends)
@@ -233,13 +243,24 @@ class _SharedIds:
             else:
                 self.ambiguous[delivery.event] = None if sender < 0 else candidates[0]
                 self.candidates[delivery.event] = candidates
-        # Each delivery without a known sender accounts for at most one of the remaining senders.
-        remaining = [sender for sender in copies if sender not in first]
-        for sender in (*first, *remaining[: len(anonymous)]):
+        remaining = [sends for sender, sends in copies.items() if sender not in first]
+        for sender in first:
             self.received.update(copies.get(sender, ()))
         surplus = anonymous[len(remaining) if copies or first else 1 :]
         earliest = deliveries[0].event
         self.again += [(earliest, deliveries[1].event if again == earliest else again) for again in surplus]
+        return [remaining] * min(len(anonymous), len(remaining))
+
+    def _credit_senders(self, choices: list[list[tuple[int, ...]]]) -> None:
+        """Count one more sender as received for each delivery. One is left over only if the deliveries are too few."""
+        spare = 0
+        for senders in choices:
+            copies = next((copies for copies in senders if not self.received.issuperset(copies)), ())
+            self.received.update(copies)
+            spare += not copies
+        left = [copies for senders in choices for copies in senders if not self.received.issuperset(copies)]
+        for copies in list(dict.fromkeys(left))[:spare]:
+            self.received.update(copies)
 
 
 def _grouped(ends: Iterable[_End], key: Callable[[_End], Any]) -> dict[Any, list[_End]]:

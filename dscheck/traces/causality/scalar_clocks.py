@@ -13,7 +13,7 @@ from collections.abc import Callable
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.messages import Matching, SendOf
-from dscheck.traces.causality.time_intervals import truncations
+from dscheck.traces.causality.time_intervals import has_declared_error, truncations
 from dscheck.traces.causality.vector_rules import BACKWARDS, DUPLICATE
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -39,7 +39,7 @@ def lamport_fault(trace: Trace, matching: Matching) -> tuple[Fault | None, int]:
 
 
 def hybrid_fault(trace: Trace, matching: Matching) -> tuple[Fault | None, int]:
-    """Do the same for hybrid clocks. With a declared skew, compare them with the timestamps too."""
+    """Do the same for hybrid clocks. If their errors are declared, compare them with the timestamps too."""
     events = columns_of(trace).events
     stamped = np.flatnonzero(events.marks("hybrid"))
     if not len(stamped):
@@ -48,15 +48,19 @@ def hybrid_fault(trace: Trace, matching: Matching) -> tuple[Fault | None, int]:
     rank = {value: at for at, value in enumerate(sorted(set(values) - {None}))}
     violation = _first_violation(trace, matching, np.array([rank.get(value, ABSENT) for value in values], np.int64))
     if violation is None:
-        return _away_from_time(trace, stamped), len(stamped)
+        is_bounded = (has_declared_error(trace) == events.marks("time")).all()
+        return hybrid_time_fault(trace) if is_bounded else None, len(stamped)
     return _fault(trace, violation, "hybrid clock", lambda event: ".".join(map(str, event.hybrid or ()))), len(stamped)
 
 
-def _away_from_time(trace: Trace, stamped: Numbers) -> Fault | None:
-    if trace.header.skew is None:
-        return None
-    bound = 2 * trace.header.skew  # Each of two clocks may be off by the skew.
+def hybrid_time_fault(trace: Trace) -> Fault | None:
+    """Find a hybrid clock that is further from its timestamp than two clocks can differ. A missing skew is 0."""
     columns = columns_of(trace)
+    stamped = np.flatnonzero(columns.events.marks("hybrid"))
+    if not len(stamped):
+        return None
+    # Each of two clocks may be off by the skew and by its own error.
+    bound = 2 * (trace.header.skew or 0) + max(error or 0 for error in columns.events.column("time_error"))
     for at, truncated in zip(stamped.tolist(), truncations(trace, columns)[columns.row[stamped]].tolist(), strict=True):
         event = columns.events[at]
         if event.hybrid is not None and event.time is not None:

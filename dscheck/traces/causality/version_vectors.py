@@ -6,7 +6,7 @@ one replica. The `versions` module checks the siblings that a node stores.
 """
 
 from bisect import bisect_right
-from collections.abc import Callable, Hashable, Iterable, Mapping
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -113,7 +113,8 @@ class _Versions:
         self._by_vector: dict[tuple[_Key, frozenset[tuple[str, int]]], int] = {}
         self._numbers: dict[tuple[_Key, str], list[tuple[int, int]]] = {}  # each replica's (number, event index)
         self._written: set[_Key] = set()
-        self._sorted = False
+        self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
+        self._row = columns.row
 
     def find_writes(self, index: int, event: Event) -> None:
         """Index an event if it is a write. Call this for all events, in program order, before checking any."""
@@ -268,11 +269,11 @@ class _Versions:
     def fault_of_names(self, index: int, event: Event, before: _Before) -> Fault | None:
         """Check that every write included in a version exists and did not happen later."""
         key = hashable(event.key)
-        if not self._sorted:
-            for entry in self._numbers.values():
-                entry.sort()
-            self._sorted = True
-        exact = [entry for entry in event.siblings or () if not isinstance(entry, Mapping)]
+        if not self._last_writes:
+            for replica, writes in self._numbers.items():
+                writes.sort()
+                self._last_writes[replica] = list(self._last_of_each_writer(writes))
+        exact = [entry for entry in (event.dot, *(event.siblings or ())) if not isinstance(entry, Mapping | None)]
         for node, number in (*_named_writes(event).items(), *exact):
             writes = self._numbers.get((key, node), [])
             at = bisect_right(writes, (number, len(self._events))) - 1
@@ -290,18 +291,25 @@ class _Versions:
                     return Fault(DANGLING, reason, (witness(event, f"knows {dot}"),))
                 remedy = "Record each write with `vv` or `dot`, or set `gaps` in the header."
                 self.unrecorded = self.unrecorded or Fault(UNRECORDED, f"{reason}. {remedy}", (witness(event),))
-            if at >= 0 and before(index, writes[at][1]):
-                write = self._events[writes[at][1]]
-                dot = format_dot((node, writes[at][0]))
-                reason = f"{placed(event)}: its version includes {dot}{to}, which {placed(write)} makes only later"
-                return Fault(CYCLE, reason, (witness(event, f"knows {dot}"), witness(write, dot)))
-            if at > 0 and writes[at][1] == index and before(index, writes[at - 1][1]):
-                later = self._events[writes[at - 1][1]]
-                lower = format_dot((node, writes[at - 1][0]))
-                reason = f"{placed(event)} is {dot}{_of(event)}, and {placed(later)}, which comes later, is {lower}"
-                core = (witness(later, lower), witness(event, dot))
-                return Fault(BACKWARDS, f"{reason}: the dots of a replica must increase", core)
+            for included, written in self._last_writes[key, node][at] if at >= 0 else ():
+                if not before(index, written) or _one_operation(event, write := self._events[written]):
+                    continue
+                lower = format_dot((node, included))
+                if writes[at][1] == index:
+                    reason = f"{placed(event)} is {dot}{_of(event)}, and {placed(write)}, which comes later, is {lower}"
+                    core = (witness(write, lower), witness(event, dot))
+                    return Fault(BACKWARDS, f"{reason}: the dots of a replica must increase", core)
+                reason = f"{placed(event)}: its version includes {lower}{to}, which {placed(write)} makes only later"
+                return Fault(CYCLE, reason, (witness(event, f"knows {lower}"), witness(write, lower)))
         return None
+
+    def _last_of_each_writer(self, writes: Iterable[tuple[int, int]]) -> Iterator[tuple[tuple[int, int], ...]]:
+        """Yield, for each prefix of a replica's writes, each node's last one in program order."""
+        last: dict[str, tuple[int, int]] = {}
+        for write in writes:
+            node = self._events[write[1]].node
+            last[node] = max(last.get(node, write), write, key=lambda one: self._row[one[1]])
+            yield tuple(last.values())
 
 
 def _include(maximal_versions: list[tuple[Version, Event]], version: Version, cause: Event) -> None:

@@ -25,7 +25,8 @@ from dscheck.traces.causality.known_order import (
     timestamp_orders,
 )
 from dscheck.traces.causality.messages import Matching, SendOf
-from dscheck.traces.causality.scalar_clocks import hybrid_fault, lamport_fault
+from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
@@ -51,6 +52,10 @@ _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
 def check(trace: Trace) -> TraceFinding:
     """Check all logical clocks of a trace. With `gaps` in the header, accept whatever missing events could explain."""
+    return confirmed_for_some_senders(trace, _check, cycle_kind=CYCLE)
+
+
+def _check(trace: Trace) -> TraceFinding:
     if _has_only_program_order(packed(trace.events)):
         nodes = {*trace.header.nodes, *nodes_in(trace.events)}
         counts = {"events": len(trace.events), "nodes": len(nodes)}
@@ -85,7 +90,7 @@ def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
             effect, cause = trace.events[int(effects[at])], trace.events[int(causes[at])]
             reason = f"{placed(effect)} happens after {placed(cause)}, but precedes it by {order.source}"
             return Fault(EFFECT_FIRST, reason, (witness(effect, "effect"), witness(cause, "cause")))
-    return None
+    return hybrid_time_fault(trace) if assumed and trace.header.drift_ppm is None else None
 
 
 def _has_only_program_order(events: PackedEvents) -> bool:
@@ -199,7 +204,7 @@ def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault
     edges = matching.edges().followed_by(SendOf.of(forwarded))
     certain = certain_order(trace)
     fault, count = version_fault(columns, edges, _before(trace, certain), gaps=trace.header.gaps)
-    assumed = known_order(trace)
+    assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
         fault, _ = version_fault(columns, edges, _before(trace, assumed), gaps=trace.header.gaps)
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")

@@ -11,6 +11,7 @@ from typing import Any
 
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
 from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of
@@ -28,6 +29,10 @@ CERTAIN = "certain"
 
 def check(trace: Trace, first: str, second: str) -> TraceFinding:
     """Accept if `first` can have happened strictly before `second`. Both are in the syntax of `event_named`."""
+    return confirmed_for_some_senders(trace, lambda checked: _check(checked, first, second))
+
+
+def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     named = [event_named(trace, reference) for reference in (first, second)]
     wrong = [reference for reference in named if isinstance(reference, str)]
     one, two = (0, 0) if wrong else (reference for reference in named if isinstance(reference, int))

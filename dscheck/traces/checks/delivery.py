@@ -5,6 +5,7 @@ A rule that some events lack the data for is never reported as kept. If it is re
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from dscheck.record import record
 from dscheck.traces.causality.columns import Columns, columns_of
@@ -19,6 +20,7 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
@@ -88,6 +90,11 @@ def check(
         fifo: require FIFO order. The result always reports whether it holds.
         causal: require causal order. The result always reports whether it holds.
     """
+    run = partial(_check, once=once, lossless=lossless, fifo=fifo, causal=causal)
+    return confirmed_for_some_senders(trace, run, cycle_kind=EARLY)
+
+
+def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool) -> TraceFinding:
     matching = matching_of(trace)
     identified = marks_of(trace.events, "msg")
     is_send = kinds_of(trace.events, ("send",))
@@ -186,7 +193,8 @@ def _unmatched(
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
         yield Omission(LOST, reason, "The trace has gaps: verify a complete one.")
-    for at in incomplete_broadcasts(packed(events), messages.trace.header.nodes)[:1].tolist() if lossless else ():
+    declared = messages.trace.header.nodes
+    for at in incomplete_broadcasts(packed(events), messages.matching, declared)[:1].tolist() if lossless else ():
         reason = f"{placed(events[at])}, but not every other node receives it."
         yield Omission(LOST, reason, "If it was not meant for all, record one send for each receiver.")
 

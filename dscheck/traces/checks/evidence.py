@@ -27,7 +27,7 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
@@ -55,6 +55,13 @@ def _in_trace_with_roles(events: Sequence[Event]) -> Marks:
     """Select all events if any has a role, since a node may record its terms and its roles separately."""
     roles = marks_of(events, "role")
     selected: Marks = roles | roles.any()
+    return selected
+
+
+def _naming_a_leader(events: Sequence[Event]) -> Marks:
+    selected = packed(events).with_other_fields((REPORTED_LEADER,))
+    for at in np.flatnonzero(selected).tolist():
+        selected[at] = events[at].other.get(REPORTED_LEADER) not in (None, "")
     return selected
 
 
@@ -140,6 +147,14 @@ _FIELD_PAIRS = (
     _FieldPair((mutual_exclusion.CHECK,), "`lock`", _having("lock"), "`hold`", _having("holds"), "note"),
     _FieldPair((mutual_exclusion.CHECK,), "`hold`", _having("holds"), "`lock`", _having("lock"), "unknown"),
     _FieldPair((single_leader.CHECK,), "`term`", _having("term"), "`role`", _in_trace_with_roles, "nothing"),
+    _FieldPair(
+        (single_leader.CHECK,),
+        f"`{REPORTED_LEADER}`",
+        _naming_a_leader,
+        "`role` or `term`",
+        lambda events: marks_of(events, "role") | marks_of(events, "term"),
+        "unknown",
+    ),
     _FieldPair((clock_bounds.CHECK,), "`ts_err`", _having("time_error"), "`ts`", _having("time"), "note"),
 )
 

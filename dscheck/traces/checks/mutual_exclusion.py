@@ -18,7 +18,7 @@ from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcom
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
+from dscheck.traces.real_time.lease_overlap import OUTLASTS_LEASE, find_lease_overlap, late_release, released_sections
 from dscheck.traces.real_time.proofs import steps_of
 from dscheck.wording import counted
 
@@ -38,9 +38,12 @@ def check(trace: Trace) -> TraceFinding:
     lease = header_value(trace.header, "lease")
     locks = tuple(sorted({str(event.lock) for event in used}))
     evidence = Evidence(len(used), locks, tuple(_omissions(mentions, used)))
-    if lease is None or all(event.time is None for event in used):
-        return replace(_by_order(trace, lease), evidence=evidence)
-    return _by_lease(trace, lease, evidence)
+    if lease is not None and marks_of(trace.events, "time").any():
+        finding = _by_lease(trace, lease, evidence)
+        # The timestamps of other events may still show that a section outlasts its lease.
+        if finding.kind == OUTLASTS_LEASE or any(event.time is not None for event in used):
+            return finding
+    return replace(_by_order(trace, lease), evidence=evidence)
 
 
 def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omission]:
@@ -74,6 +77,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     if reported.outcome is TraceOutcome.ACCEPTED:
         reason += f"; {counted(unfinished, 'section')} not released in the trace" if unfinished else ""
         reason += f"; {counted(begun, 'section')} begun before the trace" if begun else ""
+        reason += "" if lease is None else "; the lease is not checked, because no acquire or release has a timestamp"
     return TraceFinding(
         CHECK,
         reported.outcome,
@@ -98,8 +102,10 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     """Check that each release comes within the lease, and that no two nodes can have held a lock simultaneously."""
     header = trace.header
     agree = ""
-    is_undeclared = marks_of(trace.events, "time") & marks_of(trace.events, "holds") & ~has_declared_error(trace)
-    if header.drift_ppm is None and is_undeclared.any():
+    is_undeclared = ~has_declared_error(trace)
+    if header.drift_ppm is None and all(
+        (is_undeclared & marks_of(trace.events, name)).any() for name in ("time", "holds")
+    ):
         trace = replace(trace, header=replace(header, skew=0))
         agree = IF_CLOCKS_AGREE
     locks = leases_by_lock(trace)

@@ -6,7 +6,6 @@ them apart. Without communication, a declared total order or the timestamps deci
 
 from collections.abc import Sequence
 from functools import cached_property
-from itertools import pairwise
 from math import inf
 from operator import itemgetter
 from typing import Literal
@@ -85,6 +84,9 @@ def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
     checker = _checker_of(trace)
     if isinstance(checker, NoOrder):
         return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {checker.reason}")
+    if is_declared_total(trace) and checker.contradiction:
+        reason = f"the lines are not in the total order that is declared: {checker.contradiction}"
+        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason)
     if checker.relates_nodes:
         return checker.by_causes(trace, sections)
     if is_declared_total(trace):
@@ -105,6 +107,7 @@ class _Checker:
         self._order = order
         self._row = order.columns.row
         self.relates_nodes = order.causal.relates_nodes()
+        self.contradiction = order.describe_contradiction()
         unbounded = np.full(len(self._row), FOREVER)
         self._times = order.times or Intervals(-unbounded, unbounded)
         self._truncations = truncations(trace, order.columns)
@@ -193,20 +196,33 @@ class _Checker:
     @staticmethod
     def _unclear_touch(trace: Trace, periods: Sequence[Period]) -> tuple[Section, Section] | None:
         """Find two sections that touch, and have no duration to tell their order, or whose lines are interleaved."""
-        for first, second in pairwise(sorted(periods, key=itemgetter(0, 1))):
-            pair = first.section, second.section
-            touch = first.ends == second.begins and pair[0].node != pair[1].node
-            if touch and (first.begins == second.ends or lines_overlap(trace, *pair)):
-                return pair
+        ending: dict[float, dict[str, list[Period]]] = {}  # by time and node
+        for second in sorted(periods, key=itemgetter(0, 1)):
+            for node, touching in ending.get(second.begins, {}).items():
+                for first in touching if node != second.section.node else ():
+                    if first.begins == second.ends or lines_overlap(trace, first.section, second.section):
+                        return first.section, second.section
+            ending.setdefault(second.ends, {}).setdefault(second.section.node, []).append(second)
         return None
 
 
 def lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
-    """Whether one file has the start of the second section between the two ends of the first."""
-    if first.start is None or first.end is None or second.start is None:
+    """Whether one file has the start of each section before the end of the other, as far as they are recorded."""
+    pairs = [
+        (trace.events[start].place, trace.events[end].place)
+        for start, end in ((first.start, second.end), (second.start, first.end))
+        if start is not None and end is not None
+    ]
+    is_one_file = len({place.file for pair in pairs for place in pair}) == 1
+    direction = -1 if _is_reversed(trace, first) or _is_reversed(trace, second) else 1
+    return is_one_file and all(direction * (end.line - start.line) > 0 for start, end in pairs)
+
+
+def _is_reversed(trace: Trace, section: Section) -> bool:
+    """Whether a section ends on an earlier line than it begins, as in a log with the newest line first."""
+    if section.start is None or section.end is None:
         return False
-    before, within, after = (trace.events[at].place for at in (first.start, second.start, first.end))
-    return before.file == within.file == after.file and before.line < within.line < after.line
+    return trace.events[section.end].place.line < trace.events[section.start].place.line
 
 
 def _lacks_timestamp(trace: Trace, overlap: Overlap) -> bool:

@@ -1,0 +1,166 @@
+"""Confirms an acceptance of a trace in which a delivery does not say which of several nodes sent its id.
+
+Happens-before has no edge for such a delivery, so the rules pass over it. A rejection stands, because it holds for
+every sender. An acceptance is repeated with one sender for each delivery, and is unknown if it does not hold there.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from heapq import heapify, heappop, heappush
+from itertools import pairwise
+
+from dscheck.traces.causality.columns import once_per_trace
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of
+from dscheck.traces.causality.known_order import timestamp_orders
+from dscheck.traces.event_descriptions import placed, witness
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
+from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
+
+_UNKNOWN_SENDER = "unknown sender"
+_REMEDY = "Record the sender in `peer`."
+
+
+def confirmed_for_some_senders(
+    trace: Trace, check: Callable[[Trace], TraceFinding], *, cycle_kind: str | None = None
+) -> TraceFinding:
+    """Run a check, and let it accept only if it also does so with a sender for every delivery.
+
+    Args:
+        cycle_kind: the kind of the rejection if all choices of senders are cyclic; None makes that unknown.
+    """
+    finding = check(trace)
+    is_open = finding.outcome in (TraceOutcome.ACCEPTED, TraceOutcome.NOT_ASKED)
+    if not is_open or None not in matching_of(trace).ambiguous.values():
+        return finding
+    chosen = _with_senders(trace)
+    if isinstance(chosen, NoOrder):
+        reason = f"The senders of some deliveries cannot be determined: {chosen.reason}. {_REMEDY}"
+        lacks_sends = trace.header.gaps or (kinds_of(trace.events, ("send",)) & ~marks_of(trace.events, "msg")).any()
+        if chosen.cycle and cycle_kind is not None and not lacks_sends:
+            core = tuple(witness(trace.events[at]) for at in chosen.cycle)
+            return rejected(finding.check, Fault(cycle_kind, chosen.reason, core), finding.counts, {})
+    elif (repeated := check(chosen)).outcome is TraceOutcome.ACCEPTED:
+        return finding if finding.outcome is TraceOutcome.ACCEPTED else repeated
+    else:
+        reason = (
+            f"Several nodes send one id, and no senders were found that fit its deliveries. {_REMEDY}\n"
+            f"With the likeliest ones: {repeated.reason}"
+        )
+    return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind=_UNKNOWN_SENDER, counts=finding.counts)
+
+
+@once_per_trace
+def _with_senders(trace: Trace) -> Trace | NoOrder:
+    """Return the trace with a sender as the `peer` of each such delivery, so that its messages form no cycle."""
+    order = happens_before(trace)
+    if isinstance(order, NoOrder):
+        return order
+    matching = matching_of(trace)
+    possible = {got: sends for got, sends in matching.candidates.items() if matching.ambiguous[got] is None}
+    events = list(trace.events)
+    fitting = _fitting_sends(trace, events, order, possible)
+    for sends, is_distinct in ((fitting, True), (fitting, False), (possible, False)):
+        chosen, blocked = _replay(trace, events, order, sends, is_distinct=is_distinct)
+        if not blocked:
+            for got, sent in chosen.items():
+                events[got] = replace(events[got], peer=events[sent].node)
+            return replace(trace, events=packed(events))
+    reason = f"{placed(events[blocked[0]])}, but each send of that id comes after a delivery that no send precedes"
+    return NoOrder(reason, (*blocked, *possible[blocked[0]]))
+
+
+def _fitting_sends(
+    trace: Trace, events: Sequence[Event], order: HappensBefore, possible: Mapping[int, Sequence[int]]
+) -> dict[int, Sequence[int]]:
+    """Return the sends that agree with the line, the clocks and the version of each delivery, or all if none does."""
+    deliveries, sends = np.array([(got, sent) for got, several in possible.items() for sent in several]).T
+    is_later = (deliveries < sends) & (trace.header.order != "per-node")
+    for by_time in (*timestamp_orders(trace, assumed=False), *timestamp_orders(trace, assumed=True)):
+        is_later |= by_time.before_all(deliveries, sends)
+    columns = order.columns
+    fitting: dict[int, list[int]] = {}
+    for got, sent in zip(deliveries[~is_later].tolist(), sends[~is_later].tolist(), strict=True):
+        row = columns.row[got]
+        start, end = columns.starts[columns.node[row] :][:2]
+        before = events[columns.index[row - 1]].vector if row > start else {}
+        version = events[got].version or (events[columns.index[row + 1]].version if row + 1 < end else None)
+        if _fits(events[sent], events[got], before) and _includes(version, events[sent].version):
+            fitting.setdefault(got, []).append(sent)
+    return {**possible, **fitting}
+
+
+def _fits(sent: Event, got: Event, before: Mapping[str, int] | None) -> bool:
+    """Whether the clocks of a send explain those of a delivery, whose node had the vector clock `before`."""
+    if sent.lamport is not None and got.lamport is not None and sent.lamport >= got.lamport:
+        return False
+    if sent.hybrid is not None and got.hybrid is not None and sent.hybrid >= got.hybrid:
+        return False
+    entries = {} if before is None or got.vector is None else got.vector
+    learned = {
+        node: count for node, count in entries.items() if node != got.node and count > (before or {}).get(node, 0)
+    }
+    return _includes(got.vector, sent.vector) and _includes(sent.vector, learned)
+
+
+def _includes(upper: Mapping[str, int] | None, lower: Mapping[str, int] | None) -> bool:
+    return upper is None or lower is None or all(count <= upper.get(node, 0) for node, count in lower.items())
+
+
+def _replay(
+    trace: Trace,
+    events: Sequence[Event],
+    order: HappensBefore,
+    options: Mapping[int, Sequence[int]],
+    *,
+    is_distinct: bool,
+) -> tuple[dict[int, int], list[int]]:
+    """Run the events, earliest line first, and let each delivery in `options` wait for one of its sends.
+
+    Args:
+        is_distinct: a node receives an id at most once from each sender. Without this, an event that can run stays
+            able to, so the replay blocks only if every choice is cyclic.
+
+    Returns:
+        The send of each of these deliveries, and those at which their nodes are blocked.
+    """
+    columns = order.columns
+    causes: dict[int, list[int]] = {}
+    for effect, cause in zip(*(columns.index[rows].tolist() for rows in order.edges_between_nodes()), strict=True):
+        causes.setdefault(effect, []).append(cause)
+    programs = [columns.index[start:end].tolist() for _, start, end in columns.spans()]
+    successor = {at: later for program in programs for at, later in pairwise(program)}
+    receivers: dict[tuple[str | None, str], set[str]] = {}  # of each id and sender
+
+    def receivers_of(sent: int) -> set[str]:
+        return receivers.setdefault((events[sent].msg, events[sent].node), set())
+
+    for got, sent in matching_of(trace).edges().items():
+        receivers_of(sent).add(events[got].node)
+    ready = [program[0] for program in programs]
+    heapify(ready)
+    done: set[int] = set()
+    blocked: set[int] = set()
+    waiting: dict[int, set[int]] = {}
+    chosen: dict[int, int] = {}
+    while ready:
+        at = heappop(ready)
+        node = events[at].node
+        awaited = [cause for cause in causes.get(at, ()) if cause not in done]
+        sends = [sent for sent in options.get(at, ()) if not (is_distinct and node in receivers_of(sent))]
+        available = [sent for sent in sends if sent in done]
+        if awaited or (at in options and not available):
+            blocked.add(at)
+            for cause in awaited or sends:
+                waiting.setdefault(cause, set()).add(at)
+            continue
+        if available:
+            chosen[at] = min(available, key=lambda sent: (node in receivers_of(sent), len(receivers_of(sent))))
+            receivers_of(chosen[at]).add(node)
+        done.add(at)
+        woken = waiting.pop(at, set()) & blocked
+        blocked -= woken
+        for following in (*woken, *([successor[at]] if at in successor else ())):
+            heappush(ready, following)
+    return chosen, sorted(at for at in blocked if at in options and done.isdisjoint(options[at])) or sorted(blocked)
