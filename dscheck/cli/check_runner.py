@@ -19,6 +19,7 @@ from dscheck.options import CheckOptions, Limits
 from dscheck.progress import Observer
 from dscheck.report.formats import FORMATS
 from dscheck.report.text.as_text import report_as_text, summary_line
+from dscheck.report.text.columns import printable
 from dscheck.report.text.status import TextOptions
 from dscheck.results.verdict import EXIT_UNKNOWN, Report
 from dscheck.spelling import closest
@@ -67,16 +68,24 @@ def _parse_overrides(_context: click.Context, _option: click.Parameter, texts: t
     return overrides
 
 
+def last_value(name: str, values: Sequence[Any]) -> Any:
+    """Return the last of the values given for `name`, or None. Each different value before it causes a warning."""
+    *earlier, last = values or [None]
+    for value in dict.fromkeys(earlier):
+        if value != last:
+            ignored = " ".join(value) if isinstance(value, tuple) else value
+            label = style_for(sys.stderr)("unsure", "warning")
+            write_stderr(f"{label}: {name} is given more than once; `{printable(str(ignored))}` is ignored")
+    return last
+
+
 def single_option(*names: str, **attributes: Any) -> Callable[[Any], Any]:
-    """Build an option that says what is to be checked. Unlike a limit, it is not overridden by a second value."""
+    """Build an option that says what is to be checked. A later value overrides it, but not silently."""
 
-    def only_value(_context: click.Context, _option: click.Parameter, values: tuple[Any, ...]) -> Any:
-        first, *others = dict.fromkeys(values or [None])
-        if others:
-            raise click.BadParameter(f"it is given two values, {first} and {others[0]}; run the command once for each")
-        return first
+    def choose(context: click.Context, _option: click.Parameter, values: tuple[Any, ...]) -> Any:
+        return last_value(names[0], values[-1:] if context.resilient_parsing else values)
 
-    return click.option(*names, multiple=True, callback=only_value, **attributes)
+    return click.option(*names, multiple=True, callback=choose, **attributes)
 
 
 SET_OPTION = click.option(

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from dscheck.cli.check_runner import single_option
+from dscheck.cli.check_runner import last_value, single_option
 from dscheck.cli.console import os_error_text
 from dscheck.spelling import closest
 from dscheck.traces.events.event import ORDERS
@@ -102,17 +102,16 @@ def initial_value(text: str) -> Any:
         return text
 
 
-def pairs_from(_context: click.Context, _option: click.Parameter, texts: tuple[str, ...]) -> Mapping[str, str]:
-    """Parse repeated `NAME=VALUE` options.
+def pairs_from(_context: click.Context, option: click.Parameter, texts: tuple[str, ...]) -> Mapping[str, str]:
+    """Parse repeated `NAME=VALUE` options. The last value of a name wins.
 
     Raises:
-        click.BadParameter: a value does not have that form, or one name is given different values.
+        click.BadParameter: a value does not have that form.
     """
-    pairs: dict[str, str] = {}
+    pairs: dict[str, list[str]] = {}
     for text in texts:
         left, _, right = (part.strip() for part in text.partition("="))
         if not (left and right):
             raise click.BadParameter(f"'{text}' does not have the form WORD=NAME, such as n1=Node[0]")
-        if pairs.setdefault(left, right) != right:
-            raise click.BadParameter(f"{left} is given two values: {pairs[left]} and {right}")
-    return pairs
+        pairs.setdefault(left, []).append(right)
+    return {left: last_value(f"{option.opts[0]} {left}", values) for left, values in pairs.items()}

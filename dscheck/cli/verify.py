@@ -63,11 +63,8 @@ _SPEC_OPTIONS = (
     ),
 )
 _CHECK_OPTIONS = (
-    click.option(
-        "--checks",
-        multiple=True,
-        metavar="NAME,…",
-        help=f"Run only these checks: {', '.join(NAMES)}.  [default: all that apply]",
+    single_option(
+        "--checks", metavar="NAME,…", help=f"Run only these checks: {', '.join(NAMES)}.  [default: all that apply]"
     ),
     single_option(
         "--model",
@@ -156,7 +153,7 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
 
 
 def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
-    names = ",".join(flags["checks"]).split(",")
+    names = (flags["checks"] or "").split(",")
     if flags["could_precede"]:
         names.append(could_precede.CHECK)
     return VerifyOptions(
