@@ -33,6 +33,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
+from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.guessed_reading import node_notes
@@ -187,7 +188,11 @@ class _Verification:
         """Return the executions in a source, or none if it cannot be read."""
         self._observer(_progress(_name_of(source), "reading"))
         if isinstance(source, Trace):
-            return (replace(source, events=packed(source.events)),)
+            try:
+                return (with_mapped_header(replace(source, events=packed(source.events)), reading),)
+            except TraceError as error:
+                self._report_unreadable(error)
+                return ()
         if is_directory(source):
             help_text = "check the path and its permissions, or name the files"
             self._errors.append(Unreadable(source, 0, "no trace file was found in this directory", help_text))

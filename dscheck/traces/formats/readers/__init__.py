@@ -13,6 +13,7 @@ from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.log_pattern import compiled
+from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import (
     cloudwatch,
     csv_table,
@@ -68,6 +69,8 @@ READERS: tuple[Reader, ...] = (
     Reader(text_log.NAME, "any text log, with a regular expression", text_log.read),
 )
 _EXPORT_KEYS = {journald.NAME: journald.KEYS, cloudwatch.NAME: cloudwatch.KEYS}
+# The formats whose readers apply a whole mapping file.
+_MAPPED = frozenset({*_EXPORT_KEYS, shiviz.NAME, csv_table.NAME, service_log.NAME, service_log.JSON, text_log.NAME})
 _CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
 _MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')
@@ -160,10 +163,16 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     if is_log and options.mapping is None and options.pattern is None:
         options, note = _with_recognized_mapping(source, options)
         reader, why = (reader, why) if options.mapping is None else choose(source, name, options)
+    mapping = mapping_of(options)
+    if mapping.names_a_spec:
+        options = replace(options, unread=frozenset())
     try:
         with gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
         traces = [with_declared_time_bases(trace, source.name) for trace in traces]
+        if reader.name not in _MAPPED:
+            of_spans = reader.name in (otlp.NAME, jaeger.NAME) and maps_attributes(mapping)
+            traces = [with_mapped_header(trace, options, fields_are_mapped=of_spans) for trace in traces]
     except TraceError as error:
         raise type(error)(error.place, error.message, "\n".join(filter(None, (note, error.help))), why) from None
     return tuple(replace(trace, notes=(note, *trace.notes)) if note else trace for trace in traces)

@@ -1,0 +1,30 @@
+"""Applies a mapping file to a trace whose events were not read through it, such as a native trace or a recording."""
+
+from dataclasses import replace
+
+from dscheck.traces.events.event import Trace
+from dscheck.traces.formats.mapping.field_mapping import ABSENT, mapping_of
+from dscheck.traces.formats.reading import ReadOptions
+
+_FOR_READING = ("unit", "nodes", "sort")  # These header fields say how to read the events, so they come too late.
+
+
+def with_mapped_header(trace: Trace, options: ReadOptions, *, fields_are_mapped: bool = False) -> Trace:
+    """Apply the `header.` rules that say how to check the trace, and name the other rules in a note.
+
+    Args:
+        fields_are_mapped: the reader has already applied the rules for the fields of events.
+
+    Raises:
+        TraceError: the mapping file is invalid.
+    """
+    if options.mapping is None:
+        return trace
+    mapping = mapping_of(options)
+    rules = tuple(rule for rule in mapping.header_rules if rule.name not in _FOR_READING)
+    header = replace(mapping, header_rules=rules).header(trace.header)
+    unused = [rule for rule in mapping.header_rules if rule.name in _FOR_READING or rule.value({}, "") is ABSENT]
+    unused += () if fields_are_mapped else (*mapping.rules, *mapping.keep)
+    lines = ", ".join(map(str, sorted(rule.line for rule in unused)))
+    notes = [f"These lines of {mapping.file} have no effect on a trace in this format: {lines}."] if unused else []
+    return replace(trace, header=replace(header, order=options.order or header.order), notes=(*trace.notes, *notes))
