@@ -15,25 +15,20 @@ _LOCK_RETRY_SECONDS = 0.05
 def files_below(
     directory: Path,
     *,
-    hidden: bool = True,
     suffixes: tuple[str, ...] = ("",),
     is_excluded: Callable[[Path], bool] = lambda _: False,
 ) -> tuple[list[Path], list[Path]]:
     """Return the files below a directory, and the directories that cannot be listed, both sorted.
 
-    Symbolic links are followed, except to a directory that contains the link. Names that start with a dot are
-    omitted unless `hidden` is true. So are files with none of the `suffixes`, and the excluded subdirectories.
+    Symbolic links are followed, except to a directory that contains the link. Files with none of the `suffixes` are
+    omitted, and so are the excluded subdirectories.
     """
     files: list[Path] = []
     errors: list[OSError] = []
     for parent, subdirectories, names in os.walk(directory, onerror=errors.append, followlinks=True):
         here = Path(parent)
-        subdirectories[:] = [
-            name
-            for name in subdirectories
-            if (hidden or name[0] != ".") and not (_is_loop(here / name) or is_excluded(here / name))
-        ]
-        files += [here / name for name in names if name.endswith(suffixes) and (hidden or name[0] != ".")]
+        subdirectories[:] = [name for name in subdirectories if not (_is_loop(here / name) or is_excluded(here / name))]
+        files += [here / name for name in names if name.endswith(suffixes)]
     return sorted(files), sorted(Path(error.filename) for error in errors)
 
 

@@ -19,16 +19,31 @@ _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-
 def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[str]:
     """Replace each directory with the trace files below it, sorted by name. A directory without any is kept.
 
-    The other files below it, except for hidden ones, are appended to `skipped`.
+    The other files below it, and its hidden files and subdirectories, are appended to `skipped`.
     """
     files = []
     for path in paths:
-        below, unreadable = files_below(Path(path), hidden=False) if is_directory(path) else ([], [])
-        others = {file for file in below if file.suffix.lower() in _NOT_TRACES or file.is_fifo()}
-        files += sorted(str(file) for file in (*below, *unreadable) if file not in others) or [path]
+        traces, others = _contents(Path(path)) if is_directory(path) else (set(), set())
+        files += sorted(map(str, traces)) or [path]
         if skipped is not None:
             skipped += sorted(map(str, others))
     return files
+
+
+def _contents(directory: Path) -> tuple[set[Path], set[Path]]:
+    """Split what is below a directory into what must be read and what is skipped."""
+    others = set()
+
+    def skip_if_hidden(path: Path) -> bool:
+        if path.name.startswith("."):
+            others.add(path)
+        return path in others
+
+    files, unreadable = files_below(directory, is_excluded=skip_if_hidden)
+    for file in files:
+        if skip_if_hidden(file) or file.suffix.lower() in _NOT_TRACES or file.is_fifo():
+            others.add(file)
+    return {*files, *unreadable} - others, others
 
 
 def is_directory(path: str) -> bool:

@@ -54,6 +54,7 @@ _SCANNED_FIELDS = {
 }
 _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _MAX_DROPPED_FIELDS = 32
+_REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})  # of a header
 _WITH_VALUES = ("key", "value", "args", "vars", "vars_before")
 
 
@@ -155,6 +156,7 @@ class _NativeReader:
             self._start_execution(header)
             return
         if "node" not in record and self._header is None and len(self.events) and is_from_logger(record):
+            watch_for_header(record, number, self._skipped)
             self._skipped.add_text(number, message_text(record))
             return
         if number <= LEADING_LINES and self._header is None:
@@ -249,6 +251,15 @@ def header_in(record: dict[str, Any], place: Place) -> TraceHeader | None:
     if version != FORMAT:
         raise TraceError(place, f"the format is {shortened(version)}; this dscheck reads {FORMAT}")
     return _header(record, place)
+
+
+def watch_for_header(record: dict[str, Any], number: int, skipped: SkippedLines) -> None:
+    """Report a record that was meant as a header but lacks a valid `format`, so that its settings would be lost."""
+    if "node" in record or _REQUIREMENTS.isdisjoint(record):
+        return
+    only_header_keys = all(key.lower() in OF_HEADER or key in HEADER_FIELDS for key in record)
+    if only_header_keys or (str(record.get("spec")).endswith(".dsc") and not message_text(record)):
+        skipped.doubt(number, f'looks like a header, but is not read as one without "format": "{FORMAT}"')
 
 
 def _header(record: dict[str, Any], place: Place) -> TraceHeader:

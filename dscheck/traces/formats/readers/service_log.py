@@ -7,7 +7,7 @@ from typing import Any
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded
+from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
@@ -52,7 +52,7 @@ def read(
     """Read the single execution in a service log."""
     reader = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
     if lines is plain_lines and starts_array_of_objects(source.head):
-        records = objects_in_array(source.text(), source.name)
+        records = _records_in_array(source, reader)
     else:
         records = _records(source, lines, reader)
     return (reader.trace(records, format_name, why),)
@@ -61,6 +61,13 @@ def read(
 def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read a log of JSON records."""
     return read(source, options, why, JSON)
+
+
+def _records_in_array(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
+    for number, record in objects_in_array(source.text(), source.name):
+        if reader.mapping.is_partial:
+            watch_for_header(record, number, reader.skipped)
+        yield number, record
 
 
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
@@ -92,6 +99,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             if str(record.get("format")).startswith(FORMAT_FAMILY):
                 remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
                 raise TraceError(place, "the header of a native trace appears inside another log", remedy)
+            watch_for_header(record, number, skipped)
             if lift_nested_fields(record):
                 add_known_spellings(record, mapped_keys)
             if '"#' in text or "{'" in text:
