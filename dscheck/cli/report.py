@@ -9,7 +9,7 @@ import click
 
 from dscheck.cli.console import reading, style_for, write_stderr
 from dscheck.cli.output_file import OutputFile, write_output
-from dscheck.cli.report_formats import note_omitted_runs, print_file_errors
+from dscheck.cli.report_formats import note_omitted_runs, print_file_errors, print_omitted_caveats
 from dscheck.diagnostics import Severity
 from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.errors import NoSuchResult
@@ -66,6 +66,7 @@ def report(
         whole = load_report(file)
         print_file_errors(whole, form, output)
         results = select_results(whole, names, number)
+        print_omitted_caveats(results, form)
         text = _render(results, form, style_for(sys.stdout) if output is None else plain, verbose=verbose)
         if number is None and form in FORMATS and FORMATS[form].single:
             note_omitted_runs(results, form)

@@ -8,15 +8,18 @@ from typing import Any, NoReturn
 
 from dscheck import pipeline
 from dscheck.inputs import find_specs
+from dscheck.integrations.assumption_log import log_assumptions
 from dscheck.options import CheckOptions, Limits, SearchMode, setting_text, setting_texts
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import report_as_text, result_as_text
+from dscheck.report.text.assumptions import caveats, caveats_of_passes
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.source import contents_with_references
+from dscheck.traces.causality.run_grouping import files_of_executions
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner import verification as trace_verification
@@ -75,6 +78,7 @@ def assert_holds(
             _fail(file, result, f"{name} of {spec} is {outcomes.get(name, 'not checked')}")
     if not properties:
         _assert_blocks_met(spec, overrides, limits)
+    log_assumptions(caveats(result))
     return result
 
 
@@ -87,6 +91,11 @@ def _assert_blocks_met(spec: str | PathLike[str], overrides: Mapping[str, Settin
         raise KeyboardInterrupt
     if not report.ok:
         raise AssertionError(f"a block of {spec} is not met\n\n{report_as_text(report, TextOptions(quiet=True))}")
+    _log_caveats(report)
+
+
+def _log_caveats(report: Report | TraceReport) -> None:
+    log_assumptions(caveat.text for caveat in caveats_of_passes(report))
 
 
 def assert_violates(
@@ -124,6 +133,7 @@ def assert_violates(
     if counterexample is None:
         remedy = f"declare a check with `expect violates {property}` instead"
         _fail(file, result, f"{property} of {spec} does not hold, but no single run is a counterexample; {remedy}")
+    log_assumptions(caveats(result))
     return counterexample
 
 
@@ -270,7 +280,7 @@ def assert_isolated(
 def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
     __tracebackhide__ = True
     sources, _ = trace_sources(trace, options.reading)
-    if len(sources) > 1:
+    if len(sources) > 1 and not files_of_executions(sources):
         options = replace(options, reading=replace(options.reading, merge=True))
     report = trace_verification.verify(sources, options)
     if report.interrupted:
@@ -279,6 +289,7 @@ def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
     if not report.ok:
         wrong = report.outcome if report.outcome is not TraceOutcome.UNKNOWN else "not accepted"
         raise AssertionError(f"the trace is {wrong}\n\n{text}")
+    _log_caveats(report)
     return replace(report, text=text)
 
 

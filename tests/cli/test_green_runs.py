@@ -3,6 +3,7 @@
 import json
 import re
 import sys
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
@@ -221,31 +222,31 @@ def test_properties_without_a_process_are_checked_beside_a_block(dscheck, write)
     assert dscheck("check", "a.dsc")[0] == 1
 
 
-def test_repeated_checks_option_runs_all_named_checks(dscheck):
-    assert (
-        dscheck("verify", TRACES / "lock_by_luck.jsonl", "--checks", "mutual-exclusion", "--checks", "causality")[0]
-        == 1
-    )
+def test_repeated_option_takes_its_last_value(dscheck):
+    trace = TRACES / "lock_by_luck.jsonl"
+    assert dscheck("verify", trace, "--checks", "mutual-exclusion", "--checks", "causality")[0] == 0
+    assert dscheck("verify", trace, "--checks", "causality", "--checks", "mutual-exclusion")[0] == 1
+    assert "ignored" not in dscheck("verify", trace, "--checks", "causality", "--checks", "causality")[2]
 
 
 @pytest.mark.parametrize(
     "command",
     [
         "verify t --spec a --spec b",
+        "verify t --checks a --checks b",
         "verify t --check a --check b",
-        "verify t --model register --model set",
+        "verify t --model a --model set",
         "verify t --isolation serializable --isolation read-committed",
         "verify t --could-precede a b --could-precede b a",
         "verify t --mapping a --mapping b",
         "verify t --pattern a --pattern b",
-        "verify t --word a=b --word a=c",
+        "verify t --word w=a --word w=b",
         "simulate a.dsc --judge --check a --check b",
         "generate a.dsc --check a --check b",
     ],
 )
-def test_option_that_selects_what_is_checked_refuses_a_second_value(dscheck, command):
-    code, _, err = dscheck(*command.split())
-    assert (code, "two values" in err) == (2, True)
+def test_option_that_selects_what_is_checked_names_an_overridden_value(dscheck, command):
+    assert re.search("`(a|a b|serializable)` is ignored", dscheck(*command.split())[2])
 
 
 @pytest.mark.parametrize(
@@ -263,7 +264,81 @@ def test_every_output_shows_the_warning_of_a_pass(dscheck, write, command):
     assert re.search(r"warning: .*repair", out + err)
 
 
+def test_drawing_of_a_saved_report_shows_the_note_of_an_accepted_trace(dscheck):
+    trace = TRACES / "lock_passed_on.jsonl"
+    dscheck("verify", trace, "--hidden", "tick", "--draw-from", "1", "--format", "json", "-o", "saved.json")
+    code, _, err = dscheck("report", "saved.json", "--format", "svg")
+    assert (code, "--hidden" in err) == (0, True)
+
+
 @pytest.mark.parametrize("form", ["sarif", "github", "junit", "svg"])
 def test_every_output_shows_the_note_of_an_accepted_trace(dscheck, form):
     code, out, err = dscheck("verify", TRACES / "lock_passed_on.jsonl", "--hidden", "tick", "--format", form)
     assert (code, "--hidden" in out + err) == (0, True)
+
+
+# --- Inputs that say the same thing in another way ---
+
+HEADER = {"format": "dscheck-trace/1", "order": "total"}
+TOGGLE = {"node": "Lamp", "action": "toggle", "lc": 1}
+
+
+def json_lines(*records):
+    return "".join(json.dumps(record) + "\n" for record in records)
+
+
+def operation(node, name, value):
+    return [{"node": node, "kind": kind, "f": name, "value": value} for kind in ("invoke", "ok")]
+
+
+@pytest.mark.parametrize("path", ["runs/.b.jsonl", "runs/.old/b.jsonl"])
+def test_hidden_trace_in_a_directory_is_counted(dscheck, write, path):
+    write("runs/a.jsonl", json_lines(HEADER, TOGGLE))
+    write(path, "not a trace")
+    code, out, _ = dscheck("verify", "runs")
+    assert (code, "1 other file skipped" in out) == (0, True)
+
+
+@pytest.mark.parametrize(
+    "header",
+    [
+        {"spec": "a.dsc"},
+        {"Format": "dscheck-trace/1", "spec": "a.dsc"},
+        {"format": "dscheck/1", "delivery": ["fifo"]},
+        {"fromat": "dscheck-trace/1", "spec": "a.dsc"},
+    ],
+)
+def test_header_without_a_valid_format_makes_the_trace_unknown(dscheck, write, header):
+    code, out, _ = dscheck("verify", write("a.jsonl", json_lines(header, TOGGLE)))
+    assert (code, "looks like a header" in out) == (3, True)
+    assert dscheck("verify", "a.jsonl", "--skip-unmatched")[0] == 0
+    assert dscheck("verify", write("b.jsonl", json_lines(TOGGLE, header)), "--from", "native")[0] in (2, 3)
+
+
+def test_header_rules_of_a_mapping_apply_to_every_form_of_a_trace(write):
+    write("rules/a.dsc", VIOLATED)
+    mapping = Path(write("rules/a.map", "header.spec = a.dsc\nheader.unit = ms\n"))
+    file = write("a.jsonl", json_lines(HEADER, TOGGLE))
+    for trace in (file, [TOGGLE], api.read_trace(file)):
+        (result,) = api.verify(trace, mapping=mapping).traces
+        assert result.outcome == "rejected"
+        assert result.notes[-1].endswith("no effect on a trace in this format: 2.")
+
+
+def test_header_rules_of_a_mapping_apply_to_a_jepsen_history(write):
+    lines = (f"{{:process 0, :type :{kind}, :f :read, :value 1}}\n" for kind in ("invoke", "ok"))
+    file = write("a.edn", "".join(lines))
+    assert api.verify(file, initial=1)
+    assert not api.verify(file, initial=1, mapping="header.spec = missing.dsc")
+
+
+@pytest.mark.parametrize(
+    ("second", "outcome"), [(operation("b", "read", 1), "rejected"), (operation("b", "read", 0), "accepted")]
+)
+def test_executions_in_memory_stay_separate_as_in_their_file(write, second, outcome):
+    records = [HEADER, *operation("a", "write", 1), *operation("a", "read", 1), HEADER, *second]
+    file = write("a.jsonl", json_lines(*records))
+    for trace in (file, records, api.read_traces(file)):
+        assert api.verify(trace, model="register", initial=0).outcome == outcome
+        with pytest.raises(AssertionError) if outcome == "rejected" else nullcontext():
+            api.assert_linearizable(trace, "register", initial=0)

@@ -238,7 +238,9 @@ def test_the_plugin_imports_only_pytest():
         "dscheck",
         "dscheck.results",
         "dscheck.results.notebook_display",
+        "dscheck.wording",
         "dscheck.integrations",
+        "dscheck.integrations.assumption_log",
         PLUGIN,
         "dscheck.integrations.pytest_support",
         "dscheck.integrations.pytest_support.selection",
@@ -293,3 +295,32 @@ def test_a_passing_check_shows_its_assumptions_and_vacuity_warnings(pytester):
         result = pytester.runpytest_inprocess("-p", PLUGIN, "-o", "dscheck_store=fingerprint")
         result.assert_outcomes(passed=1)
         assert {f"dscheck: lamp.dsc::everything: {text}" for text in texts} <= set(result.outlines)
+
+
+def test_passing_assertions_show_their_warnings_in_the_summary(pytester):
+    pytester.makefile(".txt", lamp=VACUOUS)
+    pytester.makepyfile(
+        test_it="""
+        import dscheck, pytest
+
+        @pytest.fixture
+        def afterwards():
+            yield
+            dscheck.assert_holds("lamp.txt")
+
+        def test_body():
+            dscheck.assert_holds("lamp.txt")
+            dscheck.assert_holds("lamp.txt")
+
+        def test_finalizer(afterwards):
+            pass
+
+        def test_history():
+            read = [{"node": node, "kind": kind, "f": "read", "value": 0} for node in "ab" for kind in ("invoke", "ok")]
+            dscheck.assert_linearizable(read, "register", initial=0)
+        """
+    )
+    result = pytester.runpytest_inprocess("-p", PLUGIN)
+    result.assert_outcomes(passed=3)
+    result.stdout.fnmatch_lines(["dscheck: test_it.py::test_body and 1 more: warning: * (line 6)"])
+    result.stdout.fnmatch_lines(["dscheck: test_it.py::test_history: *real-time order*"])

@@ -14,17 +14,19 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from dscheck.integrations import assumption_log
 from dscheck.integrations.pytest_support.selection import SELECTION, SPEC_SUFFIX, SUFFIXES, Selection
 from dscheck.integrations.pytest_support.settings import (
     ASSUMPTION,
     RESULT_CACHE,
     add_settings,
     marks_in,
+    record_assumptions,
     validate_settings,
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
     from dscheck.results.verdict import Report
     from dscheck.traces.recorder import TraceRecorder
@@ -143,18 +145,21 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     """Print what was not collected, what passing results rest on, and how many results came from the cache."""
     for notice in terminalreporter.config.stash.get(_NOTICES, []):
         terminalreporter.write_line(f"dscheck: {notice}")
-    assumed = [
+    passed = terminalreporter.getreports("passed")
+    names = {report.nodeid for report in passed}
+    teardowns = [report for report in terminalreporter.getreports("") if report.nodeid in names]
+    assumed = dict.fromkeys(
         (report.nodeid, value)
-        for report in terminalreporter.getreports("passed")
+        for report in (*passed, *teardowns)
         for name, value in getattr(report, "user_properties", ())
         if name == ASSUMPTION
-    ]
+    )
     if assumed:
         from dscheck.report.text.assumptions import Caveat, merge_equal
 
         for caveat in merge_equal(Caveat(name, text) for name, text in assumed):
             terminalreporter.write_line(f"dscheck: {caveat}")
-    cached = sum(_cached_at(report) is not None for report in terminalreporter.getreports("passed"))
+    cached = sum(_cached_at(report) is not None for report in passed)
     if cached:
         verdicts = "1 passing result was" if cached == 1 else f"{cached:,} passing results were"
         terminalreporter.write_line(f"dscheck: {verdicts} read from the cache; use --dscheck-fresh to recheck")
@@ -208,6 +213,30 @@ def trace_recorder(request: pytest.FixtureRequest, tmp_path_factory: pytest.Temp
     recorder = TraceRecorder(request.node.name)
     request.node.stash[_RECORDED] = recorder, tmp_path_factory
     return recorder
+
+
+def _with_assumptions(item: pytest.Item) -> Iterator[None]:
+    with assumption_log.collecting() as texts:
+        yield
+    record_assumptions(item, texts)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_setup(item: pytest.Item) -> Iterator[None]:
+    """Keep the assumptions of the assertions that pass in fixtures."""
+    yield from _with_assumptions(item)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
+    """Keep the assumptions of the assertions that pass in a test."""
+    yield from _with_assumptions(item)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_teardown(item: pytest.Item) -> Iterator[None]:
+    """Keep the assumptions of the assertions that pass in the finalizers of fixtures."""
+    yield from _with_assumptions(item)
 
 
 @pytest.hookimpl(hookwrapper=True)  # `wrapper=True` would need pluggy 1.1.

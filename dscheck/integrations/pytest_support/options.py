@@ -14,10 +14,9 @@ from dscheck.integrations.pytest_support.result_cache import ResultCache, cache_
 from dscheck.integrations.pytest_support.settings import marks_in, number_in, seconds_in, seed_in
 from dscheck.limits import default_memory_limit
 from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode
-from dscheck.report.text.columns import printable
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Mapping
+    from collections.abc import Callable, Mapping
     from pathlib import Path
 
 from dscheck.integrations.pytest_support.settings import ASSUMPTION, RESULT_CACHE
@@ -107,10 +106,6 @@ class CheckItem(pytest.Item):
     def __init__(self, **arguments: Any) -> None:
         super().__init__(**arguments)
         mark(self)
-
-    def record_assumptions(self, texts: Iterable[str]) -> None:
-        """Keep what a passing result rests on, for the summary and for `--junitxml`."""
-        self.user_properties += [(ASSUMPTION, printable(" ".join(text.split()))) for text in dict.fromkeys(texts)]
 
     def run_cached(
         self, check: Callable[[], dict[str, int]], text: Callable[[], bytes], settings: Mapping[str, object]

@@ -1,5 +1,6 @@
 """Registration and validation of the pytest plugin's options and settings. Every pytest run imports this module."""
 
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 import pytest
@@ -9,6 +10,16 @@ if TYPE_CHECKING:
 
 RESULT_CACHE: "pytest.StashKey[ResultCache | None]" = pytest.StashKey()
 ASSUMPTION = "dscheck_assumption"  # The name of an item's property, which appears once per assumption.
+
+
+def record_assumptions(item: pytest.Item, texts: Iterable[str]) -> None:
+    """Keep what a passing result rests on, for the summary and for `--junitxml`."""
+    for text in dict.fromkeys(texts):
+        from dscheck.report.text.columns import printable
+
+        entry = (ASSUMPTION, printable(" ".join(text.split())))
+        if entry not in item.user_properties:
+            item.user_properties.append(entry)
 
 
 def add_settings(parser: pytest.Parser) -> None:

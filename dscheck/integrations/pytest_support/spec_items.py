@@ -12,6 +12,7 @@ from dscheck.diagnostics import SpecError
 from dscheck.engines.registry import UnknownEngine
 from dscheck.inputs import sources
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, check_options, display_path, mark
+from dscheck.integrations.pytest_support.settings import record_assumptions
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.assumptions import caveats
@@ -86,8 +87,8 @@ class SpecCheck(CheckItem):
         self.user_properties += numbers.items()
         if not report.ok or not file.questions:
             raise NotMet("\n\n".join(_failure_sections(file)))
-        self.record_assumptions(text for result in file.questions for text in caveats(result))
-        self.record_assumptions(f"warning: {diagnostic.message}" for diagnostic in file.diagnostics)
+        record_assumptions(self, (text for result in file.questions for text in caveats(result)))
+        record_assumptions(self, (f"warning: {diagnostic.message}" for diagnostic in file.diagnostics))
         return numbers
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

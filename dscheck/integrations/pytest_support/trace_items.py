@@ -13,6 +13,7 @@ from dscheck.integrations.pytest_support.expected_trace import (
     expected_of,
 )
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
+from dscheck.integrations.pytest_support.settings import record_assumptions
 from dscheck.integrations.pytest_support.trace_detection import is_plain_telemetry
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.source import contents_with_references
@@ -75,7 +76,7 @@ class TraceItem(CheckItem):
             raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {self.expected.command}")
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
-        self.record_assumptions(text for trace in report.traces for text in trace.assumptions)
+        record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
         return {"events": events}
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

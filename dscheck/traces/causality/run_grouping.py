@@ -65,8 +65,9 @@ class Runs:
         """
         held: list[Part] = []
         file_of_node: dict[str, str] = {}
-        apart = ""
         sources = list(sources)
+        shared = files_of_executions(sources)
+        apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
         logs = self._logs(sources)
         for log in logs:
@@ -74,7 +75,8 @@ class Runs:
             if self._merge is None and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
-            parts = [Part(_name_of(source), trace) for source in log for trace in read(source)]
+            names = [shared.get(_name_of(source), _name_of(source)) for source in log]
+            parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
             if len(parts) == len({part.file for part in parts}) > 1:
                 with limited():
                     parts = self._join_rotations(parts)
@@ -142,6 +144,17 @@ class Runs:
         events = part.trace.events
         events, assumed = with_names(events, (), part.file) if self.reading.among_others else (events, ())
         return Part(part.file, replace(trace, events=events, notes=(*trace.notes, *assumed), spans=()))
+
+
+def files_of_executions(sources: Iterable[str | Trace]) -> dict[str, str]:
+    """Find the traces in memory that are different executions of one file, and map their names to that file."""
+    names: dict[str, set[str]] = {}
+    for source in sources:
+        if isinstance(source, Trace) and len(source.events):
+            file = source.events[0].place.file
+            if source.name == file or source.name.startswith(f"{file} ("):  # as readers name executions
+                names.setdefault(file, set()).add(source.name)
+    return {name: file for file, group in names.items() if len(group) > 1 for name in group}
 
 
 def raised(error: TraceError) -> None:
