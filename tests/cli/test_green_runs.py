@@ -325,6 +325,14 @@ def test_header_rules_of_a_mapping_apply_to_every_form_of_a_trace(write):
         assert result.notes[-1].endswith("no effect on a trace in this format: 2.")
 
 
+def test_native_header_is_not_lost_under_a_mapping(write):
+    write("a.dsc", VIOLATED)
+    file = write("a.jsonl", json_lines({**HEADER, "spec": "a.dsc"}, TOGGLE))
+    rules = "node = node\naction = action\nlc = lc\n"
+    assert api.verify(file, mapping=rules).outcome == "unknown"
+    assert api.verify(file, mapping=rules + "header.spec = a.dsc").outcome == "rejected"
+
+
 def test_header_rules_of_a_mapping_apply_to_a_jepsen_history(write):
     lines = (f"{{:process 0, :type :{kind}, :f :read, :value 1}}\n" for kind in ("invoke", "ok"))
     file = write("a.edn", "".join(lines))

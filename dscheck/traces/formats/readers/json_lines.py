@@ -54,7 +54,7 @@ _SCANNED_FIELDS = {
 }
 _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _MAX_DROPPED_FIELDS = 32
-_REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})  # of a header
+_REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
 _WITH_VALUES = ("key", "value", "args", "vars", "vars_before")
 
 
@@ -253,9 +253,14 @@ def header_in(record: dict[str, Any], place: Place) -> TraceHeader | None:
     return _header(record, place)
 
 
+def states_requirements(record: Mapping[str, Any]) -> bool:
+    """Return whether a record has a header field without which a violation could be missed."""
+    return not _REQUIREMENTS.isdisjoint(record)
+
+
 def watch_for_header(record: dict[str, Any], number: int, skipped: SkippedLines) -> None:
     """Report a record that was meant as a header but lacks a valid `format`, so that its settings would be lost."""
-    if "node" in record or _REQUIREMENTS.isdisjoint(record):
+    if "node" in record or not states_requirements(record):
         return
     only_header_keys = all(key.lower() in OF_HEADER or key in HEADER_FIELDS for key in record)
     if only_header_keys or (str(record.get("spec")).endswith(".dsc") and not message_text(record)):

@@ -7,7 +7,7 @@ from typing import Any
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, watch_for_header
+from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
@@ -65,9 +65,20 @@ def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ..
 
 def _records_in_array(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     for number, record in objects_in_array(source.text(), source.name):
-        if reader.mapping.is_partial:
-            watch_for_header(record, number, reader.skipped)
+        _watch_for_header(record, number, reader)
         yield number, record
+
+
+def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader) -> None:
+    """Report a header whose settings would be lost. The `header.` rules of a mapping can replace a native header."""
+    if str(record.get("format")).startswith(FORMAT_FAMILY):
+        mapping = reader.mapping
+        if states_requirements(record) and not (mapping.names_a_spec if "spec" in record else mapping.header_rules):
+            reader.skipped.doubt(
+                number, "is a native header, whose settings only `header.` rules of a mapping can give"
+            )
+    elif reader.mapping.is_partial:
+        watch_for_header(record, number, reader.skipped)
 
 
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
@@ -94,12 +105,12 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             damaged = (number, text)
             continue
         place = Place(source.name, number)
+        _watch_for_header(record, number, reader)
         add_known_spellings(record, mapped_keys)
         if reader.mapping.is_partial:
             if str(record.get("format")).startswith(FORMAT_FAMILY):
                 remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
                 raise TraceError(place, "the header of a native trace appears inside another log", remedy)
-            watch_for_header(record, number, skipped)
             if lift_nested_fields(record):
                 add_known_spellings(record, mapped_keys)
             if '"#' in text or "{'" in text:
