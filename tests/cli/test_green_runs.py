@@ -212,7 +212,7 @@ def test_an_empty_spec_name_is_an_input_error(write):
     assert api.verify("a.jsonl", spec="").exit_code() == 2
 
 
-# --- Nothing that was asked for is dropped ---
+# --- No requested check is dropped ---
 
 TRACES = Path(__file__).resolve().parents[2] / "traces"
 

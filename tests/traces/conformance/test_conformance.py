@@ -321,7 +321,7 @@ def test_invariant_is_checked_only_on_completable_runs() -> None:
     assert found("badly", "give_up").kind == "invariant"
 
 
-# --- limits and questions that cannot be asked -----------------------------------------------------
+# --- limits and checks that do not apply -----------------------------------------------------------
 
 
 def _step(event: Event) -> dict[str, Any]:
