@@ -4,6 +4,7 @@ Conformance sees the sends and actions of a run, and the other checks see the ev
 schedules agree on these, so verdicts are cached.
 """
 
+import pickle
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from hashlib import sha256
@@ -117,7 +118,10 @@ class TraceChecks:
     def _cached(self, run: Callable[[Trace], Verdict], records: list[Record]) -> Verdict:
         if not records:
             return Verdict()
-        key = sha256(repr(records).encode()).digest()
+        try:
+            key = sha256(pickle.dumps(records)).digest()  # `repr` can omit fields and abbreviate values.
+        except (pickle.PicklingError, AttributeError, TypeError):  # as for the instances of a local class
+            return run(self.trace(records))
         if key not in self._verdicts:
             self._verdicts[key] = run(self.trace(records))
         return self._verdicts[key]
