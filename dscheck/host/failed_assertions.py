@@ -268,7 +268,19 @@ def _was_discarded(error: BaseException) -> bool:
                 if may_be_expected and not is_named:
                     error.add_note(_MAYBE_RAISED_AGAIN)
                 return not is_named
-    return not may_be_expected and not _reached_validator(error.__traceback__)
+    if not may_be_expected:
+        return not _reached_validator(error.__traceback__)
+    if _has_ended_task(frame):
+        error.add_note(_MAYBE_RAISED_AGAIN)
+        return True
+    return False
+
+
+def _has_ended_task(frame: FrameType) -> bool:
+    """Return whether a coroutine ended by raising an exception again. A task that receives it adds no frame."""
+    operation, argument = frame.f_code.co_code[frame.f_lasti : frame.f_lasti + 2]
+    has_raised_again = opname[operation] == "RERAISE" or (opname[operation], argument) == ("RAISE_VARARGS", 0)
+    return has_raised_again and bool(frame.f_code.co_flags & CO_COROUTINE)
 
 
 def _reached_validator(traceback: TracebackType) -> bool:
@@ -318,7 +330,8 @@ def _handlers_around(source: str, line: int) -> list[list[_Clause]]:
 
 def _clause(handler: ast.ExceptHandler) -> _Clause:
     names = _CATCH_ALL if handler.type is None else _names(handler.type)
-    if _is_bare_raise(handler.body[-1]):
+    leaves_early = any(isinstance(node, ast.Return | ast.Break | ast.Continue) for node in ast.walk(handler))
+    if _is_bare_raise(handler.body[-1]) and not leaves_early:
         return names, "always"
     return names, "sometimes" if any(map(_is_bare_raise, ast.walk(handler))) else "never"
 

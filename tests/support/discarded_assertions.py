@@ -140,6 +140,27 @@ async def raised_again_from_a_task():
     await asyncio.gather(work(), return_exceptions=True)
 
 
+async def raised_again_from_a_task_under_a_condition():
+    async def work():
+        try:
+            fail()
+        except AssertionError as error:
+            if "harmless" not in str(error):
+                raise
+
+    await asyncio.gather(work(), return_exceptions=True)
+
+
+async def by_a_catch_all_that_returns_before_it_raises():
+    with suppress(AssertionError):
+        try:
+            fail()
+        except Exception as error:
+            if str(error):
+                return
+            raise
+
+
 async def beside_misleading_names():
     with suppress(Exception), nullcontext(fail), nullcontext(Any):
         fail()
@@ -261,6 +282,8 @@ DISCARDING = [
     raised_again_into_a_catch_all,
     raised_again_under_a_condition,
     raised_again_from_a_task,
+    raised_again_from_a_task_under_a_condition,
+    by_a_catch_all_that_returns_before_it_raises,
     beside_misleading_names,
     in_an_executor_job,
     with_a_cleared_traceback,
