@@ -148,16 +148,14 @@ def test_properties_are_invariants(ticket):
     assert "invariant" in {finding.kind for finding in dscheck.verify(saved).traces[0].findings}
 
 
-@pytest.mark.parametrize(
-    ("old", "new", "phrase"),
-    [
-        ("        ticket = 0\n", "        assert ticket > 3\n", "the driven step `drop` fails in Ticket"),
-        ("n == served + 1", "n == served", "no driven step of Ticket was enabled"),
-    ],
-)
-def test_steps_that_cannot_be_driven_cause_a_warning(ticket, old, new, phrase):
-    ticket.write_text(ticket.read_text().replace(old, new))
-    with pytest.warns(UserWarning, match=phrase):
+def test_a_machine_that_can_drive_no_step_fails(ticket):
+    ticket.write_text(ticket.read_text().replace("n == served + 1", "n == served"))
+    assert "no driven step of Ticket was enabled" in str(fails(dscheck.machine_for(ticket, Tickets), WrongAdapter))
+
+
+def test_a_driven_step_that_fails_in_the_spec_causes_a_warning(ticket):
+    ticket.write_text(ticket.read_text().replace("        ticket = 0\n", "        assert ticket > 3\n"))
+    with pytest.warns(UserWarning, match="the driven step `drop` fails in Ticket"):
         run_state_machine_as_test(dscheck.machine_for(ticket, Tickets), settings=settings(FAST, max_examples=5))
 
 

@@ -195,19 +195,17 @@ class Driver:
             )
 
     def warn_of_undriven_steps(self) -> None:
-        """Warn of the driven steps that `enabled` withheld because they fail, and if it never had one to offer."""
-        protocol = self.runs.system.protocol
-        messages = [
-            f"the driven step `{rule}` fails in {protocol}, so it was not executed; `dscheck check` shows the failure"
-            for rule in sorted(self._withheld_rules)
-        ]
-        if self.observations > 1 and not any(event.action for event in self._events) and not self.enabled():
-            messages.append(
-                f"no driven step of {protocol} was enabled, so none was executed; "
-                "check the constants and `left_out`, or observe more variables"
+        """Warn of the driven steps that `enabled` withheld because they fail."""
+        for rule in sorted(self._withheld_rules):
+            warnings.warn(
+                f"the driven step `{rule}` fails in {self.runs.system.protocol}, so it was not executed; "
+                "`dscheck check` shows the failure",
+                stacklevel=3,
             )
-        for message in messages:
-            warnings.warn(message, stacklevel=3)
+
+    def can_drive(self) -> bool:
+        """Return whether a driven step has been executed or is enabled."""
+        return any(event.action for event in self._events) or bool(self.enabled())
 
     # --- Candidate states ---
 

@@ -1,14 +1,14 @@
 """Hypothesis state machines built from a spec: one rule per driven step, with guards as preconditions."""
 
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from random import Random
 from typing import Any, ClassVar, cast
 
 from dscheck.integrations.model_based.awaiting import AdapterLoop
 from dscheck.integrations.model_based.driver import Driver, nothing_observed
-from dscheck.integrations.model_based.roles import Roles, class_of, method_of, roles_of
+from dscheck.integrations.model_based.roles import Roles, WrongAdapter, class_of, method_of, roles_of
 from dscheck.options import setting_texts
 from dscheck.runs.labelled import Label, SpecRuns
 
@@ -74,13 +74,9 @@ def machine_for(
 
 
 class _Machine(RuleBasedStateMachine):
-    """The base class of generated machines, which override `begin`.
+    """The base class of generated machines, which override `begin`."""
 
-    Attributes:
-        observes: whether the adapter is known to report a value in some state; None until that is decided.
-    """
-
-    observes: ClassVar[bool | None] = None
+    _findings: ClassVar[dict[str, bool]]  # the decided results of `_is_ever_true`, by name
 
     def __init__(self) -> None:
         super().__init__()
@@ -98,28 +94,39 @@ class _Machine(RuleBasedStateMachine):
         driver.loop.stop()
         driver.warn_of_failing_steps()
         driver.warn_of_undriven_steps()
-        machine = type(self)
-        if driver.has_compared:
-            machine.observes = True
-        elif sys.exception() is None:  # Otherwise the example has failed or was abandoned.
-            # One example may have nothing to report, and Hypothesis does not say which example is the last.
-            if machine.observes is None:
-                machine.observes = any(self._probe(seed) for seed in range(_PROBES))
-            if not machine.observes:
-                raise nothing_observed(driver.runs)
+        if not self._is_ever_true("compares", lambda each: each.has_compared):
+            raise nothing_observed(driver.runs)
+        if not self._is_ever_true("drives", Driver.can_drive):
+            raise WrongAdapter(
+                f"no driven step of {driver.runs.system.protocol} was enabled, so none was executed; "
+                "check the constants and `left_out`, or observe more variables"
+            )
 
-    def _probe(self, seed: int) -> bool:
-        """Return whether a fresh implementation reports a value during a random walk."""
+    def _is_ever_true(self, name: str, condition: Callable[[Driver], bool]) -> bool:
+        """Return false if no example satisfies a condition. Hypothesis does not say which is the last, so probe."""
+        if self.under_way is not None and condition(self.under_way):
+            self._findings[name] = True
+        if sys.exception() is not None:  # The example has failed or was abandoned.
+            return True
+        if name not in self._findings:
+            self._findings[name] = any(self._probe(seed, condition) for seed in range(_PROBES))
+        return self._findings[name]
+
+    def _probe(self, seed: int, condition: Callable[[Driver], bool]) -> bool:
+        """Return whether a fresh implementation satisfies a condition during a random walk."""
         random = Random(seed)  # noqa: S311 - it only chooses steps
         driver = self.begin()
         try:
             for _ in range(_PROBE_STEPS):
-                if driver.has_compared or not (labels := driver.enabled()):
+                if condition(driver):
                     break
-                driver.do(random.choice(labels))
+                if labels := driver.enabled():
+                    driver.do(random.choice(labels))
+                else:
+                    driver.look()
         finally:
             driver.loop.stop()
-        return driver.has_compared
+        return condition(driver)
 
 
 def _machine(
@@ -134,6 +141,7 @@ def _machine(
             raise
 
     members: dict[str, Any] = {"begin": begin, "__doc__": f"Drives {class_of(adapter).__name__} from {runs.path}."}
+    members["_findings"] = {}
     for step_name in roles.driven:
         member = method_of(step_name)
         while member in members or hasattr(_Machine, member):  # such as an action `begin`
