@@ -1,6 +1,6 @@
 """The nodes of one run, and the interface through which a scenario declares them."""
 
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping, ValuesView
 from inspect import isawaitable
 from ipaddress import IPv4Address
 from random import Random
@@ -103,7 +103,7 @@ class Cluster:
     def start(self, host: Host, program: Program) -> Incarnation:
         """Start or restart a node."""
         table = SocketTable(host, self.network, self.log)
-        loop = SteppedLoop(table, self._thread_calls, self.assertions, early_timers=self._early_timers)
+        loop = SteppedLoop(table, self._thread_calls, self.assertions, self._seed, early_timers=self._early_timers)
         incarnation = Incarnation(program, loop)
         self.running[host.name] = incarnation
         self._incarnations.append(incarnation)
@@ -240,7 +240,8 @@ class SimulatedWorld:
 def _require_all(conditions: list[Condition], kind: str) -> None:
     for number, condition in enumerate(conditions, 1):
         value = condition()
-        hides_false = isinstance(value, list | tuple) and any(item is False for item in value)
+        items = value.values() if isinstance(value, dict) else value
+        hides_false = isinstance(items, list | tuple | set | ValuesView) and any(item is False for item in items)
         if hides_false or isawaitable(value) or isinstance(value, Iterator) or callable(value):  # All count as true.
             raise TypeError(f"{kind} {number} must return a Boolean, not a {type(value).__name__}")
         if not value:

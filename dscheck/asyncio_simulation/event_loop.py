@@ -7,6 +7,7 @@ import asyncio
 import ctypes
 import math
 import selectors
+import signal
 import sys
 import threading
 from asyncio.selector_events import BaseSelectorEventLoop
@@ -15,6 +16,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import Context
+from inspect import iscoroutinefunction
 from typing import Any
 
 from dscheck.asyncio_simulation.isolation import Escape, escape, is_user_code
@@ -24,6 +26,12 @@ from dscheck.host.failed_assertions import AssertionWatch
 
 CLOCK_RESOLUTION = 1e-9
 _MAX_CLEANUP_TURNS = 50
+_CATCHABLE_SIGNALS = signal.valid_signals() - {getattr(signal, name, None) for name in ("SIGKILL", "SIGSTOP")}
+
+
+def can_handle_signal(number: object) -> bool:
+    """Return whether a real process would let the calling thread set the handler of a signal."""
+    return isinstance(number, int) and number in _CATCHABLE_SIGNALS and not is_job_thread()
 
 
 class _Selector(selectors.SelectSelector):
@@ -51,14 +59,14 @@ class _Selector(selectors.SelectSelector):
 
 
 class _Task(asyncio.Task[Any]):
-    """A task whose hash does not depend on its address, so that sets of tasks have a repeatable order."""
+    """A task whose hash does not depend on its address. Sets of tasks have an order that the seed determines."""
 
     def __init__(self, loop: Any, coroutine: Any, **options: Any) -> None:
-        self._serial: int = next(loop.table.network.serials)
+        self._hash: int = loop.next_task_hash()
         super().__init__(coroutine, loop=loop, **options)
 
     def __hash__(self) -> int:
-        return self._serial
+        return self._hash
 
     def cancel(self, msg: Any = None) -> bool:
         # Cancelling a task that has already died would mark its exception as retrieved. Allow that for I/O errors only.
@@ -87,7 +95,7 @@ class SteppedLoop(BaseSelectorEventLoop):
     _asyncgen_finalizer_hook: Callable[[Any], None]
 
     def __init__(
-        self, table: SocketTable, thread_calls: set[str], assertions: AssertionWatch, *, early_timers: bool
+        self, table: SocketTable, thread_calls: set[str], assertions: AssertionWatch, seed: int, *, early_timers: bool
     ) -> None:
         """Create the loop of a node.
 
@@ -95,6 +103,7 @@ class SteppedLoop(BaseSelectorEventLoop):
             table: the node's sockets.
             thread_calls: receives the host's name if another thread calls the loop, even after the run.
             assertions: decides which failed assertions count.
+            seed: as in `Schedule`.
             early_timers: as in `Schedule`.
         """
         super().__init__(_Selector(table))
@@ -103,11 +112,13 @@ class SteppedLoop(BaseSelectorEventLoop):
         self.has_new_work = False
         self.jobs = Jobs(table, self._finish_job)
         self._assertions = assertions
+        self._seed = seed
         self._early_timers = early_timers
         self._thread_calls = thread_calls
         self._tasks: dict[asyncio.Task[Any], None] = {}
         self._watched: list[asyncio.Future[Any]] = []
         self._unannounced = 0  # ready callbacks that a job has added without waking the loop
+        self._unannounced_timers: list[asyncio.TimerHandle] = []
         self._deadlines: dict[float, float] = {}
         self._clock_resolution = CLOCK_RESOLUTION
         self.set_debug(False)
@@ -121,6 +132,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         if not self._early_timers:
             self._reach_due_timers()
         self._unannounced = 0
+        self._unannounced_timers.clear()
         asyncio._set_running_loop(self)
         try:
             self._run_once()
@@ -144,10 +156,16 @@ class SteppedLoop(BaseSelectorEventLoop):
         now = self.table.network.now
         if len(self._ready) > self._unannounced or self._selector.select():
             return now
-        deadline = min((timer.when() for timer in self._scheduled if not timer.cancelled()), default=math.inf)
+        timers = (timer for timer in self._scheduled if timer not in self._unannounced_timers)
+        deadline = min((timer.when() for timer in timers if not timer.cancelled()), default=math.inf)
         if deadline < self.time() + CLOCK_RESOLUTION:
             return now
         return (deadline - self.table.host.origin) / self.table.host.rate
+
+    def next_task_hash(self) -> int:
+        """Return the hash of a new task. Consecutive ones would keep a set in the order of creation."""
+        serial = next(self.table.network.serials)
+        return serial if self._early_timers else hash((self._seed, serial))
 
     def watch_future(self, future: asyncio.Future[Any]) -> None:
         """Treat the exception of a future like that of a task."""
@@ -239,7 +257,10 @@ class SteppedLoop(BaseSelectorEventLoop):
         # A real clock advances between two calls, so equal delays expire in order. The timer heap is not stable.
         previous = self._deadlines.get(when)
         self._deadlines[when] = when if previous is None else math.nextafter(previous, math.inf)
-        return super().call_at(self._deadlines[when], callback, *args, context=context)
+        timer = super().call_at(self._deadlines[when], callback, *args, context=context)
+        if is_job_thread(self.table):
+            self._unannounced_timers.append(timer)
+        return timer
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         if self.table.alive and "exception" in context:
@@ -280,6 +301,10 @@ class SteppedLoop(BaseSelectorEventLoop):
         escape("a subprocess, pipe or Unix socket")
 
     def add_signal_handler(self, sig: int, callback: Any, *args: Any) -> None:  # type: ignore[override]
+        if asyncio.iscoroutine(callback) or iscoroutinefunction(callback):
+            raise TypeError("coroutines cannot be used with add_signal_handler()")
+        if not can_handle_signal(sig):
+            raise RuntimeError(f"signal {sig!r} cannot be caught, or this is not the main thread")
         self.table.signal_handlers[sig] = lambda *_: self.call_soon_threadsafe(callback, *args)
 
     def remove_signal_handler(self, sig: int) -> bool:

@@ -151,6 +151,8 @@ class Socket:
         return self.timeout != 0
 
     def settimeout(self, seconds: float | None) -> None:
+        if seconds is not None and not seconds >= 0:
+            raise ValueError("Timeout value out of range")
         self.timeout = None if seconds is None else float(seconds)
 
     def gettimeout(self) -> float | None:
@@ -160,7 +162,7 @@ class Socket:
         self._require_open()
         if value is None or ((level, name) not in _SWITCHES and (level, name) not in _TUNING):
             escape(f"the socket option {name} of level {level}")
-        self._options[level, name] = value
+        self._options[level, name] = value if isinstance(value, int) else bytes(memoryview(value))
 
     def getsockopt(self, level: int, name: int, length: int = 0) -> Any:
         self._require_open()
@@ -324,6 +326,7 @@ class DatagramSocket(Socket):
         return len(data)
 
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Address]:
+        _require_size(size)
         self._require_open(flags, socket.MSG_PEEK)
         if not self._inbox:
             raise self._would_block(flags)
@@ -444,6 +447,7 @@ class StreamSocket(Socket):
         return len(data)
 
     def recv(self, size: int, flags: int = 0) -> bytes:
+        _require_size(size)
         self._require_open(flags, socket.MSG_PEEK)
         if self._peer is None and not self._connecting and not self.getblocking():
             raise os_error(self._take_error() or errno.ENOTCONN)
@@ -562,6 +566,11 @@ def _require_address(address: Any) -> None:
         raise TypeError(f"AF_INET address must be a tuple (host, port), not {address!r}")
     if not 0 <= operator.index(address[1]) < 1 << 16:
         raise OverflowError("port must be 0-65535.")
+
+
+def _require_size(size: int) -> None:
+    if operator.index(size) < 0:
+        raise ValueError("negative buffersize in recv")
 
 
 def os_error(code: int) -> OSError:

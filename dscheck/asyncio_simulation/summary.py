@@ -95,6 +95,8 @@ class Summary:
         ]
         for name, place in self.unfinished.items():
             lines.append(f"returned in no run: {name}{' (a server)' * (name in self.servers)}, which waits at {place}")
+        if "connect" in self._traffic and "listen" not in self._traffic:
+            lines.append("connections: all were refused, because no node ever listened")
         if self._shared_origin:
             lines.append("monotonic clocks: one origin for all hosts, because the scenario or a condition reads one")
         if runner.ignored_modules:

@@ -4,6 +4,7 @@ import asyncio
 import errno
 import inspect
 import select
+import signal
 import socket
 import struct
 import sys
@@ -160,6 +161,31 @@ async def malformed_addresses():
     return errors
 
 
+async def invalid_arguments():
+    add_handler = asyncio.get_running_loop().add_signal_handler
+    errors = []
+    with socket.socket() as stream, socket.socket(type=socket.SOCK_DGRAM) as datagram:
+        for function, *args in [
+            (stream.settimeout, "5"),
+            (stream.settimeout, -1),
+            (stream.setsockopt, socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 60.0),
+            (stream.recv, -1),
+            (datagram.recv, 1e3),
+            (add_handler, signal.SIGTERM, refused),
+            (add_handler, signal.SIGKILL, print),
+            (signal.signal, signal.SIGKILL, print),
+            (signal.signal, signal.SIGTERM, None),
+        ]:
+            with pytest.raises((TypeError, ValueError, RuntimeError, OSError)) as caught:
+                function(*args)
+            errors.append(caught.type)
+    with pytest.raises(ValueError, match="main thread"):
+        await asyncio.to_thread(signal.signal, signal.SIGTERM, print)
+    with pytest.raises(RuntimeError, match="main thread"):
+        await asyncio.to_thread(add_handler, signal.SIGTERM, print)
+    return errors
+
+
 # Each call gets a connected socket `s` with b"abc" waiting, and together they use every parameter of every method.
 SOCKET_CALLS = [
     lambda s: (s.recv(2, socket.MSG_PEEK), s.recv(9, socket.MSG_DONTWAIT), outcome(lambda: s.recv(1))),
@@ -207,7 +233,7 @@ async def socket_methods(kind):
     "program",
     [
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
-        *(full_backlog, wildcard_addresses, malformed_addresses),
+        *(full_backlog, wildcard_addresses, malformed_addresses, invalid_arguments),
         *(partial(polling, False), partial(polling, True)),
         *(partial(ended_connection, "reset"), partial(ended_connection, "close")),
         *(partial(socket_methods, socket.SOCK_STREAM), partial(socket_methods, socket.SOCK_DGRAM)),
@@ -324,6 +350,16 @@ class RacyVoter(asyncio.Protocol):
     async def stand(self, after):
         await asyncio.sleep(after)
         self.votes = self.votes or 1
+
+
+@pytest.mark.parametrize("size", [2, 3])
+def test_a_set_of_tasks_does_not_keep_the_order_of_creation(size):
+    async def main(node):
+        done, _ = await asyncio.wait([asyncio.create_task(asyncio.sleep(0, index)) for index in range(size)])
+        assert [task.result() for task in done] == list(range(size))
+
+    with pytest.raises(dscheck.SimulationFailure):
+        explore_node(main, samples=20)
 
 
 async def connect(kind, address):

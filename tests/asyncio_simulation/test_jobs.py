@@ -222,20 +222,27 @@ def test_a_job_that_is_cancelled_before_it_starts_may_or_may_not_run():
     assert outcomes == {0, 1}
 
 
-@pytest.mark.parametrize("is_thread_safe", [True, False])
-def test_a_job_wakes_the_loop_only_through_a_thread_safe_call(is_thread_safe):
+@pytest.mark.parametrize(
+    ("call", "woken_at"),
+    [
+        (lambda loop, wake: loop.call_soon_threadsafe(wake), 1),
+        (lambda loop, wake: wake(), 2),
+        (lambda loop, wake: loop.call_later(0.5, wake), 2),
+    ],
+)
+def test_a_job_wakes_the_loop_only_through_a_thread_safe_call(call, woken_at):
     async def main(node):
         loop = asyncio.get_running_loop()
         started = asyncio.Event()
 
         def job():
             time.sleep(1)
-            loop.call_soon_threadsafe(started.set) if is_thread_safe else started.set()
+            call(loop, started.set)
             time.sleep(1)
 
         future = loop.run_in_executor(None, job)
         await started.wait()
-        assert loop.time() == (1 if is_thread_safe else 2)
+        assert loop.time() == woken_at
         await future
 
     explore_node(main)

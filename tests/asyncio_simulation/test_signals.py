@@ -1,6 +1,7 @@
 """The process's signal handlers work during a simulation, and are unchanged afterwards."""
 
 import asyncio
+import os
 import signal
 import sys
 import threading
@@ -43,6 +44,21 @@ def test_the_exception_of_an_outer_handler_ends_the_simulation(error, in_job):
         assert (raised.value, len(runs), signal.getsignal(signal.SIGUSR1)) == (error, 1, outer)
     finally:
         signal.signal(signal.SIGUSR1, previous)
+
+
+def test_the_handler_of_a_signal_from_a_job_runs_on_the_loop():
+    async def main(node):
+        threads = []
+        signal.signal(signal.SIGUSR1, lambda *_: threads.append(threading.current_thread()))
+        await asyncio.to_thread(signal.raise_signal, signal.SIGUSR1)
+        assert threads == [threading.current_thread()]
+
+    explore_node(main)
+
+
+def test_ending_the_process_is_unknown():
+    with pytest.raises(SimulationUnknown, match=r"os\._exit\(\) cannot be simulated"):
+        explore_node(lambda node: os._exit(1))
 
 
 def test_each_node_has_its_own_handlers():

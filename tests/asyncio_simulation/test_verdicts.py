@@ -17,6 +17,7 @@ import sys
 import threading
 import time
 from contextlib import closing, nullcontext, suppress
+from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
 from time import monotonic
@@ -239,7 +240,9 @@ def test_the_exception_of_an_eager_task_is_a_failure():
         explore_node(main)
 
 
-@pytest.mark.parametrize("value", [fail_assertion, map(bool, [0]), [True, False], (False, "message")])
+@pytest.mark.parametrize(
+    "value", [fail_assertion, map(bool, [0]), [True, False], (False, "message"), {False}, {"a": False}]
+)
 def test_a_condition_that_cannot_be_false_is_refused(value):
     def scenario(world):
         world.node("a", lambda node: asyncio.sleep(1))
@@ -247,6 +250,14 @@ def test_a_condition_that_cannot_be_false_is_refused(value):
 
     with pytest.raises(SimulationFailure, match="must return a Boolean"):
         assert_explored(scenario)
+
+
+def test_a_pass_says_if_no_node_listened():
+    async def main(node):
+        with suppress(OSError):
+            await asyncio.open_connection("a", 80)
+
+    assert "connections: all were refused" in str(explore_node(main))
 
 
 def test_work_for_a_real_loop_is_unknown():
@@ -517,3 +528,28 @@ def test_tcp_and_crashes_against_a_spec(tmp_path, variant, error, phrase):
     (tmp_path / "tickets.dsc").write_text(TICKETS)
     with pytest.raises(error, match=phrase) if error else nullcontext():
         assert_explored(partial(tickets, variant), "tickets.dsc", crash=1, split=1, delay=1, samples=40)
+
+
+@dataclass(frozen=True)
+class Document:
+    body: int = field(repr=False)
+
+
+@pytest.mark.parametrize("kind", [Document, type("CannotBePickled", (Document,), {})])
+def test_runs_whose_values_print_alike_are_checked_separately(kind):
+    def scenario(world):
+        stored = [kind(1)]
+
+        async def client(node):
+            value = stored[0]
+            await node.operation("write", kind(1), asyncio.sleep(0))
+            await node.operation("read", None, asyncio.sleep(0, value))
+
+        async def corrupt(node):
+            stored[0] = kind(2)
+
+        world.node("client", client)
+        world.node("disk", corrupt)
+
+    with pytest.raises(SimulationFailure, match="rejected by linearizability"):
+        assert_explored(scenario, samples=0)
