@@ -61,6 +61,7 @@ def _with_senders(trace: Trace) -> Trace | NoOrder:
     possible = {got: sends for got, sends in matching.candidates.items() if matching.ambiguous[got] is None}
     events = list(trace.events)
     fitting = _fitting_sends(trace, events, order, possible)
+    blocked: list[int] = []
     for sends, is_distinct in ((fitting, True), (fitting, False), (possible, False)):
         chosen, blocked = _replay(trace, events, order, sends, is_distinct=is_distinct)
         if not blocked:

@@ -35,7 +35,7 @@ _Before = Callable[[int, int], bool]
 
 
 def version_fault(
-    columns: Columns, send_of: Mapping[int, int], before: _Before, *, gaps: bool = False
+    columns: Columns, send_of: Mapping[int, int], before: _Before, failed: Iterable[int], *, gaps: bool = False
 ) -> tuple[Fault | None, int]:
     """Return the first error in the versions, if any, and the number of events checked.
 
@@ -48,17 +48,19 @@ def version_fault(
     Args:
         send_of: maps the index of a delivery to that of an earlier send.
         before: whether an event precedes a write, by their indices.
+        failed: the events of failed operations. Such a write did not happen.
         gaps: writes and merges may be missing, so a version may include an unrecorded write.
     """
     marks = [marks_of(columns.events, field) for field in ("version", "dot", "context", "siblings")]
     marked = marks[0] | marks[1] | marks[2] | marks[3]
+    is_named_write = packed(columns.events).map_rows(lambda row: (row.function or "").casefold() in WRITES, bool)
+    marked[[at for at in failed if is_named_write[at]]] = False
     versioned = {index: columns.events[index] for index in columns.index[marked[columns.index]].tolist()}
     if not versioned:
         return None, 0
     for index, event in versioned.items():
         if event.key is None and index in send_of:  # A delivery need not repeat the key.
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
-    is_named_write = packed(columns.events).map_rows(lambda row: (row.function or "").casefold() in WRITES, bool)
     unversioned = np.flatnonzero(is_named_write & ~marks[0] & ~marks[1] & ~kinds_of(columns.events, ("invoke", "fail")))
     incomplete = {hashable(columns.events[index].key) for index in unversioned.tolist()}
     tracker = _Versions(columns, versioned.values(), send_of, incomplete, gaps=gaps)

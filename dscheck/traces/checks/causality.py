@@ -203,15 +203,18 @@ def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault
     }
     edges = matching.edges().followed_by(SendOf.of(forwarded))
     certain = certain_order(trace)
-    fault, count = version_fault(columns, edges, _before(trace, certain), gaps=trace.header.gaps)
+    invocations = _invocations(trace)
+    failures = np.flatnonzero(kinds_of(trace.events, ("fail",))).tolist()
+    failed = [*failures, *(invocations[at] for at in failures if at in invocations)]
+    fault, count = version_fault(columns, edges, _before(trace, certain, invocations), failed, gaps=trace.header.gaps)
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
-        fault, _ = version_fault(columns, edges, _before(trace, assumed), gaps=trace.header.gaps)
+        fault, _ = version_fault(columns, edges, _before(trace, assumed, invocations), failed, gaps=trace.header.gaps)
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
     return fault, count
 
 
-def _before(trace: Trace, order: KnownOrder | NoOrder) -> Callable[[int, int], bool]:
+def _before(trace: Trace, order: KnownOrder | NoOrder, invocations: dict[int, int]) -> Callable[[int, int], bool]:
     """Return a test of whether an event precedes a write.
 
     A write that is recorded by its completion may have happened at any time since its invocation.
@@ -220,7 +223,6 @@ def _before(trace: Trace, order: KnownOrder | NoOrder) -> Callable[[int, int], b
         order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
     is_total = is_declared_total(trace)
     is_completion = kinds_of(trace.events, ("ok", "info"))
-    invocations = _invocations(trace)
 
     def before(event: int, write: int) -> bool:
         if order.causal.before(event, write):

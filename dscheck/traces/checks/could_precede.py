@@ -9,6 +9,7 @@ from dataclasses import replace
 from fractions import Fraction
 from typing import Any
 
+from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
@@ -72,6 +73,8 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         back = f"by up to {format_duration(least, unit)}" if least else "by an unbounded amount"
         verdict = f"yes: {placed(earlier)} can have been before {placed(later)}, {by}"
         verdict += "; it can have been after it too, " + back if least != 0 else ""
+        if trace.header.delay_max is not None and matching_of(trace).ambiguous:
+            verdict += ", assuming that a message with several sends can arrive at any time between its copies"
     steps = steps_of(system, real.why_most_between(*way))
     if steps:
         verdict += f". By the bounds:{describe_steps(system, steps, unit)}"

@@ -9,6 +9,7 @@ from fractions import Fraction
 from functools import cached_property
 from math import inf
 
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
@@ -33,8 +34,16 @@ OUTLASTS_LEASE = "held beyond its lease"
 
 def released_sections(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> list[Section]:
     """Return the sections that end with a release, which must come within the lease. A renewal may come later."""
-    sections = (section for of_lock in locks.values() for section in of_lock)
-    return [section for section in sections if section.end is not None and not trace.events[section.end].holds]
+    columns = columns_of(trace)
+    released = []
+    for section in (section for of_lock in locks.values() for section in of_lock):
+        if section.end is not None and not trace.events[section.end].holds:
+            # A lease from before the trace began no later than the first event of its node.
+            first = int(columns.index[columns.starts[columns.node[columns.row[section.end]]]])
+            released.append(
+                replace(section, start=first) if section.start is None and first != section.end else section
+            )
+    return released
 
 
 def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[ProofStep]) -> Exclusion | None:

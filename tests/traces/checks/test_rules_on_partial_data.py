@@ -62,8 +62,28 @@ FAR_HYBRID = [event("a", 100, hlc=[9000, 0])]
 UNCERTAIN_HYBRID = [send("a", 100, hlc=[100, 0], ts_err=50), receive("b", 60, hlc=[100, 1], ts_err=0)]
 EARLY_READ = [event("b", 0, f="get", vv={"a": 1}), event("a", 1000, f="put", vv={"a": 1})]
 TWO_ENDS = [event("a", kind=kind, op="1", f="put", vv={"a": 1}, vv_context={}) for kind in ("invoke", "ok")]
+FAILED_WRITE = [event("a", kind=kind, f="put", vv={"a": 2}) for kind in ("invoke", "fail")]
+WRITTEN = [event("a", f="put", vv={"a": 1})]
 
 VERDICTS = {
+    "read of a failed write": (
+        "causality",
+        [*WRITTEN, *FAILED_WRITE, event("b", f="get", vv={"a": 2})],
+        {},
+        "rejected",
+    ),
+    "retry of a failed write": (
+        "causality",
+        [*WRITTEN, *FAILED_WRITE, event("a", f="put", vv={"a": 2})],
+        {},
+        "accepted",
+    ),
+    "lease from before the trace": (
+        "mutual-exclusion",
+        [event("a", 0), release("a", 900), acquire("b", 950)],
+        {"lease": 100},
+        "rejected",
+    ),
     "no originator in causality": ("causality", NO_ORIGINATOR, {}, "rejected"),
     "no originator in delivery": ("delivery", NO_ORIGINATOR, {}, "rejected"),
     "originator without an id": ("delivery", [event("c", kind="send"), *NO_ORIGINATOR], {}, "unknown"),
@@ -116,6 +136,12 @@ def test_total_order_against_sequence_numbers_does_not_separate_sections():
 def test_lease_without_timestamps_is_reported_as_unchecked():
     result = verify("mutual-exclusion", [acquire("a"), release("a"), acquire("b")], {"order": "total"}, lease=5)
     assert "the lease is not checked" in result.findings[0].reason
+
+
+def test_could_precede_states_how_it_bounds_a_retransmitted_message():
+    events = [send("a", 0), send("a", 1000), event("b", 100), receive("b"), event("c", 500)]
+    result = verify("could-precede", events, could_precede=("b#2", "c#1"), skew=0, delay_max=10)
+    assert "between its copies" in result.findings[0].reason
 
 
 def test_reported_leader_without_role_or_term_is_not_accepted():
