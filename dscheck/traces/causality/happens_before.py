@@ -131,7 +131,19 @@ class NoOrder:
 @once_per_trace
 def matching_of(trace: Trace) -> Matching:
     """Match the deliveries of a trace with its sends."""
-    return matched_messages(trace.events)
+    matching = matched_messages(trace.events)
+    if not has_anonymous_sends(trace):
+        return matching
+    # A node that receives an id and then sends it may relay a message whose own send is not identified.
+    columns = columns_of(trace)
+    got, sent = columns.row[matching.send_of.deliveries], columns.row[matching.send_of.sends]
+    is_relay = (got < sent) & (columns.node[got] == columns.node[sent])
+    return matching.without(is_relay) if is_relay.any() else matching
+
+
+def has_anonymous_sends(trace: Trace) -> bool:
+    """Return whether some send is recorded without its id."""
+    return bool((kinds_of(trace.events, ("send",)) & ~marks_of(trace.events, "msg")).any())
 
 
 @once_per_trace

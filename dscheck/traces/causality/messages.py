@@ -5,6 +5,7 @@ node of the trace may be an address or an alias: it excludes nothing, and the ma
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 from operator import attrgetter
 from typing import Any, NamedTuple
@@ -87,6 +88,13 @@ class Matching:
         """Return, for each delivery, a send that certainly happened before it."""
         earliest = {receipt: send for receipt, send in self.ambiguous.items() if send is not None}
         return self.send_of.followed_by(SendOf.of(earliest))
+
+    def without(self, dropped: Marks) -> "Matching":
+        """Return the matching in which some pairs of `send_of` do not belong together."""
+        kept = self.send_of.selected(np.flatnonzero(~dropped))
+        unsent = {*self.unsent, *self.send_of.deliveries[dropped].tolist()}
+        unreceived = {*self.unreceived, *np.setdiff1d(self.send_of.sends[dropped], kept.sends).tolist()}
+        return replace(self, send_of=kept, unsent=tuple(sorted(unsent)), unreceived=tuple(sorted(unreceived)))
 
 
 @record

@@ -10,12 +10,18 @@ from heapq import heapify, heappop, heappush
 from itertools import pairwise
 
 from dscheck.traces.causality.columns import once_per_trace
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of
+from dscheck.traces.causality.happens_before import (
+    HappensBefore,
+    NoOrder,
+    happens_before,
+    has_anonymous_sends,
+    matching_of,
+)
 from dscheck.traces.causality.known_order import timestamp_orders
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
+from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
 
 _UNKNOWN_SENDER = "unknown sender"
@@ -37,8 +43,7 @@ def confirmed_for_some_senders(
     chosen = _with_senders(trace)
     if isinstance(chosen, NoOrder):
         reason = f"The senders of some deliveries cannot be determined: {chosen.reason}. {_REMEDY}"
-        lacks_sends = trace.header.gaps or (kinds_of(trace.events, ("send",)) & ~marks_of(trace.events, "msg")).any()
-        if chosen.cycle and cycle_kind is not None and not lacks_sends:
+        if chosen.cycle and cycle_kind is not None and not (trace.header.gaps or has_anonymous_sends(trace)):
             core = tuple(witness(trace.events[at]) for at in chosen.cycle)
             return rejected(finding.check, Fault(cycle_kind, chosen.reason, core), finding.counts, {})
     elif (repeated := check(chosen)).outcome is TraceOutcome.ACCEPTED:

@@ -91,6 +91,8 @@ VERDICTS = {
     "relay before the send in delivery": ("delivery", EARLY_RELAY, {"skew": 0}, "unknown"),
     "relay receives twice": ("delivery", [send("a"), receive("b"), receive("b"), send("b")], {}, "unknown"),
     "relay with a low clock": ("causality", [send("a", lc=9), receive("b", lc=2), send("b")], {}, "unknown"),
+    "relay of a send without an id": ("delivery", [event("a", kind="send"), *RELAY[1:]], {}, "unknown"),
+    "relay of a send without an id in causality": ("causality", [event("a", kind="send"), *RELAY[1:]], {}, "accepted"),
     "lossless relay": ("delivery", RELAY, LOSSLESS, "accepted"),
     "relay that is lost": ("delivery", RELAY[:3], LOSSLESS, "rejected"),
     "write forgets either version": ("causality", [*TWO_VERSIONS, event("b", vv={"b": 1})], {}, "unknown"),
