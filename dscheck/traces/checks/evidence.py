@@ -43,6 +43,7 @@ UNPARSED = "unparsed lines"
 
 _ONE_NODE = "one node"
 _HISTORY_CHECKS = (linearizability.CHECK, isolation.CHECK, sequential.CHECK, sessions.CHECK)
+_UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _Selector = Callable[[Sequence[Event]], Marks]
 
@@ -212,6 +213,7 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
         return finding
     evidence = finding.evidence or Evidence(0)
     omissions = (*_missing_fields(trace, finding.check), *_unread_times(trace, finding), *evidence.omissions)
+    omissions = (*omissions, *_split_keys(trace, finding))
     omissions = omissions or tuple(_unexamined(trace, finding, evidence))
     if not omissions:
         return finding
@@ -257,6 +259,22 @@ def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
             MISSING_FIELD,
             f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards.",
             "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order.",
+        )
+
+
+def _split_keys(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
+    """Report a key that is both a string and a number, in a run with a log or a table, whose types are guessed."""
+    is_untyped = trace.is_guessed or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
+    if not is_untyped or finding.check not in _HISTORY_CHECKS or finding.outcome is not TraceOutcome.ACCEPTED:
+        return
+    events = packed(trace.events)
+    keys = [events.decoded(code) for code in np.unique(events.codes("key")[_operation_events(events)]).tolist()]
+    numbers = {str(key) for key in keys if isinstance(key, int | float)}
+    if (twice := next((key for key in keys if isinstance(key, str) and key in numbers), None)) is not None:
+        yield Omission(
+            MISSING_FIELD,
+            f"The key {twice} is read both as a number and as a string, which were checked as two objects.",
+            'Write it in one way, or pass a mapping file with `key = "#" + key`.',
         )
 
 

@@ -4,7 +4,7 @@ The field names are those of `dscheck-trace/1`; mapping files and tables use the
 """
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any
@@ -374,11 +374,15 @@ class EventBuilder:
                     self.unknown.setdefault(name, columns.place(offset))
         return completed
 
-    def unread(self) -> tuple[str, ...]:
-        """Return a note on the fields that no check reads, since one may be a misspelled native field."""
+    def unread(self, unused: Collection[str] = ()) -> tuple[str, ...]:
+        """Return a note on the fields that no check reads, since one may be a misspelled native field.
+
+        Args:
+            unused: auxiliary fields that have no meaning in this trace.
+        """
         descriptions = []
         for name, place in self.unknown.items():
-            if name not in _AUXILIARY_FIELDS:
+            if name in unused or name not in _AUXILIARY_FIELDS:
                 near = _LIKELY_MEANT[name] if name in _LIKELY_MEANT else closest(name, FIELDS, 0.7)
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""

@@ -24,6 +24,8 @@ from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, pa
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
+from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
+from dscheck.traces.formats.skipped_lines import with_total_count
 from dscheck.traces.formats.spans import trace_of_spans
 from dscheck.traces.formats.time_bases import in_common_unit, joined_time_bases
 
@@ -87,7 +89,7 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
         return replace(
             made, header=header, notes=(why, *made.notes), files=files, spans=tuple(spans) if rotated else (), **unread
         )
-    notes = (why, *dict.fromkeys(chain.from_iterable(trace.notes for trace in traces)))
+    notes = (why, *_combined_notes(traces))
     unread["time_bases"], assumed = joined_time_bases(traces)
     notes = tuple(dict.fromkeys((*notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
@@ -104,6 +106,14 @@ def joined(parts: list[Part], why: str, *, rotated: bool = False) -> Trace:
     return Trace(
         name, " and ".join(formats), chosen, replace(header, nodes=tuple(nodes)), events, notes, files, **unread
     )
+
+
+def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
+    """Return the notes of all files, with one count of the skipped lines and one example of unread text."""
+    notes: dict[str, str] = {}
+    for note in chain.from_iterable(trace.notes for trace in traces):
+        notes.setdefault(UNREAD_TEXT if note.startswith(UNREAD_TEXT) else note, note)
+    return with_total_count(notes.values())
 
 
 def _with_spec_fields(part: Part, spec: str) -> Part:

@@ -5,6 +5,7 @@ trace from being accepted: the violation may be in that line.
 """
 
 import re
+from collections.abc import Iterable
 from dataclasses import replace
 
 from dscheck.traces.errors import shortened
@@ -25,6 +26,9 @@ _EVENT_FIELD = re.compile(
 _LOSS = re.compile(
     r"[Ss]uppressed \d+ messages from|Missed \d+ messages|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting"
     r"|(?:[Dd]ropped|[Dd]iscarded) \d+ log (?:line|message|record|entr|event)"
+)
+_COUNT_NOTE = re.compile(
+    r"Skipped ([\d,]+) (?:line that is not an event:|lines that are not events; the first is) (.*)\."
 )
 _STRING = re.compile(r'"(?:[^"\\]++|\\.)*+"?')
 
@@ -48,6 +52,21 @@ def is_truncated(text: str) -> bool:
 def _hides_end(text: str) -> bool:
     """Return whether a missing quote makes the closing brace of a complete record look like part of a string."""
     return text.rstrip().endswith("}") and not _STRING.sub('"', text).rstrip().endswith("}")
+
+
+def with_total_count(notes: Iterable[str]) -> tuple[str, ...]:
+    """Replace the notes that count the skipped lines of each file by one for all files."""
+    counts = {note: _COUNT_NOTE.fullmatch(note) for note in notes}
+    others = tuple(note for note, match in counts.items() if match is None)
+    if not (matches := list(filter(None, counts.values()))):
+        return others
+    return (*others, _count_note(sum(int(match[1].replace(",", "")) for match in matches), matches[0][2]))
+
+
+def _count_note(count: int, first: str) -> str:
+    if count == 1:
+        return f"Skipped 1 line that is not an event: {first}."
+    return f"Skipped {count:,} lines that are not events; the first is {first}."
 
 
 class SkippedLines:
@@ -127,11 +146,8 @@ class SkippedLines:
         """Return the trace with the count, the notes and the doubts."""
         notes = list(trace.notes)
         unparsed = list(trace.unparsed)
-        first = Place(self._file, self._first_line)
-        if self._count == 1:
-            notes.append(f"Skipped 1 line that is not an event: {first}.")
-        elif self._count:
-            notes.append(f"Skipped {self._count:,} lines that are not events; the first is {first}.")
+        if self._count:
+            notes.append(_count_note(self._count, str(Place(self._file, self._first_line))))
         notes += filter(None, (self._truncation_note, self._exception_note))
         if self._partial_match:
             unparsed.append(self._partial_match)

@@ -80,7 +80,7 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
         spellings = {name: spellings.get(name, every) for name in names}
     else:
         given = None if every else declared or parser.defaults.unit
-        unit, sizes = _integer_units(times, given)
+        unit, sizes = _integer_units(times, given or ("ns" if _outgrows_unix_seconds(codes[timed], times) else None))
         unit = declared or unit
         if given is None and (sizes > 1).any():
             units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
@@ -129,6 +129,12 @@ def _integer_units(times: Numbers, given: TimeUnit | None) -> tuple[TimeUnit, Nu
         return units[0], np.select([is_unix[unit] for unit in units], choices, choices[0])
     first = int((times != 0).argmax())
     return _integer_units(times, next((unit for unit in units if is_unix[unit][first]), "ns"))
+
+
+def _outgrows_unix_seconds(codes: Numbers, times: Numbers) -> bool:
+    """Return whether a node counts on from Unix seconds to numbers that are no Unix time, as nanoseconds do at 4 s."""
+    is_beyond = (times >= EPOCH_SECONDS.stop) & (times < 1000 * UNIX_SECONDS.start)
+    return bool(is_beyond.any() and np.isin(codes[is_beyond], codes[_within(times, SECOND, EPOCH_SECONDS)]).any())
 
 
 def _within(times: Numbers, size: Any, seconds: range) -> Any:

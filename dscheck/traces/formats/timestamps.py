@@ -274,6 +274,7 @@ class TimestampParser:
         self._day_first: bool | None = None
         self._open_day = ""
         self._first_unread = ""
+        self._mixes_resolutions = False
 
     @property
     def are_whole(self) -> bool:
@@ -294,7 +295,9 @@ class TimestampParser:
     def _counted(self, parsed: Timestamp, node: object) -> int:
         """Add the spelling of a timestamp to those of its node, and return its time."""
         spelling = (node if node is None else str(node), parsed.scale, parsed.period)
-        self.spellings[spelling] = min(parsed.resolution, self.spellings.get(spelling, parsed.resolution))
+        earlier = self.spellings.get(spelling, parsed.resolution)
+        self._mixes_resolutions |= (earlier < SECOND) != (parsed.resolution < SECOND)
+        self.spellings[spelling] = min(parsed.resolution, earlier)
         return parsed.time
 
     def read(self, name: str, value: Any, place: Place, node: object = None) -> int:
@@ -336,6 +339,8 @@ class TimestampParser:
         notes = [self._first_unread] if self._first_unread else []
         if self._style == "seconds" and self.defaults.unit is None:
             notes.append("Timestamps with a decimal point are read as seconds.")
+        if self._style == "dates" and self._mixes_resolutions:
+            notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
         return tuple(notes)

@@ -11,7 +11,7 @@ from typing import Any
 
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
-from dscheck.traces.events.packed_events import EventList
+from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
@@ -25,7 +25,7 @@ from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading
-from dscheck.traces.formats.service_logs.leader_claims import LeaderClaims, leader_claim
+from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
@@ -84,7 +84,8 @@ class MappedReader:
         self._is_sorted = False
         self._node_key = "node"
         self._claims = LeaderClaims()
-        self._pending_claims: list[tuple[Entry, str]] = []  # These wait until the key of the node is known.
+        self._pending_claims: list[Claim] = []  # These wait until the key of the node is known.
+        self._role_count = 0
         self._writers = NodeWriters()
         node_sources = {rule.lines[0].path for rule in self.mapping.rules if rule.name == "node"}
         self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
@@ -128,7 +129,7 @@ class MappedReader:
             *self._ambiguities.notes,
             *order_notes,
             *clock_notes,
-            *self._builder.unread(),
+            *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
             *self.mapping.unfitted(self._keys()),
         )
         advice = "" if self.mapping.rules else self._advice()
@@ -202,8 +203,9 @@ class MappedReader:
 
     def _screen(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event, and account for what it says only in prose."""
+        self._role_count += "role" in entry.native
         if words := leader_claim(entry.logged, entry.native):
-            self._pending_claims.append((entry, words))
+            self._pending_claims.append(Claim(entry.place.line, self._role_count, words, entry.logged, entry.native))
         elif "role" not in entry.native:
             self._claims.add_text(entry.place, message_text(entry.logged))
         if "role" in entry.native or "hold" in entry.native or "kind" in entry.native:
@@ -230,7 +232,8 @@ class MappedReader:
         for entry in entries:
             self._assign_claims()
             if entry.native.get("node") is not None:
-                self._claims.add_event(entry.native)
+                if self._has_chatter:
+                    self._claims.add_event(entry.native)
                 is_log = self._has_chatter or self.mapping.detect is not None
                 if is_log and ("role" in entry.native or "hold" in entry.native):
                     self._check_writer(entry)
@@ -248,8 +251,8 @@ class MappedReader:
             self.skipped.doubt(entry.place.line, problem)
 
     def _assign_claims(self) -> None:
-        for (place, logged, native), words in self._pending_claims:
-            self._claims.add_claim(place.line, words, native.get("node", logged.get(self._node_key)), logged, native)
+        for claim in self._pending_claims:
+            self._claims.add_claim(claim, claim.native.get("node", claim.logged.get(self._node_key)))
         self._pending_claims.clear()
 
     def _with_detected_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:

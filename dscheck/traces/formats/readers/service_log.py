@@ -15,6 +15,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import LineReader, plain_
 from dscheck.traces.formats.service_logs.log_fields import (
     add_known_spellings,
     is_from_logger,
+    is_timed_history,
     lift_nested_fields,
     native_record,
 )
@@ -37,13 +38,13 @@ def has_logger_records(head: str) -> bool:
     """Return whether a file that starts like a native trace without a header was written by a logging library."""
     if FORMAT_FAMILY in head or starts_array_of_objects(head):
         return False
+    records = []
     for line in head.split("\n"):
-        record = object_or_none(line)
-        if record is not None and is_from_logger(record):
+        if (record := object_or_none(line)) is not None:
+            records.append(record)
+        elif not line.startswith("{") and resembles_event(line):
             return True
-        if record is None and not line.startswith("{") and resembles_event(line):
-            return True
-    return False
+    return any(map(is_from_logger, records)) or is_timed_history(records)
 
 
 def read(

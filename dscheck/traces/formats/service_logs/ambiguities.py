@@ -6,7 +6,14 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.service_logs.log_fields import is_interpreted, is_role, is_term, message_text, normalized
+from dscheck.traces.formats.service_logs.log_fields import (
+    aliases_in,
+    is_interpreted,
+    is_role,
+    is_term,
+    message_text,
+    normalized,
+)
 from dscheck.traces.formats.service_logs.log_lines import LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 
@@ -37,6 +44,7 @@ class Ambiguities:
         self.notes: tuple[str, ...] = ()
         self._word_after_name: dict[tuple[str, str], str] = {}
         self._words_after: dict[tuple[str, str], str] = {}
+        self._take_arguments: set[str] = set()  # the functions that are invoked with a value
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
@@ -46,6 +54,8 @@ class Ambiguities:
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
             if problem := self._cut_value(logged):
                 return problem
+        if self._is_partial and (problem := self._second_result(logged, native)):
+            return problem
         if self._reads_terms and _LEADER.search(role := str(native.get("role", ""))) and is_role(role):
             return _other_term(logged, native.get("term"))
         return ""
@@ -54,6 +64,19 @@ class Ambiguities:
         return key in self._mapped_keys or (
             self._is_partial and (is_interpreted(key) or normalized(key) in IDENTIFYING_KEYS)
         )
+
+    def _second_result(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+        """Find a `value` that `result` has replaced, although the operation has no argument that it could repeat."""
+        if (value := logged.get("value")) is None or not self._mapped_keys.isdisjoint(("value", "result")):
+            return ""
+        function = str(native.get("f"))
+        if native.get("kind") == "invoke":
+            self._take_arguments.add(function)
+        elif "result" in logged and function not in self._take_arguments and "f" in native:
+            one, other = str(value), str(logged["result"])
+            if one != other and "value" in aliases_in(logged):
+                return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
+        return ""
 
     def _cut_value(self, logged: LogRecord) -> str:
         """Find two unquoted values that are equal only if they end at the first space.

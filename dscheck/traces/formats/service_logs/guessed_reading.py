@@ -6,12 +6,24 @@ from typing import Any
 
 from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
+from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, TEXT_KEYS, aliases_in
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, NESTED_TIME, TIME
-from dscheck.wording import listed
+from dscheck.traces.formats.service_logs.key_values import has_prose
+from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    FILE,
+    INVOCATION,
+    LOGGER,
+    NESTED_TIME,
+    PID,
+    TEXT,
+    TIME,
+)
+from dscheck.wording import counted, listed
 
-_SHOWN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
+_MAIN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
+_SHOWN_FIELDS = tuple(dict.fromkeys((*_MAIN_FIELDS, *FIELDS)))
 PARTS_OF_LINE = {
     FILE: "the file name",
     CONTAINER: "the container prefix",
@@ -19,6 +31,7 @@ PARTS_OF_LINE = {
     TIME: "the start of the line",
     NESTED_TIME: "`instant` or `t.$date`",
 }
+_NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS, *NESTED_FIELDS})
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
@@ -28,12 +41,16 @@ class GuessedReading:
 
     def __init__(self, mapping: FieldMapping) -> None:
         self._mapping = mapping
+        self._mapped_keys = mapping.source_keys
         self._examples: dict[tuple[str, ...], tuple[Mapping[str, Any], Mapping[str, Any]]] = {}
+        self._has_prose = False
 
     def add(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Take note of an event, as it was logged and in native fields."""
         if len(self._examples) < _MAX_SHAPES:
             self._examples.setdefault((*logged, *native), (logged, native))
+        if not self._has_prose and TEXT in logged and TEXT not in self._mapped_keys:
+            self._has_prose = has_prose(str(logged[TEXT]))
 
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, and one on the keys that were not read."""
@@ -46,14 +63,17 @@ class GuessedReading:
             keys = {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in native}
             for field, key in keys.items():
                 sources[field][key] = None
-            read = {*keys.values(), *self._mapping.source_keys, *LEVEL_KEYS, *TEXT_KEYS, *NESTED_FIELDS}
+            read = {*keys.values(), *self._mapped_keys, *_NOT_CONTENT}
             if "role" in native or "term" in native:
                 read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
-            other = native.get("other", ())
-            unread |= {key: None for key in logged if key in other and read.isdisjoint((key, key.lower()))}
+            unused = (key for key in logged if key in native.get("other", ()) or key.startswith("@"))
+            unread |= {key: None for key in unused if read.isdisjoint((key, key.lower()))}
         notes = [_describe_sources(sources)] if self._examples else []
         if unread:
-            notes.append(f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}.")
+            text = "; nor any words outside the fields" if self._has_prose else ""
+            notes.append(f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}{text}.")
+        elif self._has_prose:
+            notes.append("Words outside the fields are not read.")
         return tuple(notes)
 
 
@@ -65,10 +85,14 @@ def node_notes(trace: Trace) -> Iterator[str]:
         return
     nodes = nodes_in(trace.events)
     logged = listed(nodes, _MAX_LISTED)
-    yield f"Read the logs of {logged}. Any other node is checked only as far as these report it as a leader."
+    roles = marks_of(trace.events, "role")
+    yield (
+        f"Read the logs of {logged}; the mapping finds a role in {counted(int(roles.sum()), 'line')}, and assumes that "
+        "no other line changes one. Any other node is checked only as far as these logs report it as a leader."
+    )
     if missing := trace.mentioned.difference(nodes):
         yield f"Mentioned, but no log of that name was found: {listed(sorted(missing), _MAX_LISTED)}."
-    with_role = set(compress(column_of(trace.events, "node"), marks_of(trace.events, "role")))
+    with_role = set(compress(column_of(trace.events, "node"), roles))
     if without := [node for node in nodes if node not in with_role]:
         names = listed(without, _MAX_LISTED)
         yield f"No role is logged by {names}. It is assumed that none leads since before its log begins."

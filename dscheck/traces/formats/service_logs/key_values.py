@@ -14,6 +14,7 @@ _WORD = re.compile(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
 _PAIR = re.compile(
     rf"""(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:("(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+')|({_WORD.pattern}))"""
 )
+_ONLY_PAIRS = re.compile(r'(?:[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|\S*+)\s*+)*+')
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain.
 _BRACKET = re.compile(r"""[()\[\]{}]|(?<=[=(\[{,: ])(?:"(?:[^"\\]|\\.){0,2000}+"|'(?:[^'\\]|\\.){0,2000}+')""")
@@ -83,6 +84,11 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
         if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
             word = word[:-1]  # the end of a sentence
         yield key, _LITERALS.get(word, word), in_span, following
+
+
+def has_prose(text: str) -> bool:
+    """Return whether a text may have words that belong to no pair."""
+    return _ONLY_PAIRS.fullmatch(text) is None
 
 
 class _Brackets:

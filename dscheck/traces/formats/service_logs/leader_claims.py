@@ -5,12 +5,16 @@ of a term, so the trace must not be accepted.
 """
 
 import re
+from bisect import bisect
 from collections.abc import Iterator, Mapping
-from typing import Any
+from itertools import product
+from typing import Any, NamedTuple
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import GROUP_SYNONYMS, Place
 from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text
+
+UNREAD_TEXT = "Text without a role is assumed not to announce a leader"
 
 _LEADER = r"(?:leader|leading|master|primary)"
 _MENTIONS_LEADER = re.compile(_LEADER, re.IGNORECASE)
@@ -30,7 +34,21 @@ _CLAIM = re.compile(
 _ABOUT_LEADERS = re.compile(rf"{_LEADER}|(?<![a-z])(?:elect|promot)", re.IGNORECASE)
 _TERM_IN_PROSE = re.compile(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
 
-_Leadership = tuple[str | None, str | None]  # a node and a term; None matches any
+_Leadership = tuple[str | None, str | None, str | None]  # a node, a term and a group; None matches any
+
+
+class Claim(NamedTuple):
+    """A record that announces a leader.
+
+    Attributes:
+        position: the number of records with a role up to this one.
+    """
+
+    line: int
+    position: int
+    words: str
+    logged: Mapping[str, Any]
+    native: Mapping[str, Any]
 
 
 def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
@@ -52,29 +70,37 @@ def _has_leader_role(native: Mapping[str, Any]) -> bool:
 
 
 def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:
+    groups = (native.get("group"), *map(native.get("other", {}).get, GROUP_SYNONYMS))
+    group = next((str(name) for name in groups if name is not None), None)
     term = native.get("term")
-    return None if node is None else str(node), None if term is None else str(term)
+    return None if node is None else str(node), None if term is None else str(term), group
 
 
 class LeaderClaims:
     """The claims in one file, and the events that confirm them."""
 
     def __init__(self) -> None:
-        self._claims: dict[_Leadership, tuple[int, str]] = {}
-        self._confirmed: set[_Leadership] = set()
+        self._claims: dict[tuple[_Leadership, int], tuple[int, str]] = {}
+        self._confirmed: set[tuple[str | None, ...]] = set()
+        self._groups: set[str | None] = set()
+        self._role_count = 0
+        # For each node and group, the positions of its roles among all roles, and whether each is a leader's.
+        self._roles: dict[str | None, dict[str | None, list[tuple[int, bool]]]] = {}
         self._records_elections = False
         self._remark = ""
 
-    def add_claim(self, line: int, words: str, node: Any, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
-        """Remember the first claim for each node and term."""
-        if "term" not in native and (term := _TERM_IN_PROSE.search(message_text(logged))):
-            native = {"term": int(term[1])}
-        self._claims.setdefault(_leadership(node, native), (line, words))
+    def add_claim(self, claim: Claim, node: Any) -> None:
+        """Remember the first claim for each node, term and group, and each one without a term."""
+        native = claim.native
+        if "term" not in native and (term := _TERM_IN_PROSE.search(message_text(claim.logged))):
+            native = {**native, "term": int(term[1])}
+        position = 0 if "term" in native else claim.position
+        self._claims.setdefault((_leadership(node, native), position), (claim.line, claim.words))
 
     def add_text(self, place: Place, text: str) -> None:
         """Take note of the message of a record without a role or a claim. No list of phrases has every claim."""
         if not self._remark and _ABOUT_LEADERS.search(text):
-            self._remark = f"Text without a role is assumed not to announce a leader, as at {place}: {shortened(text)}."
+            self._remark = f"{UNREAD_TEXT}, as at {place}: {shortened(text)}."
 
     def notes(self) -> tuple[str, ...]:
         """Return a note on the first text that may be a claim in other words."""
@@ -83,11 +109,30 @@ class LeaderClaims:
     def add_event(self, native: Mapping[str, Any]) -> None:
         """Take note of an event that has a node."""
         self._records_elections |= "role" in native or "term" in native
-        if _has_leader_role(native):
-            node, term = _leadership(native["node"], native)
-            self._confirmed.update([(node, term), (node, None), (None, term), (None, None)])
+        if "role" in native:
+            node, term, group = _leadership(native["node"], native)
+            leads = _has_leader_role(native)
+            self._role_count += 1
+            self._roles.setdefault(node, {}).setdefault(group, []).append((self._role_count, leads))
+            self._groups.add(group)
+            if leads:
+                self._confirmed.update(product((node, None), (term, None), (group, None)))
 
     def unconfirmed(self) -> Iterator[tuple[int, str]]:
         """Yield the line and the words of each claim without a matching event."""
         if self._records_elections:
-            yield from (claim for leadership, claim in self._claims.items() if leadership not in self._confirmed)
+            yield from (claim for key, claim in self._claims.items() if not self._is_confirmed(*key))
+
+    def _is_confirmed(self, leadership: _Leadership, position: int) -> bool:
+        """A claim without a term needs a leader's role directly before or after it, among the roles of its node."""
+        node, term, group = leadership
+        group = group if group in self._groups else None
+        if (node, term, group) not in self._confirmed:
+            return False
+        if node is None or term is not None:
+            return True
+        for roles in self._roles[node].values() if group is None else [self._roles[node][group]]:
+            after = bisect(roles, (position, True))
+            if any(leads for _, leads in roles[max(0, after - 1) : after + 1]):
+                return True
+        return False

@@ -5,7 +5,7 @@ is usually the text of the line, and `src` a source location. Common aliases of 
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from typing import Any
@@ -13,7 +13,7 @@ from typing import Any
 from dscheck.spelling import closest
 from dscheck.traces.formats.fields import FIELDS, KINDS, is_valid, typed
 from dscheck.traces.formats.mapping.log_pattern import put
-from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.timestamps import parse_date
 
@@ -127,13 +127,19 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
         return True
     if _has_level(record):
         return True
-    key = aliases_in(record).get("timestamp") if record.get("kind") == "invoke" else None
-    if key and _DATE_OR_UNIX_TIME.search(str(record[key])):
-        return True  # The native format would ignore this time, and trust the order of the lines.
     text = message_text(record)
     if not text or record.get("kind") in ("send", "recv"):
         return False
     return " " in text or "event" in record or "role" in record or "hold" in record
+
+
+def is_timed_history(records: Sequence[Mapping[str, Any]]) -> bool:
+    """Return whether records hold operations whose only alias is a time, which the native format would ignore."""
+    aliases = [aliases_in(record) for record in records]
+    return all(names.keys() <= {"timestamp"} for names in aliases) and any(
+        names and record.get("kind") == "invoke" and _DATE_OR_UNIX_TIME.search(str(record[names["timestamp"]]))
+        for record, names in zip(records, aliases, strict=True)
+    )
 
 
 def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
@@ -225,6 +231,8 @@ def _is_native(key: str, record: Mapping[str, Any]) -> bool:
         return "f" in record or _resembles_kind(str(record[key]).lower())
     if "." in key:
         return key.startswith(_DOTTED_FIELDS)
+    if key == "result" and "kind" in record:  # without a kind, a mapping file may supply `call` and `return`
+        return is_operation(record)
     return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in record)
 
 

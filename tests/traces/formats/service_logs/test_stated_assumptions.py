@@ -262,3 +262,75 @@ def test_unread_time_prevents_acceptance_in_one_file_of_a_run(tmp_path):
     assert dscheck.verify(str(tmp_path), merge=True).outcome == "unknown"
     (tmp_path / "clients.log").write_text("\n".join(history("INFO {1}", CONCATENATED)) + "\n")
     assert_assumes(dscheck.verify(str(tmp_path), merge=True).traces[0], "lines are assumed to be in real-time order")
+
+
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [
+        ('INFO node=b role=candidate term=2 msg="took over"', "not read: `msg`"),
+        ("INFO node=b term=2 event=takeover", "not read: `event`"),
+        ('{"node":"b","term":2,"@mt":"took over"}', "not read: `@mt`"),
+        ("INFO took over node=b role=candidate term=2", "outside the fields are not read"),
+        ("INFO node=c role=follower term=3 seq=2\nINFO node=c role=follower term=2 seq=1", "`seq`"),
+    ],
+)
+def test_acceptance_names_what_was_and_was_not_read_in_an_event(verified, line, words):
+    assert words not in " ".join(verified(ELECTION).notes)
+    assert_assumes(verified([*ELECTION, line]), words)
+
+
+def test_message_column_of_a_table_is_named_as_unread(verified):
+    rows = ["node,role,term,message", "a,leader,1,", "b,candidate,1,won election"]
+    assert_assumes(verified(rows), "No check reads `message`")
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        (['node=b role=candidate msg="won election"'], "unknown"),
+        (['node=b msg="won election"', "node=b role=leader term=3 shard=1"], "accepted"),
+        (['node=a msg="won election"', "node=a role=follower term=3 shard=1"], "accepted"),
+        (["node=b role=leader term=2 shard=2", 'node=b term=2 shard=1 msg="won election"'], "unknown"),
+        (["node=b role=leader term=2 shard=2", 'node=b term=2 shard=2 msg="won election"'], "accepted"),
+    ],
+)
+def test_leadership_of_another_period_or_group_does_not_confirm_a_claim(verified, lines, outcome):
+    election = [f"{line} shard=1" for line in ELECTION]
+    assert verified([*election, "node=a role=follower term=2 shard=2", *lines]).outcome == outcome
+
+
+def test_result_does_not_replace_another_value_that_a_read_returned(verified):
+    lines = list(history("INFO {1}", in_time(CONCATENATED)))[:3]
+    assert verified([*lines, "node=b kind=ok f=read value=7 result=1"]).outcome == "unknown"
+    result = verified([*lines, "node=b kind=ok f=read result=1"])
+    assert (result.outcome, "No check reads" in " ".join(result.notes)) == ("accepted", False)
+
+
+def test_key_that_is_a_string_in_json_and_a_number_in_logfmt_is_not_two_objects(verified):
+    lines = [*history('{{"level":"info","key":"1",{2}', in_time(CONCATENATED))]
+    lines += ["node=c kind=invoke f=read key=1", "node=c kind=ok f=read key=1 value=null"]
+    assert verified(lines).outcome == "unknown"
+    assert verified(lines, mapping='key = "#" + key').outcome == "rejected"
+
+
+def test_whole_second_among_finer_dates_is_a_stated_assumption(verified):
+    lines = sections("2025-03-14T10:00:0{}.500Z")
+    assert_assumes(verified([lines[0], lines[1].replace(".500", ""), *lines[2:]]), "missing fraction")
+
+
+def test_time_does_not_give_the_other_fields_of_a_native_history_another_meaning(verified):
+    *lines, read = history('{{"time":174194640{0},{2}', in_time(CONCATENATED))
+    assert verified([*lines, read.replace("}", ',"result":"found"}')]).outcome == "accepted"
+
+
+def test_notes_on_skipped_text_do_not_repeat_for_each_file_of_a_run(tmp_path):
+    for node, role in (("a", "leader"), ("b", "follower"), ("c", "follower")):
+        (tmp_path / f"{node}.log").write_text(f"INFO waiting for a leader\nINFO node={node} role={role} term=1\n")
+    notes = " ".join(dscheck.verify(str(tmp_path)).traces[0].notes)
+    assert (notes.count("Text without a role"), notes.count("Skipped"), "Skipped 3 lines" in notes) == (1, 1, True)
+
+
+@pytest.mark.parametrize("layout", ['{{"time":{0}500000000,{2}', '{{"ts":{0}500000000,{2}'])
+def test_nanoseconds_that_begin_like_unix_seconds_are_comparable(verified, layout):
+    events = [(time, *event[1:]) for time, event in zip((1, 7, 8, 9), CONCATENATED, strict=True)]
+    assert verified(history(layout, events)).outcome == "accepted"
