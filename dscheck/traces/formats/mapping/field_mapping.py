@@ -208,6 +208,12 @@ class FieldMapping:
             rule.lines[0].fits = True  # it is on no line that could be reported
         return replace(self, rules=(*self.rules, *rules), fields=self.fields.union(names))
 
+    def reads(self, key: str) -> bool:
+        """Return whether the source of some rule names a key of a record, as any of its terms."""
+        name = re.compile(rf"(?<![\w.@-]){re.escape(key)}(?![\w-])")
+        rules = (*self.rules, *self.keep)
+        return any(name.search(rule.lines[0].text.partition("=")[2]) for rule in rules)
+
     @property
     def is_partial(self) -> bool:
         """Whether the rules cannot describe an event by themselves, and so only amend the default interpretation."""
@@ -285,6 +291,13 @@ class FieldMapping:
             return ()
         rules = (*self.rules, *self.header_rules, *self.keep)
         notes = unused_line_notes(self.file, [rule.lines for rule in rules], names)
+        for first, *translations in (rule.lines for rule in self.rules if rule.name == "role"):
+            if first.untranslated is not None and all(line.fits for line in translations):  # otherwise quoted above
+                example = shortened(first.untranslated)
+                notes = (
+                    *notes,
+                    f"{self.file}:{first.number}: values such as {example} match no translation of `role`.",
+                )
         for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
             key = next((key for key in keys if key in names), None)
             if not self.is_partial and "role" in self.fields and key and name not in self.fields:

@@ -197,7 +197,7 @@ class MappedReader:
             elif self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native):
                     self.skipped.doubt(line, problem)
-                if uses_defaults:
+                if uses_defaults or not native.keys().isdisjoint(("role", "term", "hold", "f")):
                     self._reading.add(logged, native)
                 yield entry
 

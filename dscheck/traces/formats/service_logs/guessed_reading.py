@@ -1,6 +1,6 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from itertools import compress
 from typing import Any
 
@@ -53,7 +53,10 @@ class GuessedReading:
             self._has_prose = has_prose(str(logged[TEXT]))
 
     def notes(self, node_key: str) -> tuple[str, ...]:
-        """Return a note on the source of each field, and one on the keys that were not read."""
+        """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
+        if not self._mapping.is_partial:
+            used = dict.fromkeys(key for logged, _ in self._examples.values() for key in logged)
+            return self._unread_note([key for key in used if key not in _NOT_CONTENT and not self._mapping.reads(key)])
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
         unread: dict[str, None] = {}
         for logged, native in self._examples.values():
@@ -68,13 +71,13 @@ class GuessedReading:
                 read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
             unused = (key for key in logged if key in native.get("other", ()) or key.startswith("@"))
             unread |= {key: None for key in unused if read.isdisjoint((key, key.lower()))}
-        notes = [_describe_sources(sources)] if self._examples else []
+        return (_describe_sources(sources), *self._unread_note(unread)) if self._examples else ()
+
+    def _unread_note(self, unread: Collection[str]) -> tuple[str, ...]:
         if unread:
             text = "; nor any words outside the fields" if self._has_prose else ""
-            notes.append(f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}{text}.")
-        elif self._has_prose:
-            notes.append("Words outside the fields are not read.")
-        return tuple(notes)
+            return (f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}{text}.",)
+        return ("Words outside the fields are not read.",) if self._has_prose else ()
 
 
 def node_notes(trace: Trace) -> Iterator[str]:

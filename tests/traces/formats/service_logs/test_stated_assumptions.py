@@ -334,3 +334,11 @@ def test_notes_on_skipped_text_do_not_repeat_for_each_file_of_a_run(tmp_path):
 def test_nanoseconds_that_begin_like_unix_seconds_are_comparable(verified, layout):
     events = [(time, *event[1:]) for time, event in zip((1, 7, 8, 9), CONCATENATED, strict=True)]
     assert verified(history(layout, events)).outcome == "accepted"
+
+
+@pytest.mark.parametrize(("field", "words"), [("mode", "'LDR' match no translation"), ("to", "not read: `to`.")])
+def test_complete_mapping_names_the_values_and_fields_that_it_leaves_out(verified, field, words):
+    rows = [("a", "mode", "L"), ("c", "mode", "F"), ("b", field, "LDR")]
+    lines = [json.dumps({"svc": node, "port": 1, key: value, "gen": 1}) for node, key, value in rows]
+    mapping = 'node = svc + ":" + port\nterm = gen\nrole = mode\n  L -> leader\n  F -> follower\n'
+    assert_assumes(verified(lines, mapping=mapping), words)
