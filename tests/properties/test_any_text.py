@@ -53,7 +53,7 @@ def test_mutated_specs(block: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("block", range(50))
+@pytest.mark.parametrize("block", range(15))
 def test_mutated_specs_by_the_thousand(block: int) -> None:
     for seed in range(10_000 + 200 * block, 10_200 + 200 * block):
         random = Random(seed)

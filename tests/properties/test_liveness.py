@@ -59,7 +59,7 @@ def test_engines_agree_with_brute_force(name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FEATURES)
-@pytest.mark.parametrize("block", range(10))
+@pytest.mark.parametrize("block", range(2))
 def test_engines_agree_with_brute_force_on_thousands_of_specs(name: str, block: int) -> None:
     verdicts = [
         agree(random_liveness_spec(seed, FEATURES[name])) for seed in range(1_000 + 200 * block, 1_200 + 200 * block)

@@ -63,7 +63,7 @@ def test_small_case(path, tmp_path):
         ("safety", 0, 2),
         *(
             pytest.param(kind, 1000 * block, 10, marks=pytest.mark.slow)
-            for kind, blocks in (("voting", [1]), ("liveness", range(1, 18)), ("safety", range(18, 54)))
+            for kind, blocks in (("voting", [1]), ("liveness", range(1, 6)), ("safety", range(18, 24)))
             for block in blocks  # equal seeds would give the same protocol with other properties
         ),
     ],

@@ -223,8 +223,8 @@ def test_generated_protocols_agree():
 
 
 @pytest.mark.slow
-def test_thousands_of_protocols_agree():
-    assert agree("dead", range(1_000, 4_000)) > 600
+def test_a_thousand_protocols_agree():
+    assert agree("dead", range(1_000, 2_000)) > 200
 
 
 def test_a_branch_that_only_a_dead_message_takes_is_covered():

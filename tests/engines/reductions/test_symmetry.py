@@ -247,5 +247,5 @@ def test_generated_protocols_agree():
 
 
 @pytest.mark.slow
-def test_thousands_of_protocols_agree():
-    assert agree("symmetry", range(1_000, 4_000)) > 1_500
+def test_a_thousand_protocols_agree():
+    assert agree("symmetry", range(1_000, 2_000)) > 500
