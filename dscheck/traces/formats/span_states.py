@@ -8,7 +8,7 @@ interval, and its name decides which moment counts: a lock is held only after `a
 import re
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from math import inf
 from typing import Any, NamedTuple
@@ -19,6 +19,7 @@ from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim, mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
 from dscheck.traces.formats.span_record import Span
+from dscheck.wording import counted, listed
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 
@@ -47,6 +48,7 @@ _CHANGES_ROLE = frozenset(
     {"acquire", "become", "became", "campaign", "change", "changed", "elect", "elected", "election", "promote", "won"}
 )
 _ANY_TERM = re.compile(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
+_MAX_LISTED = 10
 _ERROR_CODES = (2, "STATUS_CODE_ERROR")
 
 Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or the position of one of its events
@@ -68,13 +70,19 @@ class SpanStates:
     Attributes:
         fields: the native fields to add at each moment.
         doubts: sentences about spans that have more than one reading.
+
+    Args:
+        is_mapped: whether a mapping file has read an attribute already.
     """
 
-    def __init__(self, spans: Sequence[Span]) -> None:
+    def __init__(self, spans: Sequence[Span], is_mapped: Callable[[str], bool]) -> None:
         self.fields: dict[Moment, dict[str, Any]] = {}
         self.doubts: list[str] = []
         self._sources: dict[str, str] = {}
         self._assumptions: dict[str, None] = {}
+        self._unread: dict[str, None] = {}
+        self._is_mapped = is_mapped
+        self._span_count = len(spans)
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
         self._read_locks([record for record in records if "lock" in record.fields], spans)
         if any("role" in record.fields for record in records):
@@ -86,7 +94,13 @@ class SpanStates:
         """Return the attributes that were read, and how."""
         used = {name for fields in self.fields.values() for name in fields}
         read = ", ".join(f"`{key}` as `{field}`" for key, field in self._sources.items() if field in used)
-        return (*([f"Read the attributes {read}."] if read else []), *self._assumptions)
+        notes = [f"Read the attributes {read}."] if read else []
+        if self.fields:
+            spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
+            keys = sorted(self._unread, key=_is_unrelated)
+            unread = listed((f"`{key}`" for key in keys if not self._is_mapped(key)), _MAX_LISTED)
+            notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
+        return (*notes, *self._assumptions)
 
     def _records(self, position: int, span: Span) -> Iterator[_Record]:
         own = self._fields(span.name, span.attributes)
@@ -101,10 +115,13 @@ class SpanStates:
 
     def _fields(self, name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
         fields: dict[str, Any] = {}
+        unread = dict.fromkeys(attributes)
         for _, field, key in sorted(filter(None, map(_meaning, attributes))):
             if field not in fields and (value := _value(field, key, attributes[key])) is not None:
                 fields[field] = value
                 self._sources[key] = field
+                del unread[key]
+        self._unread |= unread
         if "role" not in fields and _announces_leader(name):
             fields["role"] = "leader"
             self._assumptions[f"{shortened(name)} is read as a leader's role."] = None
@@ -236,6 +253,10 @@ class SpanStates:
 def _meaning(key: str) -> tuple[int, str, str] | None:
     """Return the priority of an attribute, its field and its key."""
     return next(((rank, field, key) for rank, (field, names) in enumerate(_ATTRIBUTES) if names.fullmatch(key)), None)
+
+
+def _is_unrelated(key: str) -> bool:
+    return not any(field in key.lower() for field in STATE_FIELDS)
 
 
 def _value(field: str, key: str, value: Any) -> Any:

@@ -19,7 +19,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
-from dscheck.traces.events.packed_events import EventColumns, EventList
+from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of
 from dscheck.traces.formats.bulk_reading import irregular_lines
 from dscheck.traces.formats.edn import values
 from dscheck.traces.formats.independent_keys import with_independent_keys
@@ -31,6 +31,7 @@ from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.native.scanner import Column, Dialect
+from dscheck.wording import listed
 
 EDN = "jepsen-edn"
 JSON = "jepsen-json"
@@ -175,6 +176,8 @@ def _parse_columns(rest: str, file: str, number: int) -> dict[str, Any]:
 
 _TYPES: Mapping[str, EventKind] = {"invoke": "invoke", "ok": "ok", "fail": "fail", "info": "info"}
 _USED = frozenset({"process", "type", "f", "value", "key", "time"})
+_STANDARD = frozenset({"index", "type", "error", "exception", "node"})
+_MAX_LISTED = 10
 _NEMESIS = "nemesis"
 _SCANNED_FIELDS = {"value": Column.VALUE, "time": Column.TIME, "key": Column.KEY}
 
@@ -195,6 +198,7 @@ class _History:
         self._last_seq: dict[str, int] = {}
         self._times = TimestampParser(defaults=options.times)
         self._is_line_based = True
+        self._other_fields: dict[str, Any] = {}
 
     def add_values(
         self, source: Source, dialect: Dialect, parse_text: Callable[[str, int], Iterable[tuple[int, Any]]]
@@ -222,6 +226,7 @@ class _History:
         if operation.get("time").__class__ not in (int, NoneType):
             operation["time"] = self._times.read(":time", operation["time"], place)
         event = _drafted(operation, node, place)
+        self._other_fields.update(event.other)
         event.seq = self._last_seq[node] = self._last_seq.get(node, 0) + 1
         if node != _NEMESIS:
             event.op = self._pairing.operation(node, event.kind, place)
@@ -237,7 +242,9 @@ class _History:
         if operation is None or operation.get("f") is None:
             return None
         place = Place(self._file, 0)
-        return finished(_drafted(operation, _node(operation, place), place))
+        event = _drafted(operation, _node(operation, place), place)
+        self._other_fields.update(event.other)
+        return finished(event)
 
     def add_columns(self, columns: EventColumns) -> bool:
         """Add many operations, and return whether that was possible."""
@@ -252,6 +259,13 @@ class _History:
             raise no_event(self._file, "no operation was found")
         events, key_notes = with_independent_keys(self.events.events())
         notes = (*self._pairing.notes(), *self._times.notes(), *key_notes)
+        unread = [f"`{name}`" for name in self._other_fields if name not in _STANDARD]
+        if unread and not marks_of(events, "time").any():
+            fields = listed(unread, _MAX_LISTED)
+            notes = (
+                *notes,
+                f"Without `time`, the lines are taken to be in real-time order. Fields not read: {fields}.",
+            )
         return Trace(self._file, name, why, header_of(events, "total", self._options), events, notes)
 
 

@@ -342,3 +342,28 @@ def test_complete_mapping_names_the_values_and_fields_that_it_leaves_out(verifie
     lines = [json.dumps({"svc": node, "port": 1, key: value, "gen": 1}) for node, key, value in rows]
     mapping = 'node = svc + ":" + port\nterm = gen\nrole = mode\n  L -> leader\n  F -> follower\n'
     assert_assumes(verified(lines, mapping=mapping), words)
+
+
+@pytest.mark.parametrize(
+    ("unread", "words"), [({"raftRole": "leader"}, "`raftRole`"), ({"role": "active"}, "`role`"), ({}, "2 of 3 spans")]
+)
+def test_spans_and_attributes_that_give_no_role_are_stated(verified, unread, words):
+    def resource(node, attributes):
+        def listed(pairs):
+            return [{"key": key, "value": {"stringValue": value}} for key, value in pairs.items()]
+
+        span = {"name": "run", "startTimeUnixNano": 1, "endTimeUnixNano": 2, "attributes": listed(attributes)}
+        return {"resource": {"attributes": listed({"service.name": node})}, "scopeSpans": [{"spans": [span]}]}
+
+    roles = {"a": {"role": "leader", "term": "1"}, "b": unread, "c": {"role": "follower", "term": "1"}}
+    result = verified([json.dumps({"resourceSpans": [resource(*item) for item in roles.items()]})])
+    assert_assumes(result, "It is assumed that no span is missing")
+    assert words in next((note for note in result.notes if "come from" in note), "")
+
+
+def test_jepsen_history_without_times_names_the_fields_that_may_hold_them(verified):
+    lines = [
+        json.dumps({"process": node, "type": kind, "f": f, "value": None if value == "null" else value, "at": time})
+        for time, node, kind, f, value in CONCATENATED
+    ]
+    assert_assumes(verified(lines), "Fields not read: `at`")
