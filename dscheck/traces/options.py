@@ -82,7 +82,16 @@ class VerifyOptions:
     drawn_from: int | None = None
     with_order: bool = True
 
+    def is_set(self, name: str) -> bool:
+        """Whether a field differs from its default."""
+        return bool(getattr(self, name) != getattr(VerifyOptions(), name))
+
     def durations(self) -> dict[str, Duration]:
         """Return the durations that are set, by field name."""
         given = {"skew": self.skew, "delay_min": self.delay_min, "delay_max": self.delay_max, "lease": self.lease}
         return {name: duration for name, duration in given.items() if duration is not None}
+
+
+def names_a_spec(model: str) -> bool:
+    """Whether the value of `--model` is a spec file rather than a built-in model."""
+    return model.endswith(".dsc")

@@ -30,6 +30,7 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
+from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
@@ -316,3 +317,10 @@ def _describe_cycle(trace: Trace, cycle: tuple[int, ...]) -> str:
         + ", and ".join(steps[:4])
         + (", …" if len(steps) > 4 else "")
     )
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "The logical clocks are valid, and causes precede their effects.",
+    using_clock_bounds(CHECK, lambda trace, _: check(trace)),
+)

@@ -16,11 +16,14 @@ from typing import Any
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.time_intervals import has_declared_error
+from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds
+from dscheck.traces.durations import in_unit
 from dscheck.traces.event_descriptions import all_of, counted_with, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
 from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
@@ -199,3 +202,21 @@ def _describe_offsets(offsets: list[dict[str, Any]], unit: str) -> str:
         return ""
     more = f", and {counted(len(offsets) - _MAX_OFFSETS, 'pair')} more" if len(offsets) > _MAX_OFFSETS else ""
     return f"; clock offsets inferred from messages: {', '.join(parts)}{more}"
+
+
+def _validate(options: VerifyOptions) -> None:
+    try:
+        for duration in options.durations().values():
+            in_unit(duration, "ns")
+    except ValueError as error:
+        raise WrongQuestion(str(error)) from error
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "The timestamps are consistent with the bounds on clocks and message delays.",
+    using_clock_bounds(CHECK, lambda trace, _: check(trace)),
+    options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
+    header_fields=("lease",),
+    validate=_validate,
+)

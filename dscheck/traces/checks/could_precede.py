@@ -13,10 +13,12 @@ from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
+from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.proofs import clock_witness, describe_step, describe_steps, steps_of, witnesses
@@ -168,3 +170,18 @@ def event_named(trace: Trace, name: str) -> int | str:
     )
     more = ", …" if len(matches) > _MAX_SHOWN else ""
     return f"{len(matches):,} events are called `{name}`: {shown}{more}. Select one with FILE:LINE or NODE#NUMBER"
+
+
+def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    if options.could_precede is None:
+        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "no two events were named")
+    return check(trace, *options.could_precede)
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "One event can have happened before another.",
+    using_clock_bounds(CHECK, _run),
+    options=("could_precede", "skew", "drift_ppm", "delay_min", "delay_max"),
+    by_name=True,
+)

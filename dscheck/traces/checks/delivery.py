@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.record import record
+from dscheck.spelling import hint
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import causal_fault, fifo_fault, first_deliveries, with_last_copies
 from dscheck.traces.causality.happens_before import (
@@ -21,12 +22,14 @@ from dscheck.traces.causality.happens_before import (
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
+from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 from dscheck.wording import counted
 
 CHECK = "delivery"
@@ -322,3 +325,34 @@ def _early_by(
         reason = f"{placed(got)} before {placed(sent)}, by {'program order' if is_local else source}"
         return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
     return None
+
+
+def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Run the delivery check with the guarantees of both the header and the options."""
+    declared = header_value(trace.header, "delivery") or ()
+    words = {word for word in DELIVERY_WORDS if word in options.delivery or word in declared}
+    return check(
+        trace,
+        once="duplicates" not in words,
+        lossless="lossless" in words,
+        fifo="fifo" in words,
+        causal="causal" in words,
+    )
+
+
+def _validate(options: VerifyOptions) -> None:
+    for word in options.delivery:
+        if word not in DELIVERY_WORDS:
+            choices = f"choose from {', '.join(DELIVERY_WORDS)}"
+            raise WrongQuestion(f"`{word}` is not a delivery guarantee", hint(word, DELIVERY_WORDS, choices))
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "Each message is received after it is sent, and at most once.",
+    _run,
+    options=("delivery",),
+    header_fields=("delivery", "sort"),
+    required_by=("delivery",),
+    validate=_validate,
+)

@@ -1,14 +1,57 @@
-"""Divides the roles and terms of a trace into elections, one per group, and finds the leaderships in each."""
+"""Recognises the roles of leaders, divides a trace into one election per group, and finds the leaderships in each."""
 
+import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import field
 from typing import NamedTuple
 
 from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Trace
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, RESIGNED, Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.formats.mapping.field_mapping import as_text
+
+LEADER_WORDS = ("leader", "leading", "master", "primary")
+_NEGATIONS = (
+    "no", "non", "not", "pre", "ex", "former", "lost", "stopped", "standby", "backup", "deputy", "candidate",
+    "follower", "following",
+)  # fmt: skip
+_NEUTRAL = (
+    "state", "role", "status", "mode", "raft", "node", "server", "cluster", "is", "the", "now", "new", "current",
+    "active", "became", "elected",
+)  # fmt: skip
+_ARROW = re.compile(r"[-=]>|→")
+_LEADER = "|".join(LEADER_WORDS)
+_FILLER = f"(?:{'|'.join(_NEUTRAL)})*"
+_PLAIN_LEADER = re.compile(f"{_FILLER}(?:{_LEADER}){_FILLER}")
+_NEGATED_LEADER = re.compile(f"{_FILLER}(?:{'|'.join(_NEGATIONS)}){_FILLER}(?:{_LEADER}){_FILLER}")
+
+
+def is_leader(role: str) -> bool | None:
+    """Classify a role, ignoring case, padding and punctuation.
+
+    Returns:
+        True for `leader`, `StateLeader`, `Role.MASTER` and the like; False for `pre-leader` and for unrelated names;
+        None for a name that mentions leadership in another way, such as `LEADER_ELECTION`.
+    """
+    role = _ARROW.split(role)[-1]  # candidate->leader
+    letters = re.sub(r"[^a-z]", "", role.casefold())
+    if not any(word in letters for word in LEADER_WORDS):
+        return False
+    if _PLAIN_LEADER.fullmatch(letters):
+        return True
+    words = [word.casefold() for word in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", role)]
+    if "to" in words[:-1] and _PLAIN_LEADER.fullmatch("".join(words[words.index("to") + 1 :])):
+        return None  # CandidateToLeader, but also ForwardToLeader
+    if _NEGATED_LEADER.fullmatch(letters) or not set(words).isdisjoint(_NEGATIONS):
+        return False
+    is_waiting = not set(words).isdisjoint(("for", "to", "of", "from", "without", "wait", "waiting", "awaiting"))
+    return True if letters.endswith(LEADER_WORDS) and not is_waiting else None
+
+
+def is_resignation(role: str) -> bool:
+    """Return whether a role marks the very moment at which a node stops leading."""
+    return role.strip().lower() == RESIGNED
 
 
 class Status(NamedTuple):

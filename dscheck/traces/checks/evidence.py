@@ -14,15 +14,12 @@ from dscheck.record import record
 from dscheck.traces.causality.history_order import OF_LINES, rests_on_timestamps
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import (
+    CHECKS,
     CONFORMANCE,
     causality,
     clock_bounds,
     delivery,
-    isolation,
-    linearizability,
     mutual_exclusion,
-    sequential,
-    sessions,
     single_leader,
 )
 from dscheck.traces.event_descriptions import counted_with, listed_values
@@ -42,8 +39,9 @@ MISSING_FIELD = "missing field"
 UNPARSED = "unparsed lines"
 
 _ONE_NODE = "one node"
-_HISTORY_CHECKS = (linearizability.CHECK, isolation.CHECK, sequential.CHECK, sessions.CHECK)
 _UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
+_HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
+_REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _Selector = Callable[[Sequence[Event]], Marks]
 
@@ -237,7 +235,7 @@ def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]
     """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
     if len(scales) < 2 or finding.outcome is TraceOutcome.NOT_ASKED:
         return finding
-    orders_events = finding.check in (linearizability.CHECK, isolation.CHECK, CONFORMANCE)
+    orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)
     if not finding.data.get("by_timestamps", orders_events and not is_declared_total(trace)):
         return finding
     used = "; ".join(f"{node} uses {scale_name(scale)}" for scale, node in sorted(scales.items()))
@@ -253,7 +251,7 @@ def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]
 
 def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     """Report that an acceptance rests on the order of the lines, which times that were not read contradict."""
-    uses_lines = finding.check in (linearizability.CHECK, isolation.CHECK) and trace.header.order != "total"
+    uses_lines = finding.check in _REAL_TIME_CHECKS and trace.header.order != "total"
     if trace.unread_time and uses_lines and finding.outcome is TraceOutcome.ACCEPTED:
         yield Omission(
             MISSING_FIELD,

@@ -7,6 +7,7 @@ from typing import Any
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
+from dscheck.traces.checks.definition import words_of
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
@@ -21,14 +22,16 @@ from dscheck.traces.events.history import (
 )
 from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
-from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, OBJECTS, detect_object, object_named
+from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, MODELS, OBJECTS, detect_object, object_named
 from dscheck.traces.histories.models.containers import COUNTER, ambiguous_echo, is_numeric_echo
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
-from dscheck.traces.options import UNSET
+from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
+_DEFAULT_SEARCH_SECONDS = 60.0
 _MALFORMED = "malformed history"
 
 
@@ -67,6 +70,30 @@ class PreparedHistory:
     evidence: Evidence
     counts: Mapping[str, int]
     caveats: str
+
+
+def model_of(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
+    """Return the model that the options name, or else the one that the header names."""
+    if isinstance(options.object, type):
+        from dscheck.traces.histories.models.python_object import PythonObject
+
+        return PythonObject(options.object, words_of(trace, options))
+    if options.object is not None:
+        model: ObjectType = options.object
+        return model
+    declared = header_value(trace.header, "model")
+    return options.model if options.model is not None or declared not in MODELS else str(declared)
+
+
+def conventions_of(trace: Trace, options: VerifyOptions) -> Conventions:
+    """Return the conventions that the options and the header declare."""
+    ignored_results = frozenset(name.lstrip(":").lower() for name in options.ignored_results)
+    return Conventions(words_of(trace, options), options.strict_null, ignored_results)
+
+
+def search_seconds(options: VerifyOptions) -> float:
+    """Return the time limit of a search, which applies even without --timeout."""
+    return _DEFAULT_SEARCH_SECONDS if options.timeout is None else options.timeout
 
 
 def prepare(

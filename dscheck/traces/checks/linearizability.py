@@ -13,9 +13,27 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
-from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, PreparedHistory, bounds_exceeded, prepare
+from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
+from dscheck.traces.checks import dependency_graph, sequential
+from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
+from dscheck.traces.checks.histories import (
+    DEFAULT_CONVENTIONS,
+    Conventions,
+    PreparedHistory,
+    assumptions_of,
+    bounds_exceeded,
+    built_in_words,
+    conventions_of,
+    model_of,
+    prepare,
+    search_seconds,
+)
+from dscheck.traces.checks.operation_order import in_possible_orders, violation_in_known_order
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import TRANSACTION, operation_names
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_details
@@ -24,8 +42,11 @@ from dscheck.traces.histories.linearizability.hints import configuration_hint
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
 from dscheck.traces.histories.linearizability.timeline import TimelineBuilder, TimelineRequest
+from dscheck.traces.histories.models.catalogue import object_named
+from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
-from dscheck.traces.options import UNSET
+from dscheck.traces.histories.models.transactions import MULTI_REGISTER
+from dscheck.traces.options import UNSET, VerifyOptions, names_a_spec
 from dscheck.wording import counted
 
 CHECK = "linearizability"
@@ -36,6 +57,79 @@ _WORK_PER_STAGE = 400_000
 _LOCATION_WORK_PER_OPERATION = 250
 _LOCATION_WORK_FACTOR = 3
 _MAX_OBJECTS_SHOWN = 4
+_LONG_HISTORY = 5_000  # events, from which no search repeats what the dependency graph has decided
+
+
+def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Take the verdict from the dependency graph of transactions if it has one, and otherwise from the search."""
+    by_graph = _by_dependency_graph(trace, options)
+    if by_graph is None:
+        return by_search(trace, options)
+    # The search adds a timeline and the expected results. The length thus selects a report, but never a verdict.
+    if len(trace.events) < _LONG_HISTORY:
+        with suppress(LimitReached, MemoryError):
+            searched = by_search(trace, options)
+            lacks_evidence = (
+                searched.outcome is TraceOutcome.ACCEPTED and searched.evidence and searched.evidence.omissions
+            )
+            if searched.outcome is by_graph.outcome and not lacks_evidence:
+                return searched
+    return by_graph
+
+
+def _by_dependency_graph(trace: Trace, options: VerifyOptions) -> TraceFinding | None:
+    """Decide the linearizability of transactions as strict serializability, if possible."""
+    if not _has_only_transactions(trace, options):
+        return None
+    finding = dependency_graph.run(trace, replace(options, isolation=STRICT))
+    if finding.outcome is TraceOutcome.UNKNOWN or not finding.evidence or finding.evidence.omissions:
+        return None
+    data = {"object": MULTI_REGISTER.name, "methods": ["dependency graph"], **finding.data}
+    counts = {"operations": finding.counts["transactions"], "objects": 1, **finding.counts}
+    del counts["transactions"]
+    return replace(finding, check=CHECK, counts=counts, data=data)
+
+
+def _has_only_transactions(trace: Trace, options: VerifyOptions) -> bool:
+    if model_of(trace, options) not in (None, MULTI_REGISTER.name):
+        return False
+    conventions = conventions_of(trace, options)
+    names = {name.lower() for name in operation_names(trace.events, built_in_words(conventions))}
+    has_wildcards = assumptions_of(trace, options.initial, conventions).null_is_wildcard
+    return bool(names) and names <= TRANSACTION and not has_wildcards
+
+
+def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Search for a linearization. A verdict that rests on a doubtful order, or ignores a lease, becomes unknown."""
+    finding = check(
+        trace,
+        object_name=model_of(trace, options),
+        initial=options.initial,
+        conventions=conventions_of(trace, options),
+        seconds=search_seconds(options),
+        timeline=TimelineRequest(options.drawn_from) if options.with_order or options.drawn_from else None,
+        with_order=options.with_order,
+    )
+    unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
+    if unclear and (confirmed := violation_in_known_order(by_search, trace, options)):
+        return confirmed
+    # Sequential consistency is weaker and needs no real time, so its violation confirms the rejection.
+    if unclear and sequential.run(trace, options).outcome is not TraceOutcome.REJECTED:
+        reason = f"{finding.reason}\nHowever, clock skew or equal timestamps may have reordered the operations."
+        finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="clocks")
+    accepted = finding.outcome is TraceOutcome.ACCEPTED
+    if (accepted or finding.outcome is TraceOutcome.REJECTED) and (reason := why_unordered(trace, accepted=accepted)):
+        finding = replace(
+            finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="order", events=(), core=(), order=()
+        )
+    leased = header_value(trace.header, "lease") is not None and finding.data.get("object") in (
+        LOCK.name,
+        OWNED_LOCK.name,
+    )
+    if finding.outcome is TraceOutcome.REJECTED and leased:
+        reason = f"{finding.reason}\nHowever, a lease may have expired. Record `lock` and `hold` to check leases."
+        finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="lease")
+    return finding
 
 
 def check(
@@ -159,3 +253,24 @@ def _undecided(results: Sequence[PartitionResult], max_nodes: int) -> TraceFindi
         f"{remedy} a history with unique values or fewer concurrent operations per key."
     )
     return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="budget")
+
+
+def _validate(options: VerifyOptions) -> None:
+    if options.model is not None and not names_a_spec(options.model):
+        try:
+            object_named(options.model)
+        except ValueError as error:
+            raise WrongQuestion(str(error)) from error
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "Some legal order of the operations respects real time.",
+    in_possible_orders(_run),
+    options=("model", "object", "initial", "timeout"),
+    header_fields=("model", "words", "lease"),
+    required_by=("model", "object", "initial"),
+    validate=_validate,
+    of_history=True,
+    in_real_time=True,
+)

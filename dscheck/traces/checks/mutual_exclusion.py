@@ -9,6 +9,7 @@ from dataclasses import replace
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
+from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of
@@ -180,3 +181,11 @@ def _misuse(trace: Trace, use: LockUse) -> Exclusion | None:
         alone = (witness(event, "does not hold it"),)
         return Exclusion(TraceOutcome.REJECTED, NOT_HELD, reason, alone, at)
     return None
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "At most one node holds each lock at a time.",
+    using_clock_bounds(CHECK, lambda trace, _: check(trace)),
+    header_fields=("lease",),
+)

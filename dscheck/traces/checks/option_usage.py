@@ -1,23 +1,19 @@
 """Relates options to a trace: the checks that they imply, and the options that have no effect on it."""
 
-from dscheck.traces.checks import chosen_checks, delivery, isolation, linearizability
+from dscheck.traces.checks import chosen_checks
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.options import VerifyOptions
 
 
 def checks_implied_by_options(trace: Trace, options: VerifyOptions) -> tuple[str, ...]:
     """Return the checks that must apply, because the options or the header configure them."""
-    implied = [] if options.isolation is None else [isolation.CHECK]
-    if options.checks:
-        return tuple(implied)
-    has_model = options.model or options.object is not None
-    if not implied and (has_model or header_value(trace.header, "model") or options.initial is not UNSET):
-        implied.append(linearizability.CHECK)
-    if options.delivery or header_value(trace.header, "delivery"):
-        implied.append(delivery.CHECK)
-    return tuple(implied)
+    return tuple(
+        check.name
+        for check in chosen_checks(options)
+        if check.is_selected(options) or (not options.checks and check.is_required(trace, options))
+    )
 
 
 def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool) -> tuple[str, ...]:

@@ -14,12 +14,17 @@ from typing import Any
 
 from dscheck.limits import LimitReached
 from dscheck.record import record
+from dscheck.traces.causality.history_order import in_program_order
+from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import (
     DEFAULT_CONVENTIONS,
     Conventions,
     bounds_exceeded,
+    conventions_of,
     finish_by_program_order,
+    model_of,
     prepare,
+    search_seconds,
 )
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
@@ -31,7 +36,7 @@ from dscheck.traces.histories.linearizability.program_order import ProgramSearch
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import minimize
 from dscheck.traces.histories.models.object_type import ObjectType
-from dscheck.traces.options import UNSET
+from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
 CHECK = "sequential-consistency"
@@ -196,3 +201,25 @@ def _explained_rejection(whole: _Programs, counts: dict[str, int]) -> TraceFindi
     stuck = [witness(whole.operations[step.index]).place for step, _ in search.refused()]
     events = tuple(sorted(core, key=lambda member: member.place not in stuck))
     return TraceFinding(CHECK, TraceOutcome.REJECTED, reason, events, core, "no order", counts, data=data)
+
+
+def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Check the operations of a trace in program order, whatever the order of its lines."""
+    return check(
+        in_program_order(trace),
+        object_name=model_of(trace, options),
+        initial=options.initial,
+        conventions=conventions_of(trace, options),
+        seconds=search_seconds(options),
+    )
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "Some legal order of the operations respects program order.",
+    run,
+    options=("model", "object", "initial", "timeout"),
+    header_fields=("model", "words"),
+    by_name=True,
+    of_history=True,
+)

@@ -13,7 +13,15 @@ from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.checks.histories import DEFAULT_CONVENTIONS, Conventions, finish_by_program_order, prepare
+from dscheck.traces.causality.history_order import in_program_order
+from dscheck.traces.checks.definition import TraceCheck
+from dscheck.traces.checks.histories import (
+    DEFAULT_CONVENTIONS,
+    Conventions,
+    conventions_of,
+    finish_by_program_order,
+    prepare,
+)
 from dscheck.traces.event_descriptions import each_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
@@ -22,7 +30,7 @@ from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
 from dscheck.traces.histories.models.object_type import Assumptions, format_value
 from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
-from dscheck.traces.options import UNSET
+from dscheck.traces.options import UNSET, VerifyOptions
 
 CHECK = "session-guarantees"
 READ_YOUR_WRITES = "read your writes"
@@ -189,3 +197,18 @@ def _contradiction(key: Hashable, cycle: Sequence[_Edge], keys: int) -> TraceFin
     breaks = next((f"breaks {edge.guarantee}" for edge in cycle if edge.later is last), "")
     core = (witness(last, breaks), *map(witness, earlier))
     return rejected(CHECK, Fault(", ".join(names), "\n".join([opening, *lines]), core), {"keys": keys})
+
+
+def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    return check(in_program_order(trace), initial=options.initial, conventions=conventions_of(trace, options))
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "Each process sees its own writes, and never an older value than before.",
+    _run,
+    options=("initial",),
+    header_fields=("words",),
+    by_name=True,
+    of_history=True,
+)

@@ -9,8 +9,17 @@ from itertools import pairwise
 from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, known_order
-from dscheck.traces.checks.elections import Election, Leadership, Roles, Status, elections_in, statuses_in
-from dscheck.traces.checks.roles import is_leader, is_resignation
+from dscheck.traces.checks.definition import TraceCheck, words_of
+from dscheck.traces.checks.elections import (
+    Election,
+    Leadership,
+    Roles,
+    Status,
+    elections_in,
+    is_leader,
+    is_resignation,
+    statuses_in,
+)
 from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
@@ -391,3 +400,12 @@ class _Checker:
         memberships = Counter(node for election in self._checked for node in election.nodes)
         are_replicas = all(len(election.nodes) > 1 for election in led) and max(memberships.values()) > 1
         return are_replicas or not self._needs_groups
+
+
+DEFINITION = TraceCheck(
+    CHECK,
+    "Each term has at most one leader.",
+    lambda trace, options: check(trace, words_of(trace, options)),
+    options=("words",),
+    header_fields=("words", "crashes"),
+)

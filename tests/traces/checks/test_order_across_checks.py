@@ -215,7 +215,7 @@ def transaction(node, *steps):
     ids=["lost initial value of an integer key", "initial value of an integer key", "open transaction without steps"],
 )
 def test_both_algorithms_for_transactions_agree(verify, monkeypatch, long_from, events, outcome):
-    monkeypatch.setattr("dscheck.traces.checks._LONG_HISTORY", long_from)
+    monkeypatch.setattr("dscheck.traces.checks.linearizability._LONG_HISTORY", long_from)
     history = [*transaction("a", ["w", 2, 7]), *events]
     assert verify("linearizability", {}, history, initial={"1": "old"}).outcome.value == outcome
 

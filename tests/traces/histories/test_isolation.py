@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.traces.checks import WrongQuestion, isolation
+from dscheck.traces.checks import WrongQuestion, dependency_graph
 from dscheck.traces.events.event import TraceHeader
 from dscheck.traces.options import ISOLATION_LEVELS
 from tests.support.history_traces import history_trace
@@ -271,7 +271,7 @@ def levels_of(transactions, level):
     for number, (steps, outcome, start, end) in enumerate(transactions):
         lines[start] = (f"c{number}", "invoke", "txn", steps)
         lines[end] = (f"c{number}", outcome, "txn", steps)
-    return isolation.check(history_trace(*map(lines.get, sorted(lines))), level).data["levels"]
+    return dependency_graph.check(history_trace(*map(lines.get, sorted(lines))), level).data["levels"]
 
 
 @pytest.mark.parametrize("seeds", [range(300), pytest.param(range(300, 10_000), marks=pytest.mark.slow)])

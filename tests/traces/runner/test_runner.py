@@ -10,6 +10,7 @@ from dscheck.traces import checks as registry
 from dscheck.traces.checks import CHECKS, NAMES, WrongQuestion, chosen_checks
 from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.header_fields import HEADER_FIELDS
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
 
@@ -37,6 +38,8 @@ def replaced(monkeypatch):
 def test_each_registered_check_is_complete(check):
     assert check.about.endswith(".")
     assert set(check.options) <= QUESTION_FIELDS
+    assert set(check.header_fields) <= set(HEADER_FIELDS)
+    assert set(check.required_by) <= {*check.options, *check.header_fields}
     found = check.run(TRACE, VerifyOptions())
     assert found.check == check.name
     assert found.outcome is (ACCEPTED if check.name == "causality" else NOT_ASKED)

@@ -23,6 +23,7 @@ OBJECTS: tuple[ObjectType, ...] = (
     KEY_VALUE_STORE,
     OWNED_LOCK,
 )
+MODELS = tuple(model.name for model in OBJECTS)
 BUILT_IN_FUNCTIONS = frozenset(function for model in OBJECTS for function in model.functions)
 _BY_NAME = {model.name: model for model in OBJECTS} | {"mutex": LOCK, "key-value": KEY_VALUE_STORE}
 

@@ -1,0 +1,79 @@
+"""What a trace check declares about itself. Each check has one `DEFINITION`, which the registry lists."""
+
+from collections.abc import Callable
+
+from dscheck.diagnostics import UserError
+from dscheck.record import record
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.options import VerifyOptions
+
+RunCheck = Callable[[Trace, VerifyOptions], TraceFinding]
+
+
+class WrongQuestion(UserError):
+    """An option of trace verification is invalid, such as an unknown check or model, or a malformed duration."""
+
+
+@record
+class TraceCheck:
+    """A check of recorded traces.
+
+    Attributes:
+        name: the name that `--checks` accepts.
+        about: the property that it checks.
+        options: the main fields of `VerifyOptions` that it reads.
+        header_fields: the entries of `HEADER_FIELDS` that it reads.
+        required_by: those of its options and header fields that make no sense without it. If one is set, a trace to
+            which the check does not apply is unknown.
+        validate: raises `WrongQuestion` if one of its options is invalid. It is called even if the check does not run.
+        by_name: it runs only when it is requested.
+        selected_by: an option that requests it, as `--checks` does.
+        replaces: the default checks that do not run if that option is set.
+        of_history: it must examine every invocation and completion before it may accept.
+        in_real_time: it takes file order as real-time order, whatever the header says.
+    """
+
+    name: str
+    about: str
+    run: RunCheck
+    options: tuple[str, ...] = ()
+    header_fields: tuple[str, ...] = ()
+    required_by: tuple[str, ...] = ()
+    validate: Callable[[VerifyOptions], None] | None = None
+    by_name: bool = False
+    selected_by: str | None = None
+    replaces: tuple[str, ...] = ()
+    of_history: bool = False
+    in_real_time: bool = False
+
+    def is_selected(self, options: VerifyOptions) -> bool:
+        """Whether its own option requests the check."""
+        return self.selected_by is not None and options.is_set(self.selected_by)
+
+    def is_required(self, trace: Trace, options: VerifyOptions) -> bool:
+        """Whether the options or the header set one of `required_by`."""
+        return any(
+            (name in self.options and options.is_set(name))
+            or (name in self.header_fields and header_value(trace.header, name))
+            for name in self.required_by
+        )
+
+
+def using_clock_bounds(check: str, run: RunCheck) -> RunCheck:
+    """Make the result of a check unknown if it raises `ValueError`, as invalid bounds on clocks cause."""
+
+    def guarded(trace: Trace, options: VerifyOptions) -> TraceFinding:
+        try:
+            return run(trace, options)
+        except ValueError as error:
+            return TraceFinding(check, TraceOutcome.UNKNOWN, str(error), kind="bounds")
+
+    return guarded
+
+
+def words_of(trace: Trace, options: VerifyOptions) -> dict[str, str]:
+    """Return the renamings of the header and the options, in lower case."""
+    words = {**(header_value(trace.header, "words") or {}), **options.words}
+    return {word.lstrip(":").lower(): name.lstrip(":").lower() for word, name in words.items()}

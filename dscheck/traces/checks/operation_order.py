@@ -1,0 +1,65 @@
+"""Confirms the verdict on a history whose real-time order is only partly known.
+
+A check sees one order of the events. A rejection is sound if it holds in the known order alone, which constrains less
+than any order that the run can have had. An acceptance must also hold where ties between timestamps are broken in the
+way that constrains most.
+"""
+
+from dataclasses import replace
+
+from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted
+from dscheck.traces.causality.tie_breaks import strictest_orders
+from dscheck.traces.checks.definition import RunCheck
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.histories.isolation.levels import STRICT
+from dscheck.traces.options import VerifyOptions
+
+_CONFIRMATION_SECONDS = 10.0  # the time limit of the search in the known order, without --timeout
+_COARSE_TIMESTAMPS = (
+    "The timestamps are too coarse to order the operations. Record finer ones, or pass --skew to treat close "
+    "operations as concurrent. In one order that they allow:"
+)
+_TIES_ASSUMED = (
+    "Some operations are too close for their timestamps to order them. Each such pair was tried in its stricter order, "
+    "but not every combination of pairs; the others are assumed to be valid too."
+)
+
+
+def in_possible_orders(decide: RunCheck) -> RunCheck:
+    """Adapt a check of histories. If it is unsure of their order, a violation in the known order still rejects.
+
+    An acceptance must also hold in the strictest orders that coarse timestamps allow.
+    """
+
+    def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+        finding = decide(trace, options)
+        rests_on_order = finding.outcome is TraceOutcome.ACCEPTED and finding.data.get("level", STRICT) == STRICT
+        if rests_on_order and (reason := why_order_is_refuted(trace)):
+            finding = TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts)
+        if finding.outcome is TraceOutcome.ACCEPTED:
+            orders = 0
+            for strict in strictest_orders(trace):
+                orders += 1
+                repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
+                if repeated.outcome is not TraceOutcome.ACCEPTED:
+                    reason = f"{_COARSE_TIMESTAMPS}\n{repeated.reason}"
+                    return replace(repeated, outcome=TraceOutcome.UNKNOWN, kind="coarse timestamps", reason=reason)
+            if orders:
+                data = {**finding.data, "by_tie_breaks": True}
+                finding = replace(finding, reason=f"{finding.reason}\n{_TIES_ASSUMED}", data=data)
+        if finding.outcome is TraceOutcome.UNKNOWN and finding.kind == "order":
+            return violation_in_known_order(decide, trace, options) or finding
+        return finding
+
+    return run
+
+
+def violation_in_known_order(decide: RunCheck, trace: Trace, options: VerifyOptions) -> TraceFinding | None:
+    """Return the rejection of the history that has only the known order, if there is one."""
+    known = in_known_order(trace)
+    if known is None:
+        return None
+    seconds = options.timeout if options.timeout is not None else _CONFIRMATION_SECONDS
+    finding = decide(known, replace(options, timeout=seconds))
+    return finding if finding.outcome is TraceOutcome.REJECTED else None
