@@ -25,6 +25,7 @@ from dscheck.traces.histories.isolation.observations import (
     as_list,
     not_unique,
 )
+from dscheck.traces.histories.linearizability.formatting import key_label
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import reads_as
 
@@ -131,6 +132,8 @@ class Dependencies:
             if element in observed.writes:
                 raise not_unique(observed.key, element)
         longest = observed.longest[2]
+        if "" in observed.writes and not longest:  # It is an element of a list, but leaves a string unchanged.
+            raise Untraceable(f"The empty string is appended to {key_label(observed.key)}. Append other values.")
         self._validate_elements(observed, *observed.longest)
         for reader, step, value in observed.reads:
             elements = as_list(observed.key, value)

@@ -31,7 +31,8 @@ NODES_BETWEEN_CLOCK_READS = 500
 _OPERATIONS_BETWEEN_REPORTS = 20_000
 _NODES_BETWEEN_REPORTS = 10_000
 
-# Each returns a replayed linearization, a set of conflicting operations, or None if it cannot decide.
+# Each returns a linearization, a set of conflicting operations, or None if it cannot decide. A linearization is
+# replayed by `is_linearization`, so a fault in a special case cannot accept a history; a refutation is trusted.
 SHORTCUTS = (refute_by_values, unique_writes, growing_set, distinct_queue, by_revision)
 
 

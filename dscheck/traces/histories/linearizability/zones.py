@@ -102,7 +102,9 @@ def _uses(part: Partition) -> _Uses | None:
         uses.writer[new] = index
     if Written.NIL in uses.writer:
         return None
-    for empty in EMPTY[1:] if part.initial is None else ():  # other ways to read an unwritten cell
+    # The argument needs each read to have one possible source. A cell that is unwritten, initially or after a delete,
+    # can be read as any empty value.
+    for empty in EMPTY[1:] if None in uses.writer else ():
         if empty in uses.replacers or (empty in uses.readers and empty in uses.writer):
             return None
         if empty in uses.readers:
