@@ -27,6 +27,7 @@ from dscheck.traces.histories.linearizability.formatting import describe_with_lo
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, MODELS, OBJECTS, detect_object, object_named
 from dscheck.traces.histories.models.containers import COUNTER, ambiguous_echo, is_numeric_echo
+from dscheck.traces.histories.models.locks import Lock, unmatched_release
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
@@ -143,7 +144,8 @@ def prepare(
         reason = "No successful read returned a value, so the history tests nothing."
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
-    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, _caveats(counts))
+    caveats = f"{_caveats(counts)} {chosen.ignored_fields(groups.representatives)}".rstrip()
+    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, caveats)
 
 
 def built_in_words(conventions: Conventions) -> dict[str, str]:
@@ -224,6 +226,8 @@ def _evidence(
     # Jepsen echoes arguments by convention.
     if model is COUNTER and not is_jepsen and any(is_numeric_echo(first, assumed) for first in groups.representatives):
         omissions += islice(_ambiguous_echoes(parts), 1)
+    if isinstance(model, Lock) and model.ignored_fields(groups.representatives):
+        omissions += islice(_unmatched_releases(parts), 1)
     return Evidence(history.event_count, history.functions(), tuple(omissions))
 
 
@@ -236,6 +240,16 @@ def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
                 f"Every result of `{name}` equals its argument, as in {describe_with_location(operation)}. If these "
                 "are the new counts, updates may have been lost.",
                 f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
+            )
+
+
+def _unmatched_releases(parts: Sequence[Partition]) -> Iterator[Omission]:
+    for part in parts:
+        if (release := unmatched_release(list(part.operations))) is not None:
+            yield Omission(
+                "unchecked argument",
+                f"No acquire matches the value of {describe_with_location(release)}, but the model ignores values.",
+                "Record the name of a lock in `key`, or define the meaning of `value` in --model FILE.dsc.",
             )
 
 

@@ -1,9 +1,11 @@
 """Valid and invalid initial values, arguments and results of the built-in models."""
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
+import dscheck
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import OBJECTS
@@ -87,3 +89,31 @@ def test_choice_between_pending_operations_can_affect_later_results(crashed: tup
 def test_the_manual_lists_every_model_and_operation() -> None:
     page = (ROOT / "docs" / "linearizability.md").read_text("utf-8")
     assert not [name for model in OBJECTS for name in (model.name, *model.functions) if f"`{name}`" not in page]
+
+
+@pytest.mark.parametrize("model", ["lock", "owned-lock"])
+@pytest.mark.parametrize(
+    ("values", "outcome"), [("AB", "unknown"), ("AABA", "unknown"), ("ABBA", "unknown"), ("AABB", "accepted")]
+)
+def test_release_of_another_value_than_was_acquired_is_unknown(model, values, outcome):
+    calls = [("p", ("acquire", "release")[turn % 2], value, None) for turn, value in enumerate(values)]
+    [result] = dscheck.verify(sequential_trace(*calls), checks="linearizability", model=model).traces
+    assert result.outcome.value == outcome
+    assert "`key`" in result.findings[0].reason
+
+
+@pytest.mark.parametrize("empty", [None, "", []])
+def test_deleted_key_with_an_initial_value_reads_as_any_empty_value(empty):
+    trace = sequential_trace(("p", "delete", None, None), ("p", "get", None, empty))
+    assert check(trace, object_name="kv", initial=1).outcome is ACCEPTED
+
+
+def test_appended_empty_string_leaves_a_key_unwritten():
+    steps = [["append", "s", ""], ["w", "x", 1], ["r", "x", 1], ["r", "s", ""]]
+    assert dscheck.verify(sequential_trace(("p", "txn", steps, steps)), checks="linearizability").exit_code() == 0
+
+
+def test_transactions_with_different_keys_are_accepted_with_a_caveat():
+    trace = sequential_trace(("p", "txn", *[[["w", "x", 1]]] * 2), ("p", "txn", *[[["r", "x", 1]]] * 2))
+    events = [replace(event, key=position // 2) for position, event in enumerate(trace.events)]
+    assert "assumed to use one database" in check(replace(trace, events=events)).reason

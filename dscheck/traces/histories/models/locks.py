@@ -1,6 +1,7 @@
 """Sequential specifications of a lock that any process may release, and of one that only its owner may release."""
 
-from collections.abc import Sequence
+import collections
+from collections.abc import Hashable, Sequence
 from dataclasses import replace
 
 from dscheck.traces.events.history import Aspect, Operation
@@ -24,6 +25,30 @@ _HELD = "held"  # the holder of a lock that does not track its owner
 def was_refused(operation: Operation) -> bool:
     """Whether an acquire or a release returned false or 0, like a try-lock that found the lock taken."""
     return boolean_result(operation) is False and not is_acknowledgement(operation)
+
+
+def unmatched_release(operations: Sequence[Operation]) -> Operation | None:
+    """Find a successful release of one lock whose argument no outstanding acquire has as its argument or result.
+
+    The argument may name a lock, an owner or a token. Under each reading, such a release is an error that the model
+    cannot see. Every acquire must have an argument. A release before all acquires is left to the initial state.
+    """
+    effective = [operation for operation in operations if not was_refused(operation)]
+    acquires = collections.deque(operation for operation in effective if operation.function.lower() in ACQUIRE)
+    if any(acquire.argument is None for acquire in acquires):
+        return None
+    releases = [operation for operation in effective if operation.function.lower() in RELEASE]
+    returned = [(release.returned, release) for release in releases if release.returned is not None]
+    outstanding = collections.Counter[Hashable]()
+    for end, release in sorted(returned, key=lambda pair: pair[0]):
+        while acquires and acquires[0].call < end:
+            acquire = acquires.popleft()
+            outstanding.update({acquire.argument, acquire.result})
+        if outstanding and release.argument is not None:
+            if not outstanding[release.argument]:
+                return release
+            outstanding[release.argument] -= 1
+    return None
 
 
 class Lock(ObjectType):
@@ -77,6 +102,11 @@ class Lock(ObjectType):
             if isinstance(operation.result, int) and not self.checks_result(operation, assumed)
         }
         return replace(assumed, numeric_results=frozenset(names))
+
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        if len({operation.argument for operation in operations} - {None}) < 2:
+            return ""
+        return "The `value` of an acquire or release is not checked; the name of a lock belongs in `key`."
 
     def keeps_state(self, call: Call) -> bool:
         return call.result is False

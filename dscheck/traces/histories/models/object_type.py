@@ -200,6 +200,10 @@ class ObjectType(ABC):
             return [] if self.wildcards(operation, assumed) else [operation.result]
         return [operation.result] if function in assumed.numeric_results or not is_acknowledgement(operation) else []
 
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        """Return a sentence on what `call` disregards in the operations although it may matter, if anything."""
+        return ""
+
     # Pruning. A wrong answer here loses linearizations, and thus rejects a valid history.
 
     def keeps_state(self, call: Call) -> bool:

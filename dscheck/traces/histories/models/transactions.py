@@ -199,6 +199,11 @@ class MultiRegister(ObjectType):
         call = self.call(operation, assumed)
         return [] if call is None else [value for function, _, value in _steps(call) if function == "read"]
 
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        if len({operation.key for operation in operations} - {None}) < 2:
+            return ""
+        return "The transactions differ in `key`, but are assumed to use one database."
+
     def keeps_state(self, call: Call) -> bool:
         return all(function == "read" for function, _, _ in _steps(call))
 
