@@ -38,6 +38,7 @@ from dscheck.results.graph import GraphTooLarge, StateGraph
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.source import SourceFile
+from dscheck.verdicts.ambiguous_settings import ambiguous_settings
 from dscheck.verdicts.block_results import chosen_blocks, constants_of, evaluate_blocks, proofs_of
 from dscheck.verdicts.check_results import (
     refuted_result,
@@ -343,6 +344,7 @@ def _check_all(
                 reason = end_text(end_of(interrupt), options.limits)
                 result = skipped_result(checked, plan, options, reason, interrupt)
             stopped = result.interrupted
+            result = replace(result, warnings=(*ambiguous_settings(checked, plan), *result.warnings))
             yield with_resume_command(result, options)
 
 

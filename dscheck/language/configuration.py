@@ -2,7 +2,7 @@
 
 from typing import Literal
 
-from dscheck.diagnostics import Diagnostic, Label, Severity
+from dscheck.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.declarations import SETTING_GROUPS
@@ -128,9 +128,11 @@ def check_checks(ctx: Context) -> None:
                 advice="give the timer another name",
             )
     for scenario in ctx.declarations.scenarios.values():
-        _check_settings(ctx, scenario.settings)
+        for setting in scenario.settings:
+            _check_setting(ctx, setting)
     for node in ctx.declarations.checks.values():
-        _check_settings(ctx, node.settings)
+        for setting in node.settings:
+            _check_setting(ctx, setting)
         _check_expected_is_selected(ctx, node)
         if isinstance(node.expectation, syntax.ExpectHolds) and node.expectation.chance is not None:
             _check_claim(ctx, node.expectation.chance)
@@ -225,18 +227,6 @@ def _check_expected_is_selected(ctx: Context, node: syntax.Check) -> None:
             "this is never checked",
             advice=advice,
         )
-
-
-def _check_settings(ctx: Context, settings: tuple[syntax.Setting, ...]) -> None:
-    """Check each setting, and warn about those that a later one replaces."""
-    keys = [".".join(part.name for part in setting.key) for setting in settings]
-    last = dict(zip(keys, settings, strict=True))
-    for key, setting in zip(keys, settings, strict=True):
-        _check_setting(ctx, setting)
-        if last[key] is not setting:
-            message = f"this setting has no effect, because `{key}` is set again"
-            advice = "keep one of them"
-            ctx.findings.add(Diagnostic("DS0202", message, setting.span, help=advice, severity=Severity.WARNING))
 
 
 def _check_setting(ctx: Context, setting: syntax.Setting) -> None:

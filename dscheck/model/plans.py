@@ -1,12 +1,13 @@
 """Expands the `check` declarations of a spec into plans, each with a configuration and an expected result."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 
 from dscheck.diagnostics import Diagnostic, Severity, SpecError
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.formatting.nodes import format_node
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.overrides import Override, command_line_overrides, constants_under
@@ -140,22 +141,23 @@ def _is_open(checked: CheckedSpec, setting: Override) -> bool:
 def _open_ranges(checked: CheckedSpec, check: syntax.Check, given: Sequence[Override]) -> list[Diagnostic]:
     """Report the sweeps and constant ranges whose bounds depend on a constant that is set to `every`."""
     opened = [setting.name for setting in given if _is_open(checked, setting)]
-    values = {name: constant.value for name, constant in checked.constants.items()} | {
-        setting.name: setting.value for setting in given
-    }
-    moving = {syntax.Name(constant) for constant in opened}
-
-    def moves(written: syntax.Node) -> bool:
-        return bool(moving) and any(isinstance(node, syntax.Name) and node in moving for node in walk(written))
-
-    while more := {syntax.Name(name) for name, value in values.items() if moves(value)} - moving:
-        moving |= more
     ranges = (*(setting.value for setting in check.settings), *(checked.constants[name].range for name in opened))
     return [
         Diagnostic("DS0502", "this range depends on a constant that is `every`", bounds.span, help="use fixed bounds")
         for bounds in ranges
-        if isinstance(bounds, syntax.RangeType) and moves(bounds)
+        if opened and isinstance(bounds, syntax.RangeType) and _constants_used(checked, given, bounds) & set(opened)
     ]
+
+
+def _constants_used(checked: CheckedSpec, given: Sequence[Override], written: syntax.Node) -> set[str]:
+    """Return the constants on which `written` depends, directly or through other constants."""
+    unvisited = {name: constant.value for name, constant in checked.constants.items()}
+    unvisited |= {setting.name: setting.value for setting in given if setting.name in unvisited}
+    parts = [written]
+    for part in parts:  # The list grows during iteration.
+        names = (node.name for node in walk(part) if isinstance(node, syntax.Name))
+        parts += [unvisited.pop(name) for name in names if name in unvisited]
+    return checked.constants.keys() - unvisited.keys()
 
 
 def _effective(check: syntax.Check, command_line: tuple[Override, ...]) -> tuple[Override, ...]:
@@ -209,47 +211,58 @@ def _expand_sweeps(
     checked: CheckedSpec, check: syntax.Check, command_line: tuple[Override, ...], errors: list[Diagnostic]
 ) -> list[syntax.Check]:
     """Return one check for each combination of swept values, or the check itself if it has no sweep."""
+    swept = [position for position, setting in enumerate(check.settings) if isinstance(setting.value, syntax.RangeType)]
     members = [check]
-    for position, setting in enumerate(check.settings):
-        if isinstance(setting.value, syntax.RangeType):
-            expanded = (
-                new for member in members for new in _expand_setting(checked, member, position, command_line, errors)
-            )
+    for position in _sweep_order(checked, check, swept, command_line):
+        setting = check.settings[position]
+        try:
+            expanded = (new for member in members for new in _expand_setting(checked, member, position, command_line))
             members = list(islice(expanded, MAX_SWEEP_CHECKS + 1))
-            if len(members) > MAX_SWEEP_CHECKS:
-                message = f"this sweep exceeds the limit of {MAX_SWEEP_CHECKS:,} checks"
-                advice = "narrow the ranges; every combination of values is a separate check"
-                errors.append(Diagnostic("DS0503", message, setting.span, help=advice))
-                return []
-    return members
+        except NotConstantError as error:
+            errors.append(Diagnostic("DS0502", f"the bounds of a sweep must be constant integers: {error}", error.span))
+            return []
+        if not members:
+            errors.append(Diagnostic("DS0503", f"the sweep {format_node(setting.value)} is empty", setting.span))
+            return []
+        if len(members) > MAX_SWEEP_CHECKS:
+            message = f"this sweep exceeds the limit of {MAX_SWEEP_CHECKS:,} checks"
+            advice = "narrow the ranges; every combination of values is a separate check"
+            errors.append(Diagnostic("DS0503", message, setting.span, help=advice))
+            return []
+    return [_named(member, swept) for member in members] if swept else members
+
+
+def _sweep_order(
+    checked: CheckedSpec, check: syntax.Check, swept: Sequence[int], command_line: tuple[Override, ...]
+) -> Iterator[int]:
+    """Yield the positions of the sweeps as written, but each after those on which its bounds depend."""
+    given = _effective(check, command_line)
+    pending = {position: _constants_used(checked, given, check.settings[position].value) for position in swept}
+
+    def waits(position: int) -> bool:
+        return any(other != position and _key(check.settings[other]) in pending[position] for other in pending)
+
+    while pending:
+        position = min(pending, key=waits)
+        del pending[position]
+        yield position
 
 
 def _expand_setting(
-    checked: CheckedSpec,
-    check: syntax.Check,
-    position: int,
-    command_line: tuple[Override, ...],
-    errors: list[Diagnostic],
-) -> Iterable[syntax.Check]:
-    """Return one check for each value of a swept setting. Its bounds may use constants that the check sets."""
-    setting = check.settings[position]
-    values = setting.value
-    assert isinstance(values, syntax.RangeType)
-    constants, _ = constants_under(checked, _effective(check, command_line))
-    try:
-        low, high = evaluate_constant(values.low, constants), evaluate_constant(values.high, constants)
-    except NotConstantError as error:
-        errors.append(Diagnostic("DS0502", f"the bounds of a sweep must be constant integers: {error}", error.span))
-        return []
-    if low > high:
-        errors.append(Diagnostic("DS0503", f"the sweep {low}..{high} is empty", setting.span))
-    key = _key(setting)
-    return (_with(check, position, value, f"{key}={value}") for value in range(low, high + 1))
-
-
-def _with(check: syntax.Check, position: int, value: int, tag: str) -> syntax.Check:
+    checked: CheckedSpec, check: syntax.Check, position: int, command_line: tuple[Override, ...]
+) -> Iterator[syntax.Check]:
+    """Yield one check for each value of a swept setting. Its bounds may use constants that the check sets."""
     settings = list(check.settings)
-    settings[position] = replace(settings[position], value=syntax.Number(value, span=settings[position].span))
-    base = check.name.name
-    name = f"{base[:-1]},{tag}]" if base.endswith("]") else f"{base}[{tag}]"
-    return replace(check, name=replace(check.name, name=name), settings=tuple(settings))
+    swept = settings[position]
+    assert isinstance(swept.value, syntax.RangeType)
+    constants, _ = constants_under(checked, _effective(check, command_line))
+    low, high = evaluate_constant(swept.value.low, constants), evaluate_constant(swept.value.high, constants)
+    for value in range(low, high + 1):
+        settings[position] = replace(swept, value=syntax.Number(value, span=swept.span))
+        yield replace(check, settings=tuple(settings))
+
+
+def _named(member: syntax.Check, swept: Sequence[int]) -> syntax.Check:
+    """Add the swept values to the name of a member, as in `name[N=3,F=1]`."""
+    tags = ",".join(format_node(member.settings[position]).replace(" ", "") for position in swept)
+    return replace(member, name=replace(member.name, name=f"{member.name.name}[{tags}]"))

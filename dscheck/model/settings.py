@@ -4,7 +4,7 @@ A check's own settings override `--set`, which overrides the declarations. Depen
 the overrides, so `F = 2` also changes `N = F + 1`.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import field, replace
 from typing import Any, Literal, get_args
 
@@ -94,24 +94,29 @@ class Configuration:
         return self.recover.get(process, 0) != 0
 
     def shown(self) -> dict[str, str]:
-        """Return the effective settings as text, in display order. Budgets of 0 are omitted."""
+        """Return the effective settings as text, in display order.
+
+        Budgets of 0 are omitted. A `capacity`, `down` or `total` of 0 is not, since omitting it means no limit.
+        """
         words = {name: setting_text(value) for name, value in self.constants.items()}
         words["network.order"] = self.order
-        for name, amount in (
-            ("capacity", self.capacity),
+        for name, text in (
+            ("capacity", "" if self.capacity is None else str(self.capacity)),
             ("full", "" if self.capacity is None or self.full == "violation" else self.full),
             ("loss", self.loss),
             ("duplicate", "unlimited" if self.duplicate is None else self.duplicate),
             ("cut", self.cut),
         ):
-            if amount:
-                words[f"network.{name}"] = str(amount)
+            if text:
+                words[f"network.{name}"] = str(text)
         if self.reset:
             words["network.reset"] = "true"
         if self.cut and self.heal != 0:
             words["network.heal"] = _budget(self.heal)
         for name, budgets in zip(FAULT_BUDGETS, (self.crash, self.recover, self.down, self.byzantine), strict=True):
-            words.update({f"faults.{name}.{role}": _budget(k) for role, k in budgets.items() if k != 0})
+            for role, amount in budgets.items():
+                if amount != 0 or (name == "down" and self.crash.get(role, 0) != 0):
+                    words[f"faults.{name}.{role}"] = _budget(amount)
         if self.total is not None:
             words["faults.total"] = str(self.total)
         if self.torn:
@@ -184,6 +189,14 @@ def full_key(checked: CheckedSpec, key: str) -> str:
     return f"{key}.{roles[0]}" if len(roles) == 1 else key
 
 
+def declared_key(checked: CheckedSpec, option: syntax.Option) -> str:
+    """Return the full key of the setting that a line of the `faults` block declares."""
+    key = f"faults.{option.name.name}"
+    if option.process and option.name.name in FAULT_BUDGETS:
+        return f"{key}.{option.process.name}"
+    return full_key(checked, key)
+
+
 def _candidate_roles(checked: CheckedSpec, budget: str) -> list[str]:
     """Return the process sets to which a budget without a process name could apply."""
     words = ("byzantine",) if budget == "byzantine" else ("crash", "down")
@@ -234,21 +247,7 @@ class _ConfigurationBuilder:
         configuration = Configuration(
             self.constants, early=early, only=only, deadlock=deadlock, assumptions=assumptions, **network, **faults
         )
-        errors = list(self._too_narrow_totals(configuration))
-        return None if errors else configuration, errors
-
-    def _too_narrow_totals(self, configuration: Configuration) -> Iterator[Diagnostic]:
-        """Report `total … of P` if there are faults outside `P`, which it would limit too."""
-        faulty = {*configuration.byzantine, *(name for name, budget in configuration.crash.items() if budget != 0)}
-        has_network_faults = configuration.loss or configuration.duplicate or configuration.cut
-        for option in self.checked.faults.options if self.checked.faults else ():
-            if (
-                option.name.name == "total"
-                and option.process
-                and (has_network_faults or faulty - {option.process.name})
-            ):
-                message = f"`total` limits all faults together, not only those of `{option.process.name}`"
-                yield Diagnostic("DS0502", message, option.span, help=f"remove `of {option.process.name}`")
+        return configuration, []
 
     def _network(self) -> dict[str, Any]:
         settings: dict[str, Any] = {}
@@ -299,15 +298,11 @@ class _ConfigurationBuilder:
             name = option.name.name
             if name == "torn":
                 settings["torn"] = option.word is None or option.word.name == "true"
-            elif name == "total" and option.word is None:
+            elif name == "total":
                 settings["total"] = self._amount(option.amount, option.span)
             elif name in FAULT_BUDGETS and option.word is None:
                 role = option.process.name if option.process else self._only_role(name, option.span)
-                if role in budgets[name]:
-                    message = f"the option `{name}` is given twice for `{role}`"
-                    advice = "name the process of each budget with `of`"
-                    self.errors.append(Diagnostic("DS0502", message, option.span, help=advice))
-                elif role is not None and self._role(role, option.span) is not None:
+                if role is not None and self._role(role, option.span) is not None:
                     budgets[name][role] = self._amount(option.amount, option.span, bare=Unlimited)
             else:
                 self._unknown_option(option, (*FAULT_BUDGETS, "total", "torn"))

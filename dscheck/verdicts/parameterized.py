@@ -58,6 +58,11 @@ def _unknown(checked: CheckedSpec, plan: Plan, options: CheckOptions, reason: st
     return replace(skipped_result(checked, plan, options, reason, KeyboardInterrupt()), interrupted=False)
 
 
+def _kinds_of_fault(settings: Configuration) -> int:
+    """Count the nonzero settings other than constants. The instance with the most has every kind of fault."""
+    return sum(value != "0" for name, value in settings.shown().items() if name not in settings.constants)
+
+
 class _Check:
     """The state of one parameterized check."""
 
@@ -88,6 +93,7 @@ class _Check:
         self._notes = [f"not checked: {', '.join(left_out)}"] * bool(left_out)
         # The last entry supplies the statistics, from a complete search if there is one.
         self._shown: list[tuple[System, Exploration]] = []
+        self._assumptions: tuple[str, ...] = ()  # Those of the translated instance, which has every kind of fault.
         self._certificate = Path(checked.source.path).with_suffix(".proofs.json")
 
     def result(self) -> CheckResult:
@@ -117,9 +123,7 @@ class _Check:
     def _attempt(self, settings: Configuration) -> tuple[Sequence[Clause] | None, str, int]:
         """Return a proof, or the reason for failure and the state limit for a subsequent counterexample search."""
         try:
-            # Translate an instance that has every kind of fault. Zero budgets are not shown, so it has the most
-            # settings.
-            return self._proof(max((settings, *self._settings()), key=lambda candidate: len(candidate.shown()))), "", 0
+            return self._proof(max((settings, *self._settings()), key=_kinds_of_fault)), "", 0
         except Untranslatable as unsaid:
             source = self._checked.source
             span = unsaid.span
@@ -159,14 +163,23 @@ class _Check:
             notes.append(f"not checked: {VACUITY}, which need a fixed size")
             notes += [f"proved for {every}, using {len(proof)} auxiliary invariants", *map(in_words, proof)]
             reason = f"proved for {every}" if result.met else result.reason
-        known = {name: value for name, value in result.settings.items() if name not in self._varying_settings()}
-        settings = dict.fromkeys(self._least, "every") | known
-        return replace(result, reason=reason, settings=settings, warnings=(), notes=tuple(notes))
+        assumptions = tuple(dict.fromkeys((*result.assumptions, *self._assumptions)))
+        settings = self._shown_settings()
+        return replace(
+            result, reason=reason, settings=settings, assumptions=assumptions, warnings=(), notes=tuple(notes)
+        )
 
-    def _varying_settings(self) -> set[str]:
-        """Return the names of the settings that differ between instances."""
-        first, *others = (configuration.shown() for configuration in self._settings())
-        return {*self._least, *(name for other in others for name in other if other[name] != first.get(name))}
+    def _shown_settings(self) -> dict[str, str]:
+        """Return the settings of all instances, without the constants that follow from the size."""
+        instances = [configuration.shown() for configuration in self._settings()]
+        settings = dict.fromkeys(self._least, "every")
+        for name in dict.fromkeys(name for shown in reversed(instances) for name in shown):
+            values = {shown.get(name, "0") for shown in instances}
+            if len(values) == 1:
+                settings[name] = values.pop()
+            elif name not in self._checked.constants:
+                settings[name] = f"depends on {' and '.join(self._least)}"
+        return settings
 
     def _settings(self) -> list[Configuration]:
         """Return the configurations of the smallest instances.
@@ -225,6 +238,7 @@ class _Check:
         (saved, hints) = self._saved()
         with guarded(limits, clock):
             system = lower(self._checked, settings)
+            self._assumptions = system.assumptions
             lowering = Lowering(self._checked, settings)
             to_check, to_search = tee(translations(lowering, system, self._plan.overrides, self._least))
             clauses = (_items(clause) for clause in _items(saved.get(name)))

@@ -350,6 +350,7 @@ def check_scenario(plan: Plan, system: System, command: str, open_with: Callable
         statistics=Statistics(run.length + 1, run.length, run.length, seconds, peak_resident_bytes(), complete=False),
         properties=(),
         counterexamples=(),
+        assumptions=system.assumptions,
         warnings=warnings,
         line=plan.line,
         replay=command,

@@ -45,7 +45,8 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
     if not is_complete or not isinstance(plan.expectation, syntax.ExpectHolds):
         return
     fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
-    for key in plan.configuration.shown() | ({"network.heal": ""} if plan.configuration.heal != 0 else {}):
+    allowed = {key: amount for key, amount in plan.configuration.shown().items() if amount != "0"}
+    for key in allowed | ({"network.heal": ""} if plan.configuration.heal != 0 else {}):
         group, _, fault = key.partition(".")
         if group not in {"network", "faults"} or not fault or key in _NOT_FAULTS:
             continue
@@ -128,7 +129,7 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
             return _Use(not crashing.isdisjoint(ends), "no process that crashes sends or receives messages")
         case "total":  # It only limits other budgets, and each of those has its own warning.
             limited = (settings.loss, settings.duplicate, settings.cut, settings.byzantine)
-            is_used = settings.total == 0 or any(limited) or any(budget != 0 for budget in settings.crash.values())
+            is_used = any(limited) or any(budget != 0 for budget in settings.crash.values())
             blocks = (
                 checked.network.options if checked.network else (),
                 checked.faults.options if checked.faults else (),

@@ -58,35 +58,6 @@ def test_down_in_a_check_implies_crashes_and_recoveries(declared):
 
 
 @pytest.mark.parametrize(
-    ("declared", "settings", "error"),
-    [
-        ("total SPARES", "faults.crash = 1", "`total SPARES` is not a valid option here"),
-        ("total up to 1 of Server", "faults.crash = 1", None),
-        ("total up to 1 of Server", "faults.crash.Spare = 1", "not only those of `Server`"),
-        ("total up to 1 of Server", "network.loss = 1", "not only those of `Server`"),
-    ],
-)
-def test_a_total_that_would_limit_more_than_it_says_is_an_error(declared, settings, error):
-    (file,) = dscheck.check_text(f"{SPEC}    {declared}\ncheck c: {settings} expect holds\n").files
-    assert bool(file.checks) == (error is None)
-    assert error is None or any(error in diagnostic.message for diagnostic in file.diagnostics)
-
-
-def test_a_budget_that_is_declared_with_and_without_its_process_is_an_error():
-    (file,) = dscheck.check_text(f"{SPEC}    crash up to 1\ncheck c: expect holds\n").files
-    assert not file.checks
-    assert "the option `crash` is given twice for `Server`" in [diagnostic.message for diagnostic in file.diagnostics]
-
-
-@pytest.mark.parametrize("first", ["faults.crash = 1", "faults.crash in 0..1"])
-def test_a_setting_that_a_later_one_replaces_gets_a_warning(first):
-    report = dscheck.check_text(f"{SPEC}check c: {first}, faults.crash = 0 expect holds\n")
-    messages = [diagnostic.message for diagnostic in report.files[0].diagnostics]
-    assert "this setting has no effect, because `faults.crash` is set again" in messages
-    assert report.exit_code() == 0
-
-
-@pytest.mark.parametrize(
     ("given", "own", "is_lost"),
     [("crash", "crash.Server", True), ("crash.Server", "crash", True), ("crash.Spare", "crash", False)],
 )

@@ -12,6 +12,7 @@ from dscheck.engines.parameterized.vocabulary import CardinalitiesNeeded, Vocabu
 from dscheck.model.analysis.read_sets import writes_in
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.overrides import Override
+from dscheck.model.settings import declared_key, full_key
 from dscheck.model.system import System
 
 
@@ -75,16 +76,14 @@ def _refuse_open_budgets(constants: OpenConstants, overrides: Sequence[Override]
 
 def _down_limits(constants: OpenConstants, overrides: Sequence[Override]) -> DownLimits:
     """Return the `down` limits, and the `crash` budgets that depend on the size."""
-    options = constants.lowering.checked.faults.options if constants.lowering.checked.faults else ()
-    budgets = [
-        ((option.name.name, *([option.process.name] if option.process else ())), option.amount) for option in options
-    ]
-    budgets += [(override.key[1:], override.value) for override in overrides if override.key[0] == "faults"]
-    settings = constants.lowering.configuration
+    checked, settings = constants.lowering.checked, constants.lowering.configuration
+    options = checked.faults.options if checked.faults else ()
+    amounts = {declared_key(checked, option): option.amount for option in options}
+    amounts |= {full_key(checked, override.name): override.value for override in overrides}
     limits = {}
     for budget, roles in (("crash", settings.crash), ("down", settings.down)):
         for role in roles:
-            for key, amount in [entry for entry in budgets if entry[0] in {(budget,), (budget, role)}][-1:]:
-                if amount and (key[1:] or len(roles) == 1) and (budget == "down" or constants.is_open(amount)):
-                    limits[role] = amount
+            amount = amounts.get(f"faults.{budget}.{role}")
+            if amount and (budget == "down" or constants.is_open(amount)):
+                limits[role] = amount
     return limits

@@ -159,6 +159,8 @@ def _option(tree: Tree) -> syntax.Option:
         elif amount is not None:
             # `loss 1` could be read as "exactly one", so a budget requires `up to`.
             raise RejectedError("amount", span_of(value))
+    if option.name == "total" and word is not None:
+        word, amount = None, syntax.Name(word.name, span=word.span)  # `total K` is `total up to K`.
     return syntax.Option(option, word, amount, identifier(process), span=span_of(tree))
 
 

@@ -1,0 +1,43 @@
+"""Warnings about settings that could be read in more than one way. Each says how the check has read it."""
+
+from collections.abc import Iterable, Iterator
+
+from dscheck.language import syntax
+from dscheck.language.checked import CheckedSpec
+from dscheck.model.plans import Plan
+from dscheck.model.settings import declared_key, full_key
+from dscheck.results.verdict import Caution
+
+
+def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
+    """Warn about a setting that another replaces, and about a `total … of P` that limits more than `P`."""
+    overridden = {full_key(checked, override.name) for override in plan.overrides}
+    options = checked.faults.options if checked.faults else ()
+    declared = [(key, option) for option in options if (key := declared_key(checked, option)) not in overridden]
+    yield from _replaced(checked, declared)
+    total = dict(declared).get("faults.total")
+    if total and total.process and _has_faults_outside(plan, total.process.name):
+        text = f"`{checked.source.words(total.span)}` is read as a limit on all faults together"
+        yield Caution("vacuity", f"{text}; remove `of {total.process.name}`", checked.source.line_of(total.span))
+    name = plan.name.partition("[")[0]
+    own = plan.scenario or next((check for check in checked.checks if check.name.name == name), None)
+    # `every` wins wherever it stands.
+    settings = sorted(own.settings if own else (), key=lambda setting: setting.value == syntax.Name("every"))
+    keys = (full_key(checked, ".".join(part.name for part in setting.key)) for setting in settings)
+    yield from _replaced(checked, zip(keys, settings, strict=True))
+
+
+def _replaced(checked: CheckedSpec, entries: Iterable[tuple[str, syntax.Node]]) -> Iterator[Caution]:
+    source = checked.source
+    latest: dict[str, syntax.Node] = {}
+    for key, node in entries:
+        if earlier := latest.get(key):
+            text = f"`{source.words(earlier.span)}` has no effect, because `{source.words(node.span)}` replaces it"
+            yield Caution("vacuity", text, source.line_of(earlier.span))
+        latest[key] = node
+
+
+def _has_faults_outside(plan: Plan, process: str) -> bool:
+    settings = plan.configuration
+    faulty = {*settings.byzantine, *(name for name, budget in settings.crash.items() if budget != 0)}
+    return bool(settings.loss or settings.duplicate or settings.cut or faulty - {process})
