@@ -17,7 +17,7 @@ from dscheck.semantics.step import initial_states
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.conformance.coverage import coverage_of, unread_in_operations
+from dscheck.traces.conformance.coverage import coverage_of, unread_fields
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
@@ -82,6 +82,7 @@ def conforms(
     sends_only: bool = False,
     invariants: bool = True,
     effort: int = 50_000,
+    unapplied: Sequence[str] = (),
 ) -> TraceFinding:
     """Validate a trace against a spec.
 
@@ -97,6 +98,7 @@ def conforms(
         sends_only: skip recorded deliveries and hide all message handlers; see `deferred_sends`.
         invariants: also check the invariants and step properties along the execution.
         effort: the number of search states per 1,000 recorded steps after which the result is unknown.
+        unapplied: descriptions of the settings that the trace asks for and `system` lacks, for the note.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
@@ -114,8 +116,7 @@ def conforms(
         trace, steps if sends_only else steps.with_receipts, nodes or {}, words or {}, hidden, sends_only, invariants,
         effort, classes, chosen, list(distinct.values()),
     )  # fmt: skip
-    skipped = (event for event in classes.representatives.values() if event.action not in ignored)
-    unread = list(unread_in_operations(skipped))
+    unread = [*unapplied, *unread_fields(classes, ignored)]
     try:
         return _with_flat_fields(problem, unread)
     except UnknownName as unknown:
@@ -165,7 +166,7 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
     finding = _with_coverage(finding, grouped, moves, properties)
-    notes = list(validation.notes)
+    notes = [*validation.notes, *_guessed_peers(problem, matcher)]
     if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         notes.append(f"not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}")
@@ -173,6 +174,13 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     reason = "\n".join((finding.reason, *(f"note: {note}" for note in notes)))
     counts = {"events": len(problem.chosen), "steps": len(grouped.steps), **finding.counts}
     return replace(finding, reason=reason, counts=counts)
+
+
+def _guessed_peers(problem: _Problem, matcher: StepMatcher) -> list[str]:
+    """Return a note on the peers that nothing identifies: their names match no process, and they take no step."""
+    silent = {event.peer for event in problem.distinct} - {event.node for event in problem.distinct}
+    guesses = [f"`{node}` is {process}" for node, process in matcher.names.by_position.items() if node in silent]
+    return [f"assumed that the peer {listed_values(guesses, 3)}; assign it with --node"] if guesses else []
 
 
 def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, properties: Properties) -> TraceFinding:

@@ -1,13 +1,13 @@
 """What the conformance check compared, and what a trace records beyond that."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from dscheck.model.system import System
 from dscheck.record import record
+from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.event_descriptions import listed_values
-from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.wording import counted
 
@@ -86,11 +86,22 @@ def coverage_of(grouped: GroupedSteps) -> Coverage:
     return Coverage(actions, messages, len(grouped.links.linked), arguments, variables, quiet)
 
 
-def unread_in_operations(events: Iterable[Event]) -> Iterator[str]:
-    """Describe the fields of operation events that would constrain a step. Such events are not steps."""
+def unread_fields(classes: EventClasses, ignored: Collection[str]) -> Iterator[str]:
+    """Describe the fields that never reach the comparison of steps, except those of the `ignored` actions.
+
+    These are the fields of operation events, which are not steps, and reserved fields that the spec names too.
+    """
+    events = [event for event in classes.representatives.values() if event.action not in ignored]
+    recorded = {name for event in events for name in (*event.arguments, *event.before, *event.variables)}
+    for name in classes.reserved_names:
+        if name not in recorded:
+            yield f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
+    flat_names = [name for name in classes.flat_names if name not in ("key", "value")]  # Operations have their own.
     for event in events:
         if event.kind in OPERATION_KINDS:
             if event.action is not None:
                 yield f"the action `{event.action}` of an operation event"
-            for name in (*event.arguments, *event.before, *event.variables):
+            flat = [name for name in flat_names if flat_value(event, name) is not None]
+            flat += [name for name in ("message", "torn", "observes") if event.other.get(name)]
+            for name in (*event.arguments, *event.before, *event.variables, *flat):
                 yield f"`{name}` of an operation event"

@@ -10,7 +10,7 @@ from functools import cache, partial
 from typing import Any
 
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import column_of
+from dscheck.traces.events.packed_events import column_of, marks_of
 
 # All that `StepMatcher.constraint` and `RecordedStep` take from an event, apart from its place in a step.
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")
@@ -18,6 +18,11 @@ _COMPARED_OTHER_FIELDS = ("message", "torn", "observes")
 _GROUPING_FIELDS = ("step", "step_of")
 # The attributes of `Event` for fields of a log that are common names of variables, too.
 _NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")} | {"hold": "holds"}
+# The attributes for the fields that always keep their own meaning. Every event has `node`, `seq`, `kind` and `src`.
+_RESERVED_FIELDS = {name: name for name in ("msg", "peer", "action", "op", "dot", "siblings", "group")} | {
+    "f": "function", "ts": "time", "ts_err": "time_error", "lc": "lamport", "vc": "vector", "hlc": "hybrid",
+    "vv": "version", "vv_context": "context",
+}  # fmt: skip
 
 
 def flat_value(event: Event, name: str) -> Any:
@@ -42,6 +47,7 @@ class EventClasses:
         class_of: the class of each event.
         representatives: the first event of each class, in order of appearance.
         flat_names: the names of the spec that events have as fields of their own, outside `vars` and `args`.
+        reserved_names: the other names of the spec that events have as fields, which mean something else there.
     """
 
     def __init__(self, events: Sequence[Event], names: frozenset[str] = frozenset()) -> None:
@@ -55,6 +61,8 @@ class EventClasses:
         native = {name: column_of(events, attribute) for name, attribute in _NATIVE_FIELDS.items() if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
+        reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}
+        self.reserved_names = tuple(sorted((reserved | (names & self._other_names)) - own))
         columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own)), *native.values()]
         # Readers share the values of equal lines, so most events need no fingerprint of their own.
         shared: dict[tuple[int, ...], int] = {}

@@ -77,6 +77,7 @@ def group_steps(
     with_id = np.flatnonzero(kinds_of(classes.events, ("internal",)) & marks_of(classes.events, "msg"))
     unread = {
         "`step_of` where it does not tie a send to an earlier delivery": undelivered,
+        "`step` of a send that `step_of` ties to another step": _splits_a_step(classes, groups, labels),
         "the message id of an event whose `kind` is neither send nor recv": np.isin(with_id, chosen).any(),
         "`observes` of an event that shares its step with others": any(
             step.sends and any(switch_of(one.event, "observes", "quiet") for one in (step.first, *step.sends))
@@ -114,9 +115,21 @@ def _groups(
     return {group[0]: group for group in groups.values()}, undelivered
 
 
+def _splits_a_step(classes: EventClasses, groups: Mapping[int, Sequence[int]], labels: Sequence[object]) -> bool:
+    """Return whether `step_of` has put events with the same `step` into different groups."""
+    if all(cause is None for cause in classes.other_field("step_of")):
+        return False
+    nodes = classes.column("node")
+    first: dict[Hashable, int] = {}
+    labelled = ((index, member) for index, group in groups.items() for member in group if labels[member] is not None)
+    return any(first.setdefault((nodes[member], str(labels[member])), index) != index for index, member in labelled)
+
+
 def _recorded_step(
     matcher: StepMatcher, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
 ) -> RecordedStep:
+    if any(event.torn for event in group):  # The events before the crash may still say `false`.
+        group = [replace(event, torn=event.torn or None) for event in group]
     first, *sends = group
     observation = switch_of(first.event, "observes", "quiet")
     observes = not sends and bool(observation)

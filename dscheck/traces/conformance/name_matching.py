@@ -7,6 +7,7 @@ in the header.
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import field
 from typing import Any
 
 from dscheck.model.analysis.traversal import effects_in
@@ -33,10 +34,12 @@ class Naming:
     Attributes:
         actors: the process of each node; None for the network.
         ids: for each process, all recorded values that may denote it.
+        by_position: the name of the process of each node that no other rule matched.
     """
 
     actors: Mapping[str, Actor]
     ids: Mapping[tuple[str, int], frozenset[Any]]
+    by_position: Mapping[str, str] = field(default_factory=dict)
 
     def is_process(self, recorded: Any, process: str, index: int) -> bool:
         """Return whether a recorded value may denote a process."""
@@ -100,6 +103,7 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
             actor: frozenset(named[actor] | {text for text in texts if (actor[0], str(text)) not in claimed})
             for actor, texts in ids.items()
         },
+        {node: system.process_name(*actor) for node, actor in zip(open_nodes, free, strict=False)},
     )
 
 

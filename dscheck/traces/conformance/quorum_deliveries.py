@@ -13,7 +13,7 @@ from dscheck.model.system import System
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_of
-from dscheck.traces.conformance.steps import Process
+from dscheck.traces.conformance.steps import Actor, Process
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
 Votes = frozenset[tuple[Process, Process, Value]]
@@ -24,7 +24,8 @@ class RecordedDeliveries:
     """Relates quorum handlers to the recorded deliveries. Hidden handlers are exempt.
 
     Attributes:
-        assumed: the kinds for which `mismatch` let a handler fire because none of their deliveries is recorded.
+        assumed: the kinds for which `mismatch` let a handler fire because none of their deliveries is recorded,
+            or at a process that crashes, which erases its tally and needs the votes delivered again.
     """
 
     def __init__(self, system: System, items: Iterable[RecordedStep], hidden: frozenset[int]) -> None:
@@ -35,7 +36,12 @@ class RecordedDeliveries:
         self._quorums = {at for at, rule in enumerate(rules) if rule.kind == "quorum"} - hidden
         self._handlers = {(rules[at].process, rules[at].about) for at in self._quorums}
         self._recorded: set[tuple[str | None, str]] = set()
-        for item in {item.index: item for item in items}.values() if self._quorums else ():
+        self._crashing: set[Actor] = set()
+        crashes = {at for at, rule in enumerate(rules) if rule.kind == "crash" or rule.torn}
+        self._hides_crashes = {rules[at].process for at in crashes & hidden}
+        for item in {item.index: item for item in items if not item.observes}.values() if self._quorums else ():
+            if not crashes.isdisjoint(item.rules):
+                self._crashing.add(item.actor)
             if item.first.event.kind == "recv" and item.first.message is not None and item.actor is not None:
                 kinds = item.first.message.kinds or {rules[at].about for at in item.rules}
                 if len(kinds) == 1:
@@ -66,6 +72,8 @@ class RecordedDeliveries:
         scope = scope_of(self._system, before, layout=self._layout).bind("self", actor[1])
         needed = len(heard) if rule.threshold is None else evaluate(rule.threshold, scope)
         if len(senders) >= needed:
+            if actor in self._crashing or rule.process in self._hides_crashes:
+                self.assumed.add(f"{rule.about} again after a crash")
             return None
         names = ", ".join(self._system.process_name(*entry) for entry in sorted(senders))
         recorded = f"a delivery from {names} alone" if senders else f"no delivery of such a {rule.about}"

@@ -16,6 +16,7 @@ from dscheck.model.values import show
 from dscheck.options import setting_text
 from dscheck.semantics.step import Binding, Transition
 from dscheck.spelling import hint
+from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.constraints import (
     START,
     EventConstraint,
@@ -58,7 +59,8 @@ class StepMatcher:
         self.flat_fields: dict[str, None] = {}  # those that were compared, as `vars.x` or `args.x`
         self.system = system
         self.names = names
-        self.recorded = TypedValues(names, system.singletons)
+        self.ignored: dict[str, None] = {}
+        self.recorded = TypedValues(names, system.singletons, self._ignore)
         self.agrees = self.recorded.agrees
         self._words = words
         self.layout = layout_of(system)
@@ -79,7 +81,6 @@ class StepMatcher:
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
         self._choices_of_sends: set[str] = set()  # the arguments of sends that may be choices of their steps
-        self.ignored: dict[str, None] = {}
 
     # Constraints of events
 
@@ -104,10 +105,12 @@ class StepMatcher:
                 rules = None if kinds else rules
         if event.kind in ("send", "recv"):
             kinds = self._kinds(event, kinds, known)
-        elif "message" in event.other and self._messages_named(self._word(str(event.other["message"]))):
+        elif event.other.get("message") not in (None, ""):
             self._ignore("`message` of an event whose `kind` is neither send nor recv")
         if event.kind == "internal" and event.peer is not None:
             self._ignore("`peer` of an event whose `kind` is neither send nor recv")
+        elif event.kind == "send" and event.peer in BROADCAST_PEERS and event.peer not in self.names.actors:
+            self._ignore("whether a broadcast is sent to every node")
         if self._flat_names:
             event = self._with_flat_fields(event, rules, kinds)
         arguments = event.arguments
@@ -163,14 +166,17 @@ class StepMatcher:
         variables = dict(event.variables)
         for name in self._flat_names:
             value = flat_value(event, name)
-            if value is None or name in variables:
+            if value is None:
                 continue
             slot = self._slot(self.names.actors[event.node], name)
             is_state = slot is not None and name in ("role", "term")  # These describe the node, not its message.
-            if name in declared and not is_state:
-                if name not in arguments:
-                    arguments[name] = value
-                    self.flat_fields[f"args.{name}"] = None
+            is_argument = name in declared and not is_state
+            if name in variables or (is_argument and name in arguments):
+                if value not in (variables.get(name), arguments.get(name)):
+                    self._ignore(f"the plain field `{name}` of some events")
+            elif is_argument:
+                arguments[name] = value
+                self.flat_fields[f"args.{name}"] = None
             elif slot is None or name in event.before:
                 self._ignore(f"the plain field `{name}` of some events")
             else:
@@ -487,10 +493,11 @@ class StepMatcher:
         bound = _by_name(binding for binding in step.bindings if binding.shown)
         in_order = list(bound)
         bound |= {binding.name: [binding] for binding in step.bindings if binding.name == "self"}
-        for note in step.notes:
-            if note.note.kind == "received":
-                sender, receiver = ends_of(note)
-                for name, (at, domain) in self._field_layouts[sender[0], receiver[0], note.message[0]].items():
+        handled = [note for note in step.notes if note.note.kind in ("received", "heard")]
+        for note in handled[:1]:
+            sender, receiver = ends_of(note)
+            for name, (at, domain) in self._field_layouts[sender[0], receiver[0], note.message[0]].items():
+                if all(other.message[at] == note.message[at] for other in handled):
                     bound.setdefault(name, [Binding(name, note.message[at], domain)])
         for name, recorded in constraint.arguments.items():
             key = in_order[int(name)] if name.isdecimal() and int(name) < len(in_order) else name

@@ -6,7 +6,7 @@ A log has fewer types than a spec, so the type in the spec decides how a recorde
     T?          a `T`, or the variant `Some` of a `T`
     bool        true or false, also as strings; never a number
     integer     a number or a string of digits; never a Boolean
-    enum        the name of the value, or a variant of that name without a payload
+    enum        the name of the value, or a variant of that name, whose payload is reported as unread
     process     its name in the log or in the spec, or its index
     set, bag    its elements in any order
     list        its elements in order
@@ -52,10 +52,12 @@ class TypedValues:
 
     Attributes:
         singletons: the processes that are written without an index.
+        report_unread: is called with a description of each part of a matching value that the spec lacks.
     """
 
     names: Names
     singletons: frozenset[str] = frozenset()
+    report_unread: Callable[[str], None] | None = None
 
     def agrees(self, recorded: Any, value: Value, domain: Domain) -> bool:
         """Whether a recorded value matches a spec value of the given domain."""
@@ -78,7 +80,7 @@ class TypedValues:
             case domains.Int() | domains.Stamp():
                 return not isinstance(recorded, bool) and (recorded == value or recorded == str(value))
             case domains.Enum():
-                return recorded == f":{value}" or _variant(recorded, value) is not None
+                return recorded == f":{value}" or self._is_bare_variant(recorded, value)
             case domains.Set(element) | domains.Bag(element):
                 return _paired(_items(recorded), value, lambda part, item: self.agrees(part, item, element))
             case domains.List(element, _):
@@ -120,9 +122,19 @@ class TypedValues:
 
     def _is_optional(self, recorded: Any, value: Value, inner: Domain) -> bool:
         if value is None:
-            return _is_nothing(recorded, inner)
+            return _is_nothing(recorded, inner) or self._is_bare_variant(recorded, "None")
         some = _variant(recorded, "Some")
         return self.agrees(recorded, value, inner) or (some is not None and self.agrees(some[0], value, inner))
+
+    def _is_bare_variant(self, recorded: Any, name: str) -> bool:
+        """Return whether a value is the variant `name`, which has no payload in the spec."""
+        variant = _variant(recorded, name)
+        if variant is None:
+            return False
+        has_fields = isinstance(recorded, Mapping) and not recorded.keys() <= {"tag", "value", name}
+        if self.report_unread is not None and (has_fields or variant[0] not in (None, "", {}, [], ())):
+            self.report_unread(f"the payload of `{name}`")
+        return True
 
     def _each(self, recorded: Sequence[Any] | None, value: Sequence[Value], of: Sequence[Domain]) -> bool:
         return recorded is not None and len(recorded) == len(value) and all(map(self.agrees, recorded, value, of))
@@ -234,7 +246,7 @@ def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[
 def _is_nothing(recorded: Any, inner: Domain) -> bool:
     if isinstance(recorded, str):
         return recorded in _NOTHING and not (isinstance(inner, domains.Enum) and recorded in inner.literals)
-    return recorded is None or _variant(recorded, "None") is not None
+    return recorded is None
 
 
 def _variant(recorded: Any, name: str) -> tuple[Any] | None:

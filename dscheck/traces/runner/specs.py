@@ -4,7 +4,7 @@ The settings come from the check that the options or the trace header name, or e
 An initial value in the header overrides a constant of the same name.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -104,7 +104,8 @@ class TraceSpecs:
             OSError: the spec cannot be read.
         """
         options = self._options
-        steps = self._steps_of(options.spec or resolve_spec_path(file, trace.header.spec or ""), trace, file)
+        path = options.spec or resolve_spec_path(file, trace.header.spec or "")
+        steps = self._steps_of(path, trace, file)
         another = self._overrides_header(trace, file)
 
         def of_spec(name: str, nothing: Any) -> Any:
@@ -121,7 +122,29 @@ class TraceSpecs:
             hidden=(*of_spec("hidden", ()), *options.hidden),
             sends_only=options.sends_only or bool(header_value(trace.header, "sends_only")),
             ignored=(*(header_value(trace.header, "ignore") or ()), *options.ignored),
+            unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
+
+    def _unapplied_settings(self, path: str, trace: Trace, file: str, system: System) -> Iterator[str]:
+        """Describe the settings of the header and the options that `system` does not have."""
+        header = trace.header
+        checked, check, constants = self._settings(path, trace, file)
+        if check is None and (named := header_value(header, "check")):
+            yield f"the header's check `{named}`, which is one of {header.spec} (pass --check)"
+        for name, value in (header_value(header, "set") or {}).items():
+            if name not in constants and setting_text(value) != system.settings.get(name):
+                yield f"`{name}` of the header's `set`, which is for {header.spec} (pass --set)"
+        different = {name: text for name, text in constants.items() if text != system.settings.get(name)}
+        if check is not None and different:
+            fixed = [one.name for one in plan_of(checked, check, constants).overrides if one.span is not None]
+            for name, text in different.items():
+                # `faults.crash` and `faults.crash.Node` are one setting.
+                if any(f"{name}.".startswith(f"{other}.") or other.startswith(f"{name}.") for other in fixed):
+                    yield f"the setting {name} = {text}, which the check `{check}` overrides"
+        recorded = header.other.get("settings") if self._options.spec_check is None else None  # --check replaces them.
+        for name, value in recorded.items() if isinstance(recorded, Mapping) else ():
+            if name not in constants and setting_text(value) != system.settings.get(name):
+                yield f"`{name}` of the header's `settings`, which has no effect (use `set`)"
 
     def object_of(self, path: str, trace: Trace, file: str) -> ObjectType:
         """Build the sequential specification of a history from a single-process spec.

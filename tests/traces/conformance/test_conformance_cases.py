@@ -123,6 +123,10 @@ SPECS = {
     ),
     "single stop": PIPE.replace("send Stop to Reader", "n = 0\n        send Stop to Reader"),
     "called poll": POLL.replace("on Open:\n        pass", "on Open:\n        last = 2"),
+    "fragile poll": POLL.replace(
+        "check all", f"faults:\n    {CRASHES.replace('Reader', 'Chair', 2).replace('Writer', 'Voter')}\n\ncheck all"
+    ),
+    "renamed poll": POLL.replace("Vote(round):\n        won = round", "Vote(r):\n        won = r"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -264,6 +268,17 @@ CASES = {
         "accepted",
         "may be unrecorded: deliveries of Vote",
     ),
+    "votes across a crash": (
+        "fragile poll",
+        [*VOTES, recv("v01", "Chair"), act("crash", "Chair"), act("recover", "Chair"), recv("v11", "Chair"), WON],
+        "accepted",
+        "deliveries of Vote again after a crash",
+    ),
+    "observed vote": ("poll", [*VOTES, recv("v01", "Chair", message="Vote", observes=True), WON], "accepted", ""),
+    "field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 1}}], "accepted", ""),
+    "wrong field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 2}}], "rejected", ""),
+    "receivers of a broadcast": ("pipe", [send("m1", action="put", peer="*")], "accepted", "whether a broadcast"),
+    "peer that matches no name": ("pipe", [send("m1", action="put", peer="Log")], "accepted", "`Log` is Reader"),
     "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
     # Crashes
     "delivery at a crashed node": ("fragile pipe", [PUTS[0], CRASH, recv("m1")], "rejected", ""),
@@ -279,6 +294,12 @@ CASES = {
         "fragile pipe",
         [act("twice"), send("m1", torn=True), act("stop")],
         "rejected",
+        "",
+    ),
+    "send before the crash that is not torn": (
+        "fragile pipe",
+        [send("m1", action="twice", step=1, torn=False), send("m2", step=1, torn=True)],
+        "accepted",
         "",
     ),
     "torn without that fault": ("pipe", [act("put"), send("m1", torn=True)], "rejected", "cannot crash in the middle"),
@@ -339,6 +360,18 @@ CASES = {
         ],
         "unknown",
         "`step_of`",
+    ),
+    "step_of against step": (
+        "relay",
+        [
+            *(act("think", "Source") for _ in range(2)),
+            send("a", "Source", action="ask"),
+            recv("a", "Middle"),
+            send("p", "Middle", step=9, step_of="a"),
+            {"node": "Middle", "step": 9, "observes": True},
+        ],
+        "accepted",
+        "ties to another step",
     ),
     "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted", "`step_of`"),
     # Order

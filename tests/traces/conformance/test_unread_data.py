@@ -1,0 +1,127 @@
+"""Recorded data that contradicts the spec is never accepted without a note, whatever its field and event kind."""
+
+import json
+from functools import cache
+
+import pytest
+
+import dscheck
+from dscheck.traces.conformance.checker import conforms
+from dscheck.traces.formats.fields import FIELDS
+from dscheck.traces.formats.readers import json_lines
+from dscheck.traces.formats.reading import ReadOptions
+from tests.support.recorded import systems_of
+from tests.traces.conformance.test_conformance_cases import PUTS, SPECS, TOTAL, act, recv, send, verdict
+
+# A valid run for each role that an event can have. The last event gets the wrong field.
+RUNS = {
+    "action": [act("put")],
+    "handler": [act("put"), act("Put", "Reader")],
+    "first send": [send("m1", action="put")],
+    "lone send": [act("put"), send("m1")],
+    "send of a step": [act("put", step=1), send("m1", step=1)],
+    "delivery": [PUTS[0], recv("m1")],
+    "observation": [act("put"), {"node": "Writer", "observes": True}],
+    "invocation": [act("put"), {"node": "Writer", "kind": "invoke", "f": "read"}],
+    "completion": [
+        act("put"),
+        {"node": "Writer", "kind": "invoke", "f": "read"},
+        {"node": "Writer", "kind": "ok", "f": "read"},
+    ],
+}
+WRONG = [
+    {"action": "explode"},
+    {"message": "Stop"},
+    {"message": "Delete"},
+    {"torn": True},
+    {"args": {"v": 7}},
+    {"args": {"0": 7}},
+    {"args": {"nothing": 7}},
+    {"vars": {"Writer.n": 7}},
+    {"vars": {"nothing": 7}},
+    {"vars_before": {"Writer.n": 7}},
+    {"v": 7},
+    {"n": 7},
+]
+
+
+@pytest.mark.parametrize("run", RUNS.values(), ids=RUNS)
+def test_wrong_field_is_not_accepted_silently(run):
+    valid = verdict("pipe", run)
+    assert valid.outcome == "accepted"
+    for fields in WRONG:
+        found = verdict("pipe", [*run[:-1], run[-1] | fields])
+        is_noted = found.data.get("not_compared") != valid.data.get("not_compared")
+        assert found.outcome != "accepted" or is_noted, fields
+
+
+# Every event has a node, a position, a kind and a source; the other exceptions hold the data of the spec.
+NAMES = sorted({*FIELDS, "step", "step_of"} - {"node", "seq", "kind", "src", "action", "args", "vars", "vars_before"})
+VALUES = {
+    "f": "x", "role": "x", "hold": True, "vc": {"P": 1}, "vv": {"P": 1}, "vv_context": {"P": 1}, "hlc": [7, 7],
+    "dot": ["P", 1], "siblings": [{"P": 1}], "peer": "P",
+}  # fmt: skip
+
+
+@cache
+def system_with_variables():
+    variables = "".join(f"    var {name}: 0..1 = 0\n" for name in NAMES)
+    return systems_of(
+        f"protocol Names\n\nenum Colour = red | blue\n\nprocess P:\n{variables}    var colour: Colour? = red\n\n"
+        "    action wait:\n        pass\n\n    action clear:\n        colour = none\n\ncheck all: expect holds\n"
+    )[0]
+
+
+def finding_for(event):
+    (trace,) = json_lines.read_records([event], "run", ReadOptions())
+    return conforms(trace, system_with_variables())
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_native_field_that_the_spec_names_is_compared_or_noted(name):
+    found = finding_for(act("wait", "P", **{name: VALUES.get(name, 7)}))
+    assert found.outcome == "unknown" or any(f"`{name}`" in text for text in found.data["not_compared"])
+
+
+@pytest.mark.parametrize(("term", "notes"), [(0, None), (7, ["the plain field `term` of some events"])])
+def test_plain_field_that_differs_from_vars_is_noted(term, notes):
+    assert finding_for(act("wait", "P", term=term, vars={"term": 0})).data.get("not_compared") == notes
+
+
+@pytest.mark.parametrize(
+    ("action", "colour", "notes"),
+    [
+        ("wait", {"tag": "red", "value": {}}, None),
+        ("wait", "red(7)", ["the payload of `red`"]),
+        ("wait", {"tag": "red", "shade": 7}, ["the payload of `red`"]),
+        ("clear", {"None": 0}, ["the payload of `None`"]),
+    ],
+)
+def test_payload_that_the_spec_lacks_is_noted(action, colour, notes):
+    found = finding_for(act(action, "P", vars={"colour": colour}))
+    assert (found.outcome, found.data.get("not_compared")) == ("accepted", notes)
+
+
+FIFO = {"network.order": "fifo"}
+
+
+@pytest.mark.parametrize(
+    ("header", "options", "text"),
+    [
+        ({"spec": "moved.dsc", "check": "ordered"}, {}, "check `ordered`"),
+        ({"spec": "moved.dsc", "set": FIFO}, {}, "`network.order` of the header's `set`"),
+        ({"check": "any_order", "set": FIFO}, {}, "network.order = fifo, which the check"),
+        ({"settings": FIFO}, {}, "`network.order` of the header's `settings`"),
+        ({}, {"check": "any_order", "constants": FIFO}, "network.order = fifo, which the check"),
+    ],
+)
+def test_setting_that_is_not_applied_is_noted(tmp_path, header, options, text):
+    checks = (
+        "check ordered: network.order = fifo expect holds\ncheck any_order: network.order = unordered expect holds\n"
+    )
+    (tmp_path / "bag.dsc").write_text(SPECS["bag"] + checks)
+    records = [TOTAL | header, *PUTS, recv("m2"), recv("m1")]
+    (tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
+    report = dscheck.verify(tmp_path / "run.jsonl", tmp_path / "bag.dsc", "conformance", **options)
+    assert report.outcome == "accepted"
+    assert text in " ".join(str(report).split())
