@@ -176,7 +176,7 @@ async def block_loop_on_lock(node):
         (lambda node: asyncio.to_thread(threading.Thread().start), "a thread"),
     ],
 )
-def test_what_is_not_modelled_is_unknown(main, reason):
+def test_unmodelled_job_behaviour_is_unknown(main, reason):
     with pytest.raises(SimulationUnknown, match=reason):
         explore_node(main)
 

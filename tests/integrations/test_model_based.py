@@ -179,7 +179,7 @@ def test_step_properties_are_checked(ticket):
     assert "grows of Ticket is violated" in str(fails(dscheck.machine_for(ticket, Resets), PropertyBroken))
 
 
-def test_every_arrival_driven(tmp_path):
+def test_adapter_controls_every_delivery(tmp_path):
     machine = partial(dscheck.machine_for, LOCK, left_out=["tell", "on Asked"], N=3, save_to=tmp_path / "x.jsonl")
     run_state_machine_as_test(machine(Post), settings=FAST)
     wide = settings(FAST, max_examples=150, stateful_step_count=20, phases=[Phase.generate])
@@ -253,7 +253,7 @@ class Restless:
         ({"Client[0].mode": "inside"}, True, True),
     ],
 )
-def test_what_happens_automatically(seen, settled, right, tmp_path):
+def test_automatic_steps(seen, settled, right, tmp_path):
     def go():
         saved = tmp_path / "x.jsonl"
         return dscheck.drive(
@@ -304,7 +304,7 @@ def test_actions_disabled_by_constants_need_no_method():
         (lambda: Restless({}), {}, "is not a class"),
     ],
 )
-def test_an_adapter_that_does_not_fit(adapter, given, expected):
+def test_incompatible_adapter_is_rejected(adapter, given, expected):
     with pytest.raises(WrongAdapter, match=expected):
         dscheck.machine_for(LOCK, adapter, **given)
 
