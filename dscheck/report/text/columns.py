@@ -5,6 +5,7 @@ text direction.
 """
 
 from collections.abc import Iterable
+from functools import cache
 from unicodedata import category, combining, east_asian_width
 
 WIDTH = 100
@@ -19,9 +20,10 @@ def display_width(text: str) -> int:
     """Return the width of printable text in terminal cells."""
     if text.isascii():
         return len(text)
-    return sum(_cells(character) for character in text)
+    return sum(map(_cells, text))
 
 
+@cache
 def _cells(character: str) -> int:
     if combining(character):
         return 0

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
+from typing import TypeAlias
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
 from dscheck.traces.causality.known_order import in_causal_order
@@ -24,6 +25,8 @@ _MAX_EVENTS_WITH_VARIABLES = 40  # Longer diagrams omit variables to fit on a pa
 _MAX_VARIABLES = 6  # variables per event
 _AROUND = 2  # events of the same node to show before and after each core event
 _KINDS: Mapping[str, EventKind] = {"send": "send", "recv": "receive"}
+
+_Events: TypeAlias = Mapping[int, Event]  # by position, in ascending order; each is built from the columns only once
 
 
 def with_diagrams(result: TraceResult, trace: Trace, drawn_from: int | None) -> TraceResult:
@@ -59,20 +62,24 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
     roles = {witness.place: "" for witness in witnesses} | {
         witness.place: witness.role for witness in witnesses if witness.role
     }
-    named = [at for at in _at_lines(trace, {place.line for place in roles}) if trace.events[at].place in roles]
-    core = sorted(named, key=lambda at: trace.events[at].place != witnesses[0].place)[:MAX_EVENTS]
+    at_lines = _unpacked(trace, _at_lines(trace, {place.line for place in roles}))
+    places = {at: event.place for at, event in at_lines.items() if event.place in roles}
+    core = sorted(places, key=lambda at: places[at] != witnesses[0].place)[:MAX_EVENTS]
     if not core:
         return None
     chosen = _chosen(trace, core)
-    places = {at: trace.events[at].place for at in core}
-    notes = {at: f"line {place.line}: {roles[place]}".removesuffix(": ") for at, place in places.items()}
+    notes = {at: f"line {places[at].line}: {roles[places[at]]}".removesuffix(": ") for at in core}
     title = f"{finding.check} is rejected"
     if len(chosen) < len(trace.events):
         title += f": {len(chosen)} of {len(trace.events):,} events"
-        drawn_nodes = len({trace.events[at].node for at in chosen})
+        drawn_nodes = len({event.node for event in chosen.values()})
         nodes = len(nodes_in(trace.events))
         title += f", {drawn_nodes} of {nodes:,} nodes" if drawn_nodes < nodes else ""
-    return _diagram(title, trace, chosen, list(_messages(trace, chosen)), notes)
+    return _diagram(title, trace, chosen, list(_messages(chosen)), notes)
+
+
+def _unpacked(trace: Trace, positions: Iterable[int]) -> _Events:
+    return {at: trace.events[at] for at in sorted(positions)}
 
 
 def _at_lines(trace: Trace, lines: set[int]) -> list[int]:
@@ -86,13 +93,13 @@ def _with_overview(result: TraceResult, trace: Trace, line: int) -> TraceResult:
         return result
     trace = in_causal_order(trace)
     later = (at for at, event in enumerate(trace.events) if event.place.line >= line)
-    chosen = set(islice(later, MAX_OVERVIEW_EVENTS))
+    chosen = _unpacked(trace, islice(later, MAX_OVERVIEW_EVENTS))
     if not chosen:
         return result
     title = "an accepted trace" if result.outcome is TraceOutcome.ACCEPTED else "an undecided trace"
     if len(chosen) < len(trace.events):
         title += f": {len(chosen)} of {len(trace.events):,} events, from line {line}"
-    messages = list(_messages(trace, chosen)) or list(_inferred_messages(trace, chosen))
+    messages = list(_messages(chosen)) or list(_inferred_messages(chosen))
     diagram = _diagram(title, trace, chosen, messages, {})
     matching = [finding for finding in result.findings if finding.outcome is result.outcome]
     bearer = next((finding for finding in matching if finding.timelines), (matching or result.findings)[-1])
@@ -101,39 +108,39 @@ def _with_overview(result: TraceResult, trace: Trace, line: int) -> TraceResult:
 
 
 def _diagram(
-    title: str, trace: Trace, chosen: set[int], messages: Sequence[tuple[int, int]], notes: Mapping[int, str]
+    title: str, trace: Trace, chosen: _Events, messages: Sequence[tuple[int, int]], notes: Mapping[int, str]
 ) -> Diagram | None:
     """Draw the chosen events and their messages. Events with a note are highlighted."""
-    order = _causes_first(trace, chosen, messages)
+    order = _causes_first(chosen, messages)
     if order is None:
         return None
-    nodes = list(dict.fromkeys(trace.events[at].node for at in sorted(chosen)))
+    nodes = list(dict.fromkeys(chosen[at].node for at in chosen))
     known = [node for node in trace.header.nodes if node in nodes]
     lanes = tuple(dict.fromkeys([*known, *nodes]))
-    times = [time for at in order if (time := trace.events[at].time) is not None]
+    times = [time for at in order if (time := chosen[at].time) is not None]
     on_one_axis = len(times) == len(order) and times == sorted(times)
     variables = not notes and len(order) <= _MAX_EVENTS_WITH_VARIABLES
     events: list[DiagramEvent] = []
     place: dict[int, int] = {}
     for number, at in enumerate(order):
-        event = trace.events[at]
-        if notes or not number or not _same_step(trace.events[order[number - 1]], event):
+        event = chosen[at]
+        if notes or not number or not _same_step(chosen[order[number - 1]], event):
             drawn = _drawn(event, lanes, notes.get(at, ""), clocks=bool(notes), variables=variables)
             events.append(
                 replace(drawn, time=format_timestamp(times[number], trace.header.unit)) if on_one_axis else drawn
             )
         place[at] = len(events) - 1
-    arrows = [Arrow(_message(trace.events[start]), place[start], place[end]) for start, end in messages]
-    arrows += [] if notes else _unreceived(trace, place, {start for start, _ in messages}, lanes)
+    arrows = [Arrow(_message(chosen[start]), place[start], place[end]) for start, end in messages]
+    arrows += [] if notes else _unreceived(chosen, place, {start for start, _ in messages}, lanes)
     return Diagram(title, lanes, tuple(events), tuple(sorted(arrows, key=lambda arrow: arrow.start)))
 
 
-def _unreceived(trace: Trace, place: Mapping[int, int], arriving: set[int], lanes: tuple[str, ...]) -> list[Arrow]:
+def _unreceived(chosen: _Events, place: Mapping[int, int], arriving: set[int], lanes: tuple[str, ...]) -> list[Arrow]:
     """Draw undelivered messages as in flight, because a log does not show that a message was lost."""
-    sendings = [at for at in place if at not in arriving and trace.events[at].kind == "send" and trace.events[at].msg]
+    sendings = [at for at in place if at not in arriving and chosen[at].kind == "send" and chosen[at].msg]
     arrows = []
     for at in sendings:
-        event = trace.events[at]
+        event = chosen[at]
         to = lanes.index(event.peer) if event.peer in lanes else None
         arrows.append(Arrow(_message(event), place[at], to=to, under_way=True))
     return arrows
@@ -150,10 +157,10 @@ def _message(sending: Event) -> str:
     return shortened(name if isinstance(name, str) and "step" in sending.other else sending.msg or "")
 
 
-def _inferred_messages(trace: Trace, chosen: set[int]) -> Iterator[tuple[int, int]]:
+def _inferred_messages(chosen: _Events) -> Iterator[tuple[int, int]]:
     """Infer messages from vector clocks: an event receives from the latest events that are new in its clock."""
-    clocks = {at: clock for at in sorted(chosen) if (clock := trace.events[at].vector) is not None}
-    stamped = {(trace.events[at].node, clock.get(trace.events[at].node, 0)): at for at, clock in clocks.items()}
+    clocks = {at: clock for at in chosen if (clock := chosen[at].vector) is not None}
+    stamped = {(chosen[at].node, clock.get(chosen[at].node, 0)): at for at, clock in clocks.items()}
     known: dict[str, Mapping[str, int]] = {}
     for (node, _), at in sorted(stamped.items()):
         before = known.get(node, {})
@@ -168,25 +175,26 @@ def _inferred_messages(trace: Trace, chosen: set[int]) -> Iterator[tuple[int, in
                 yield stamped[other, count], at
 
 
-def _chosen(trace: Trace, core: list[int]) -> set[int]:
+def _chosen(trace: Trace, core: list[int]) -> _Events:
     """Select the core, then the other ends of its messages, then its neighbours, up to the size limit."""
     chosen = set(core)
     ends: dict[str, list[int]] = {}
     of_node: dict[str, list[int]] = {}
-    for at, event in _candidates(trace, core):
+    candidates = _unpacked(trace, _candidates(trace, core))
+    for at, event in candidates.items():
         if event.msg is not None:
             ends.setdefault(event.msg, []).append(at)
         of_node.setdefault(event.node, []).append(at)
     for events in of_node.values():
-        events.sort(key=lambda at: trace.events[at].seq)
+        events.sort(key=lambda at: candidates[at].seq)
 
     def more() -> Iterator[int]:
         for at in core:
-            message = trace.events[at].msg
+            message = candidates[at].msg
             yield from () if message is None else ends[message]
         for distance in range(1, _AROUND + 1):
             for at in core:
-                its = of_node[trace.events[at].node]
+                its = of_node[candidates[at].node]
                 here = its.index(at)
                 yield from its[max(0, here - distance) : here] + its[here + 1 : here + 1 + distance]
 
@@ -194,37 +202,39 @@ def _chosen(trace: Trace, core: list[int]) -> set[int]:
         if len(chosen) >= MAX_EVENTS:
             break
         chosen.add(at)
-    return chosen
+    return {at: candidates[at] for at in sorted(chosen)}
 
 
-def _candidates(trace: Trace, core: list[int]) -> Iterable[tuple[int, Event]]:
+def _candidates(trace: Trace, core: list[int]) -> set[int]:
     """Return a superset of the core's neighbours and message ends. Unpacking all events of a long trace is slow."""
     events = packed(trace.events)
     _, nodes = events.nodes()
     sequence_numbers = events.numbers("seq")
     positions = set(np.flatnonzero(events.messages_among({events[at].msg for at in core} - {None})).tolist())
+    is_core = np.zeros(len(events), bool)
+    is_core[core] = True
     for node in {int(nodes[at]) for at in core}:
         own = np.flatnonzero(nodes == node)
         own = own[np.argsort(sequence_numbers[own], kind="stable")]
-        for here in np.flatnonzero(np.isin(own, core)).tolist():
+        for here in np.flatnonzero(is_core[own]).tolist():
             positions.update(own[max(0, here - _AROUND) : here + _AROUND + 1].tolist())
-    return [(at, events[at]) for at in sorted(positions)]
+    return positions
 
 
-def _messages(trace: Trace, chosen: set[int]) -> Iterator[tuple[int, int]]:
-    sends = {trace.events[at].msg: at for at in sorted(chosen, reverse=True) if trace.events[at].kind == "send"}
-    for at in sorted(chosen):
-        event = trace.events[at]
+def _messages(chosen: _Events) -> Iterator[tuple[int, int]]:
+    sends = {chosen[at].msg: at for at in sorted(chosen, reverse=True) if chosen[at].kind == "send"}
+    for at in chosen:
+        event = chosen[at]
         if event.kind == "recv" and event.msg is not None and event.msg in sends:
             yield sends[event.msg], at
 
 
-def _causes_first(trace: Trace, chosen: set[int], messages: Sequence[tuple[int, int]]) -> list[int] | None:
+def _causes_first(chosen: _Events, messages: Sequence[tuple[int, int]]) -> list[int] | None:
     """Sort events topologically, staying close to file order. Return None if they form a cycle."""
     before: dict[int, set[int]] = {at: set() for at in chosen}
     last: dict[str, int] = {}
-    for at in sorted(chosen, key=lambda at: trace.events[at].seq):
-        node = trace.events[at].node
+    for at in sorted(chosen, key=lambda at: chosen[at].seq):
+        node = chosen[at].node
         if node in last:
             before[at].add(last[node])
         last[node] = at
