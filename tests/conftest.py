@@ -2,6 +2,7 @@
 
 import gc
 import runpy
+from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
@@ -11,6 +12,7 @@ from hypothesis import HealthCheck, settings
 from dscheck.host.cache_folder import cache_folder as find_cache_folder
 from tests.support.browser import browser, tab  # noqa: F401 - fixtures
 from tests.support.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
+from tests.support.sweeps import is_sampled
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.
 # `--hypothesis-profile=searching` tries new examples.
@@ -29,6 +31,18 @@ CACHE_FOLDER = find_cache_folder()
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update-golden", action="store_true", help="write the actual output to tests/golden/")
+    parser.addoption("--one-in", type=int, default=1, metavar="N", help="run a fixed sample of one test in N")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    items[:] = [item for item in items if is_sampled(item.nodeid, config.getoption("--one-in"))]
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """List each reason for skipping once. `-rs` lists the tests."""
+    reasons = Counter(report.longrepr[2] for report in terminalreporter.stats.get("skipped", ()))
+    for reason, count in reasons.most_common():
+        terminalreporter.line(f"{count} skipped: {reason.removeprefix('Skipped: ')}")
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -7,13 +7,15 @@ from zlib import crc32
 import pytest
 
 
-def one_in(many: int, cases: Iterable[tuple[Any, ...]], ids: Iterable[str]) -> list[Any]:
-    """The cases as parameters; all but about one in `many` are marked as slow.
+def is_sampled(name: str, many: int) -> bool:
+    """Choose about one name in `many`. The choice depends only on the name, so adding a spec affects no other."""
+    return crc32(name.encode()) % many == 0
 
-    The choice depends only on a case's ID, so adding a spec affects no other.
-    """
+
+def one_in(many: int, cases: Iterable[tuple[Any, ...]], ids: Iterable[str]) -> list[Any]:
+    """The cases as parameters; all but about one in `many` are marked as slow."""
     return [
-        pytest.param(*case, id=name, marks=() if crc32(name.encode()) % many == 0 else (pytest.mark.slow,))
+        pytest.param(*case, id=name, marks=() if is_sampled(name, many) else (pytest.mark.slow,))
         for case, name in zip(cases, ids, strict=True)
     ]
 

@@ -11,6 +11,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from dscheck.property_kinds import KINDS
 from dscheck.search.bounds import Graph, Rounds
 from dscheck.search.queries import BoundQuery
 from dscheck.semantics.evaluate import StepFailed
@@ -71,7 +72,7 @@ def by_definition(case: Case) -> Outcome:
             raise StepFailed(SimpleNamespace(message=""), "")
         return state[number + 1]
 
-    stepper = SimpleNamespace(answer=evaluate)
+    stepper = SimpleNamespace(query_value=evaluate)
     going: dict[int, Rounds] = {}
     states = [OPEN] * len(case.questions)
     results: list[Any] = [["none"] for _ in states]
@@ -101,7 +102,7 @@ def by_definition(case: Case) -> Outcome:
 
     store_level(case.levels[0])
     for k, query in enumerate(case.questions):
-        property_ = SimpleNamespace(kind="tight" if query.tight else "bound", limit=None, condition=None)
+        property_ = SimpleNamespace(claim=KINDS["tight" if query.tight else "bound"].claim, limit=None, condition=None)
         question = BoundQuery(property_, query.condition, query.limit, query.coefficients)  # type: ignore[arg-type]
         note(k, lambda question=question: Rounds(question, graph, store, stepper))  # type: ignore[arg-type]
     history.append(list(states))

@@ -17,7 +17,7 @@ assert loading.load_last_used
 loading.load_last_used = lambda: ctypes.CDLL(sys.argv[1])
 sys.exit(pytest.main(sys.argv[2:]))
 """
-TRACE_TESTS = ("bulk_reading", "native_linearizability")
+TRACE_TESTS = ("formats/test_bulk_reading.py", "histories/test_native_linearizability.py")
 SELECTED = (
     "widened or cells or (all_reductions and central) or awkward or integers or interpreter_limit or lassos_do_not"
     " or (probabilistic and not many and not storm)"
@@ -48,7 +48,7 @@ def test_the_runtime_is_clean(sanitizers, preloaded, tmp_path):
     }
     files = [Path(__file__).with_name(f"test_{name}.py") for name in ("combinations", "interpreter", "liveness")]
     files += sorted((Path(__file__).parents[1] / "probabilistic").glob("test_*.py"))
-    files += [Path(__file__).parents[2] / "traces" / f"test_{name}.py" for name in TRACE_TESTS]
+    files += [Path(__file__).parents[2] / "traces" / name for name in TRACE_TESTS]
     command = [sys.executable, "-c", RUN_WITH_LIBRARY, library, "-qxs", "-m", "", "-k", SELECTED, *files]
     ran = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=1800, check=False)
     assert ran.returncode == 0, ran.stdout + ran.stderr

@@ -131,7 +131,7 @@ static int loop_length(struct search *search, uint8_t strong, int *wanted)
         .obligations = SIDE + 1, .sets = {all_items, all_begins, sets}, .strong = strengths, .clocks = clocks,
         .enabled = enabled, .taken = taken, .moved = moved,
     };
-    struct liveness_query query = {allowed, triggers, 1};
+    struct liveness_query query = {allowed, triggers, 1, 0};
     struct lasso lasso;
     int status = search_lasso(search, &fairness, &query, &lasso);
     if (*wanted != ANY && status != *wanted)
