@@ -11,6 +11,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from enum import StrEnum
 from math import inf
 from types import FrameType
@@ -25,7 +26,7 @@ _GRACE_SECONDS = 1.0  # Lets code that polls the time limit stop cleanly and rep
 _ALARM_GRACE_SECONDS = 0.25
 _MAX_ALARM_SECONDS = 1e8  # The largest interval that every platform's setitimer accepts.
 _RETRY_SECONDS = 1.0  # The time between interrupts. Python loses one that arrives during a finalizer.
-_HEADROOM_BYTES = 64 << 20  # Lets a search that stopped at the default memory limit be explained.
+_HEADROOM_BYTES = 64 << 20  # Lets a spec be read, or a search that stopped at the default limit be explained.
 _MAX_SECONDS_PER_UNIT = 5e-6
 _UNITS_BETWEEN_CLOCK_READS = 5_000
 
@@ -79,6 +80,13 @@ def memory_limit(requested: int | None) -> int:
     The result is capped just below the available memory, because a process that the system kills reports nothing.
     """
     return default_memory_limit() if requested is None else min(requested, available_bytes() * 15 // 16)
+
+
+def with_headroom(limits: Limits) -> Limits:
+    """Return limits under which a little work can finish, even if the process has already reached `max_memory`."""
+    if limits.max_memory is None:
+        return limits
+    return replace(limits, max_memory=max(limits.max_memory, resident_bytes() + _HEADROOM_BYTES))
 
 
 def memory_limit_text() -> str:

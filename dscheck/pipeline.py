@@ -24,7 +24,7 @@ from dscheck.internal_errors import InternalErrorCollector
 from dscheck.language import syntax
 from dscheck.language.analysis import analyse, read_spec
 from dscheck.language.checked import CheckedSpec
-from dscheck.limits import SearchEnd, end_of, guarded
+from dscheck.limits import SearchEnd, end_of, guarded, with_headroom
 from dscheck.model.constants import numeric
 from dscheck.model.constraints import constrained
 from dscheck.model.lower import lower
@@ -232,7 +232,8 @@ def _check_file(
     blocks_only: bool,
 ) -> FileResult:
     try:
-        with guarded(options.limits):
+        # A limit that ends the reading makes the file invalid. Memory that was in use before is not the file's fault.
+        with guarded(with_headroom(options.limits)):
             checked = read_spec(source)
             overrides = overrides_of(options.constants)
             chosen = () if blocks_only else plans_of(checked, overrides, options.asks_for, scenarios=True)

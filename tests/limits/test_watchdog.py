@@ -1,6 +1,7 @@
 """Limits and Ctrl-C take effect before the search starts and inside a single state."""
 
 import signal
+import time
 
 import pytest
 
@@ -73,6 +74,19 @@ def test_a_lost_interrupt_is_raised_again(monkeypatch):
 def test_the_memory_limit_holds_before_the_search(tmp_path):
     (check,) = check_texts(tmp_path, ENDLESS, max_memory=1).checks
     assert check.reason.startswith("stopped at the memory limit")
+
+
+def test_a_process_above_its_memory_limit_reads_the_file_and_reports_unknown(tmp_path, monkeypatch):
+    read_spec = pipeline.read_spec
+
+    def read_slowly(source):
+        end = time.thread_time() + 0.1  # The watchdog looks several times meanwhile.
+        while time.thread_time() < end:
+            pass
+        return read_spec(source)
+
+    monkeypatch.setattr(pipeline, "read_spec", read_slowly)
+    assert check_texts(tmp_path, f"{SPEC}check one: expect holds\n", max_memory=1).exit_code() == EXIT_UNKNOWN
 
 
 @pytest.mark.usefixtures("at_once")
