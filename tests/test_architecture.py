@@ -73,6 +73,16 @@ def test_the_c_runtime_has_no_dependency_cycle() -> None:
         TopologicalSorter(needs).prepare()  # raises CycleError, which names the cycle
 
 
+def test_the_architecture_page_names_existing_files_and_definitions() -> None:
+    text = (ROOT / "ARCHITECTURE.md").read_text("utf-8")
+    paths = re.findall(r"`([\w/]+(?:/|\.py|\.md))`", text)
+    assert not [path for path in paths if not (PACKAGE / path).exists() and not (ROOT / path).exists()]
+    definitions = re.findall(r"`(\w+)` in \[?`([\w/]+\.py)`", text)
+    assert definitions
+    for name, path in definitions:
+        assert re.search(rf"^(def |class )?{name}\b", (PACKAGE / path).read_text("utf-8"), re.MULTILINE), (name, path)
+
+
 def test_every_module_has_a_docstring() -> None:
     trees = {path: tree_of(path) for path in EVERY_PYTHON_FILE}
     assert not [str(path) for path, tree in trees.items() if tree.body and not ast.get_docstring(tree)]
