@@ -1,5 +1,6 @@
 """The Python API for reading and verifying traces."""
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from os import PathLike, fspath
@@ -53,16 +54,17 @@ def read_trace(
 
     Raises:
         TraceError: a file cannot be read.
-        ValueError: there are several executions; use `read_traces`.
+        ValueError: the list of files is empty, or there are several executions; use `read_traces` for those.
     """
     times = TimeDefaults(time_zone, year, time_unit)
     options = _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge)
-    traces, apart = _read(path, format, options)
+    names = _names(path)
+    traces, apart = _read(names, format, options)
     if len(traces) == 1:
         return traces[0]
     if apart:
         raise ValueError(f"each file is a separate run, since {apart}: merge=True reads them as one")
-    raise ValueError(f"{_names(path)[0]} holds {len(traces)} executions: read_traces reads them")
+    raise ValueError(f"{names[0]} holds {len(traces)} executions: read_traces reads them")
 
 
 def read_traces(
@@ -82,24 +84,32 @@ def read_traces(
 
     Raises:
         TraceError: a file cannot be read.
+        ValueError: the list of files is empty.
     """
     times = TimeDefaults(time_zone, year, time_unit)
-    return _read(
-        path, format, _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge)
-    )[0]
+    options = _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge)
+    return _read(_names(path), format, options)[0]
 
 
 def _names(path: FileName | Iterable[FileName]) -> list[str]:
-    paths = [path] if isinstance(path, str | PathLike) else path
+    paths = [path] if isinstance(path, str | PathLike) else list(path)
+    if not paths:
+        raise ValueError("no trace was given: the list of files is empty")
     return trace_files(fspath(name) for name in paths)
 
 
-def _read(path: FileName | Iterable[FileName], form: str | None, options: ReadOptions) -> tuple[tuple[Trace, ...], str]:
+def _read(names: list[str], form: str | None, options: ReadOptions) -> tuple[tuple[Trace, ...], str]:
     """Return the executions, and the reason why the files were not merged, if they were not."""
-    names = _names(path)
     runs = Runs(options, len(names), raised)
-    traces = [run.trace for run in runs.of(names, lambda name: read_files([name], form, runs.reading))]
-    return tuple(replace(trace, events=tuple(trace.events)) for trace in traces), runs.apart
+    parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
+    executions = Counter(part.file for part in parts)
+    traces = (
+        replace(
+            part.trace, events=tuple(part.trace.events), execution_of=part.file if executions[part.file] > 1 else ""
+        )
+        for part in parts
+    )
+    return tuple(traces), runs.apart
 
 
 def _reading(

@@ -19,7 +19,6 @@ from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.source import contents_with_references
-from dscheck.traces.causality.run_grouping import files_of_executions
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner import verification as trace_verification
@@ -280,8 +279,7 @@ def assert_isolated(
 def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
     __tracebackhide__ = True
     sources, _ = trace_sources(trace, options.reading)
-    if len(sources) > 1 and not files_of_executions(sources):
-        options = replace(options, reading=replace(options.reading, merge=True))
+    options = replace(options, reading=replace(options.reading, presumes_one_run=len(sources) > 1))
     report = trace_verification.verify(sources, options)
     if report.interrupted:
         raise KeyboardInterrupt

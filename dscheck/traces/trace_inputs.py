@@ -12,6 +12,7 @@ from dscheck.traces.recorder import TraceRecorder
 
 Recorded = str | PathLike[str] | Trace | TraceRecorder
 TraceLike = Recorded | Iterable[Recorded] | Iterable[Mapping[str, Any]]
+_RECORDS = "records"
 
 
 def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Trace], ReadOptions]:
@@ -26,9 +27,10 @@ def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Tr
     """
     items: list[Any] = [given] if isinstance(given, str | PathLike | Trace | TraceRecorder | Mapping) else list(given)
     if items and all(isinstance(item, Mapping) for item in items):
-        return list(read_records(items, "records", options)), options
-    if options.merge is None and any(isinstance(item, TraceRecorder) for item in items):
-        options = replace(options, merge=True)
+        traces = read_records(items, _RECORDS, options)
+        return [replace(trace, execution_of=_RECORDS if len(traces) > 1 else "") for trace in traces], options
+    if any(isinstance(item, TraceRecorder) for item in items):
+        options = replace(options, presumes_one_run=True)
     return [_source(item) for item in items], options
 
 

@@ -343,10 +343,41 @@ def test_header_rules_of_a_mapping_apply_to_a_jepsen_history(write):
 @pytest.mark.parametrize(
     ("second", "outcome"), [(operation("b", "read", 1), "rejected"), (operation("b", "read", 0), "accepted")]
 )
-def test_executions_in_memory_stay_separate_as_in_their_file(write, second, outcome):
+def test_executions_in_memory_stay_separate_as_in_their_file(dscheck, write, second, outcome):
     records = [HEADER, *operation("a", "write", 1), *operation("a", "read", 1), HEADER, *second]
     file = write("a.jsonl", json_lines(*records))
-    for trace in (file, records, api.read_traces(file)):
+    for form in ("native", "shiviz"):  # Converted events keep their original locations.
+        assert dscheck("convert", file, "--to", form, "-o", f"{form}.log")[0] == 0
+    for trace in (file, records, api.read_traces(file), api.read_traces("native.log"), api.read_traces("shiviz.log")):
         assert api.verify(trace, model="register", initial=0).outcome == outcome
         with pytest.raises(AssertionError) if outcome == "rejected" else nullcontext():
             api.assert_linearizable(trace, "register", initial=0)
+
+
+def test_executions_of_a_file_stay_separate_in_a_list_of_inputs(write):
+    file = write("a.jsonl", json_lines(HEADER, *timed("a", "write", 1, 10), HEADER, *timed("b", "read", 1, 20)))
+    other = write("b.jsonl", json_lines(HEADER, *timed("c", "write", 2, 30)))
+    for inputs in ([file, other], [other, file], [api.read_trace(other), file]):
+        with pytest.raises(AssertionError, match="the trace is rejected"):
+            api.assert_linearizable(inputs, "register", initial=0)
+    recorder = api.TraceRecorder()
+    recorder.event("c", "start")
+    assert api.verify([recorder, file], model="register", initial=0).outcome == "rejected"
+    assert api.verify([file, other], model="register", initial=0, merge=True)
+
+
+def test_logs_of_a_restarted_process_are_one_run_by_a_stated_assumption(write):
+    before = write("a.jsonl", json_lines(HEADER, *timed("a", "write", 1, 10)))
+    after = write("b.jsonl", json_lines(HEADER, *timed("a", "read", 1, 20)))
+    (result,) = api.assert_linearizable([before, after], "register", initial=0).traces
+    assert any("assumed to be one run" in text for text in result.assumptions)
+
+
+@pytest.mark.parametrize("read", [api.read_trace, api.read_traces])
+def test_reading_an_empty_list_of_files_is_an_error(read):
+    with pytest.raises(ValueError, match="no trace was given"):
+        read(Path().glob("*.missing"))
+
+
+def timed(node, name, value, time):
+    return [{**event, "ts": time + offset} for offset, event in enumerate(operation(node, name, value))]

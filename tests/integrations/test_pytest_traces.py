@@ -141,6 +141,15 @@ def test_a_sidecar_may_name_all_files_of_a_run(run, pytester, names):
     run().stdout.fnmatch_lines(["  next  dscheck verify a.log b.log --merge"])
 
 
+def test_a_sidecar_does_not_merge_the_executions_of_a_file(run, pytester):
+    header = '{"format": "dscheck-trace/1"}\n'
+    sent, received = '{"node": "a", "kind": "send", "msg": "m"}\n', '{"node": "b", "kind": "recv", "msg": "m"}\n'
+    (pytester.path / "a.log").write_text(header + sent + header + received)
+    (pytester.path / "b.log").write_text('{"node": "c", "lc": 1}\n')
+    (pytester.path / "run.trace.toml").write_text('trace = "*.log"\n')
+    run().stdout.fnmatch_lines(["  next  dscheck verify a.log b.log", "*1 failed*"])
+
+
 def test_compressed(put, run, pytester):
     path = put("lock_by_luck.jsonl", "x", expect="rejected")
     (pytester.path / "luck.trace.jsonl.gz").write_bytes(gzip.compress(path.read_bytes()))

@@ -67,7 +67,7 @@ class ExpectedTrace:
         by: the check that must reject the trace; empty allows any.
         line: the line of the event at which it must be rejected; 0 allows any.
         files: the files that define the test. Specs and models are recorded when the check reads them.
-        command: the equivalent `dscheck verify` command.
+        arguments: the equivalent options of `dscheck verify`.
     """
 
     traces: tuple[Path, ...]
@@ -76,7 +76,12 @@ class ExpectedTrace:
     by: str
     line: int
     files: tuple[Path, ...]
-    command: str
+    arguments: tuple[str, ...]
+
+    def command(self, *, is_one_run: bool = True) -> str:
+        """Return the equivalent `dscheck verify` command."""
+        together = ["--merge"] if is_one_run and len(self.traces) > 1 else []
+        return dscheck_command("verify", self.traces, *together, *self.arguments)
 
 
 def expected_of(path: Path, shown: Path, timeout: float | None = None) -> ExpectedTrace:
@@ -107,7 +112,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
             raise WrongSidecar(
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
-    reading = _read_options(table, shown, merge=len(traces) > 1)
+    reading = _read_options(table, shown, has_several_files=len(traces) > 1)
     headers = [header.other for trace in traces for header in _headers_in(str(trace), table.get("format"), reading)]
     table = {**_expectation_in(headers, table, shown), **({} if is_sidecar else _ignored_in(headers, shown)), **table}
     return _expected(traces, sidecar, shown, table, reading, timeout)
@@ -139,7 +144,7 @@ def _refuse_misnamed_sidecar(trace: Path) -> None:
         )
 
 
-def _read_options(table: Mapping[str, Any], shown: Path, *, merge: bool) -> ReadOptions:
+def _read_options(table: Mapping[str, Any], shown: Path, *, has_several_files: bool) -> ReadOptions:
     times = TimeDefaults(table.get("time_zone"), table.get("year"), table.get("time_unit"))
     if problem := times.problem():
         raise WrongSidecar(f"{shown}: {problem}")
@@ -147,7 +152,7 @@ def _read_options(table: Mapping[str, Any], shown: Path, *, merge: bool) -> Read
     return ReadOptions(
         mapping=mapping.read_text("utf-8-sig") if isinstance(mapping, Path) else mapping,
         mapping_file=str(mapping or "mapping"),
-        merge=merge or None,
+        presumes_one_run=has_several_files,
         times=times,
     )
 
@@ -207,7 +212,6 @@ def _expected(
         **numbers,
     )
     files = tuple(path for path in (*traces, sidecar, mapping) if isinstance(path, Path) and path.is_file())
-    together = ["--merge"] if len(traces) > 1 else []
     return ExpectedTrace(
         traces,
         options,
@@ -215,7 +219,7 @@ def _expected(
         table.get("by", ""),
         table.get("line", 0),
         files,
-        dscheck_command("verify", traces, *together, *_options(table, spec, mapping)),
+        tuple(_options(table, spec, mapping)),
     )
 
 

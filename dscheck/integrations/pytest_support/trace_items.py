@@ -56,7 +56,7 @@ class TraceItem(CheckItem):
         if ".py:" in (self.expected.question.model or ""):
             self.run_check()  # No key covers what Python code depends on, such as data loaded before the check.
             return
-        settings = {"trace": self.expected.command, "expect": str(self.expected.outcome)}
+        settings = {"trace": self.expected.command(), "expect": str(self.expected.outcome)}
         self.run_cached(
             self.run_check, lambda: b"\0".join(contents_with_references(path) for path in self.expected.files), settings
         )
@@ -73,7 +73,8 @@ class TraceItem(CheckItem):
         if mismatch and is_plain_telemetry(self.path, report):
             pytest.skip("another tool's spans, to which no check applies")
         if mismatch:
-            raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {self.expected.command}")
+            command = self.expected.command(is_one_run=not report.apart)
+            raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {command}")
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
         record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))

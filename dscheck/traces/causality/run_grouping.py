@@ -2,9 +2,11 @@
 
 The rotated files of one log are always one run. Different logs are one run if no node appears in two of them, and
 either each has a single node or one refers to another, by a message or by an entry of a vector clock. `--merge` and
-`--separate` override these rules.
+`--separate` override these rules. Where a list stands for the logs of one run, as in assertions, only a file with
+several executions separates them.
 """
 
+from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
@@ -22,6 +24,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import group_rotations
 
 _MERGE_REQUESTED = "The files are one run, as requested."
+_MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed together."
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
 
 
@@ -46,6 +49,7 @@ class Runs:
         self.apart = ""
         self.reading = replace(options, among_others=files > 1 and options.merge is not False)
         self._merge = options.merge
+        self._is_presumed = options.merge is None and options.presumes_one_run
         self._refuse = refuse
         self._form = form
 
@@ -66,13 +70,14 @@ class Runs:
         held: list[Part] = []
         file_of_node: dict[str, str] = {}
         sources = list(sources)
-        shared = files_of_executions(sources)
+        shared = _files_of_executions(sources)
         apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
         logs = self._logs(sources)
+        compares_nodes = self._merge is None and not self._is_presumed
         for log in logs:
             file = _name_of(log[0])
-            if self._merge is None and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
+            if compares_nodes and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
             names = [shared.get(_name_of(source), _name_of(source)) for source in log]
@@ -80,8 +85,10 @@ class Runs:
             if len(parts) == len({part.file for part in parts}) > 1:
                 with limited():
                     parts = self._join_rotations(parts)
-            if self._merge is None and not apart and parts:
-                apart = _apart(file, [part.trace for part in parts], file_of_node)
+            if self._merge is None and not apart and len(parts) > 1:
+                apart = f"{file} holds {len(parts):,} executions"
+            if compares_nodes and not apart and parts:
+                apart = _apart(file, parts[0].trace, file_of_node)
             held += parts
             del parts
             if apart or self._merge is False:
@@ -89,13 +96,19 @@ class Runs:
         if len(held) > 1:
             with limited():
                 held, unclear = _with_names(held)
-                why = _MERGE_REQUESTED if self._merge else _link(held) or _one_node_each(held)
+                why = self._why_together(held)
                 runs = list(self._together(held, why, unclear)) if why else []
             if why:
                 yield from runs
                 return
         self.apart = (apart or _NO_LINK) if self.reading.among_others and len(logs) > 1 else ""
         yield from self._each(held)
+
+    def _why_together(self, parts: Sequence[Part]) -> str:
+        """Return the note that explains why the parts are one run, or an empty string if they are not."""
+        if self._merge:
+            return _MERGE_REQUESTED
+        return _MERGE_PRESUMED if self._is_presumed else _link(parts) or _one_node_each(parts)
 
     def _logs(self, sources: Sequence[str | Trace]) -> list[list[str | Trace]]:
         """Group the sources by log, oldest file first. Rotation can leave an empty file, which is dropped."""
@@ -146,15 +159,11 @@ class Runs:
         return Part(part.file, replace(trace, events=events, notes=(*trace.notes, *assumed), spans=()))
 
 
-def files_of_executions(sources: Iterable[str | Trace]) -> dict[str, str]:
+def _files_of_executions(sources: Iterable[str | Trace]) -> dict[str, str]:
     """Find the traces in memory that are different executions of one file, and map their names to that file."""
-    names: dict[str, set[str]] = {}
-    for source in sources:
-        if isinstance(source, Trace) and len(source.events):
-            file = source.events[0].place.file
-            if source.name == file or source.name.startswith(f"{file} ("):  # as readers name executions
-                names.setdefault(file, set()).add(source.name)
-    return {name: file for file, group in names.items() if len(group) > 1 for name in group}
+    traces = [source for source in sources if isinstance(source, Trace) and source.execution_of]
+    executions = Counter(trace.execution_of for trace in traces)
+    return {trace.name: trace.execution_of for trace in traces if executions[trace.execution_of] > 1}
 
 
 def raised(error: TraceError) -> None:
@@ -180,11 +189,9 @@ def _one_node_each(parts: Sequence[Part]) -> str:
     return "The files are one run, because each holds a different node. --separate checks them one by one."
 
 
-def _apart(file: str, traces: Sequence[Trace], whose: dict[str, str]) -> str:
+def _apart(file: str, trace: Trace, whose: dict[str, str]) -> str:
     """Return why a file cannot join the earlier files, or an empty string. Its nodes are added to `whose`."""
-    if len(traces) > 1:
-        return f"{file} holds {len(traces):,} executions"
-    nodes = nodes_in(traces[0].events)
+    nodes = nodes_in(trace.events)
     reason = _in_two(nodes, file, whose)
     whose.update(dict.fromkeys(nodes, file))
     return reason

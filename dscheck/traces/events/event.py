@@ -217,6 +217,7 @@ class Trace:
         is_guessed: the fields of a service log were recognized by their names, so the report names the nodes found.
         unread_time: quotes what looks like a time of an operation, was not read, and contradicts the order of lines.
         mentioned: the nodes that the lines refer to, if the mapping is that of a known system; otherwise None.
+        execution_of: the input that the API read it from, if that holds several executions; otherwise empty.
     """
 
     name: str
@@ -235,6 +236,7 @@ class Trace:
     is_guessed: bool = field(default=False, compare=False)
     unread_time: str = field(default="", compare=False)
     mentioned: frozenset[str] | None = field(default=None, compare=False)
+    execution_of: str = field(default="", compare=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

@@ -24,6 +24,7 @@ class ReadOptions:
         order: the ordering guarantee of a file that declares none.
         times: the zone, year and unit of timestamps that omit them.
         merge: whether several files are one run; None to detect it.
+        presumes_one_run: if `merge` is None, the inputs are one run unless a file holds several executions.
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
         unread: event attributes that no check will read, unless the header names a spec.
@@ -36,6 +37,7 @@ class ReadOptions:
     unmatched: Literal["skip", "refuse"] | None = None
     order: OrderKind | None = None
     merge: bool | None = None
+    presumes_one_run: bool = False
     among_others: bool = False
     files: tuple[str, ...] = ()
     unread: frozenset[str] = frozenset()

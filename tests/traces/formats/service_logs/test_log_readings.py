@@ -145,7 +145,7 @@ def test_time_options_on_the_command_line_and_in_a_sidecar(logs):
     sidecar = Path("run.trace.toml")
     sidecar.write_text('trace = "*.log"\ntime_zone = "CEST"\nyear = 2025\n', "utf-8")
     expected = expected_of(sidecar, sidecar)
-    assert "--time-zone CEST --year 2025" in expected.command
+    assert "--time-zone CEST --year 2025" in expected.command()
     assert verify(files, expected.question).outcome == "rejected"
 
 
