@@ -21,7 +21,7 @@ from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.merging import FINISHED, greatest_depths
 from dscheck.engines.reductions.applicability import require_local_analysis
 from dscheck.engines.reductions.conditions import Comparison, comparisons, covering
-from dscheck.engines.reductions.interface import Context, Explore, Problem, lift_runs
+from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem, lift_runs
 from dscheck.engines.reductions.local_states import Label, LocalAnalysis, Process, Tables
 from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
 from dscheck.model.analysis.rewriting import without_old
@@ -332,12 +332,12 @@ class DeadMessageElimination:
     """
 
     name = "dead"
-    problem: Problem
+    problem: SearchProblem
     dead: tuple[DeadMessages, ...]
     reduced: System
 
     @classmethod
-    def analyse(cls, problem: Problem, context: Context) -> Self:
+    def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         system = problem.system
         check_applicable(system)  # It depends on the properties, unlike the cached analysis.
@@ -345,7 +345,7 @@ class DeadMessageElimination:
         dead = context.cache.get((cls.name, system.rules), analyse, context.limits())
         return cls(problem, dead, eliminate(system, dead))
 
-    def apply(self) -> Problem:
+    def apply(self) -> SearchProblem:
         """See `Reduction`."""
         return replace(self.problem, system=self.reduced)
 

@@ -13,7 +13,7 @@ from typing import Self
 from dscheck.diagnostics import Refused
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_preserved
-from dscheck.engines.reductions.interface import Context, Explore, Problem, lift_runs
+from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem, lift_runs
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, written_by
@@ -274,18 +274,18 @@ class DeadVariableReduction:
     """
 
     name = "values"
-    problem: Problem
+    problem: SearchProblem
     dead: Sequence[DeadVariable]
     reduced: System
 
     @classmethod
-    def analyse(cls, problem: Problem, context: Context) -> Self:
+    def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         system = problem.system
         dead = context.cache.get((cls.name, system), partial(find_dead_variables, system), context.limits())
         return cls(problem, dead, with_resets(system, dead))
 
-    def apply(self) -> Problem:
+    def apply(self) -> SearchProblem:
         """See `Reduction`."""
         return replace(self.problem, system=self.reduced)
 

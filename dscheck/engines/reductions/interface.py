@@ -27,7 +27,7 @@ _Result = TypeVar("_Result")
 
 
 @record
-class Problem:
+class SearchProblem:
     """The part of a search that reductions change.
 
     Attributes:
@@ -42,7 +42,7 @@ class Problem:
     precedences: Sequence[Precedence] = ()
 
 
-Explore = Callable[[Problem], Exploration]  # searches with the reductions that come after the caller
+Explore = Callable[[SearchProblem], Exploration]  # searches with the reductions that come after the caller
 
 
 class AnalysisCache:
@@ -75,7 +75,7 @@ class AnalysisCache:
 
 
 @record
-class Context:
+class ReductionContext:
     """What an analysis may depend on beside the problem.
 
     Attributes:
@@ -99,10 +99,10 @@ class Reduction(Protocol):
     name: str
 
     @classmethod
-    def analyse(cls, problem: Problem, context: Context, /) -> Self:
+    def analyse(cls, problem: SearchProblem, context: ReductionContext, /) -> Self:
         """Find out what can be reduced, or raise `Refused` with the reason why nothing can."""
 
-    def apply(self) -> Problem:
+    def apply(self) -> SearchProblem:
         """Return the reduced problem."""
 
     def lift(self, result: Exploration, explore: Explore, /) -> Exploration:

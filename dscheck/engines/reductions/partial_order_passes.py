@@ -13,7 +13,7 @@ from dscheck.diagnostics import Refused
 from dscheck.engines.merging import not_searched, with_notes
 from dscheck.engines.reductions import partial_order
 from dscheck.engines.reductions.dead_messages import stuttering_invariants
-from dscheck.engines.reductions.interface import Context, Explore, Problem
+from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.partial_order import Order, coverage_mask
 from dscheck.engines.reductions.symmetry import refuse_order_dependent_failure, with_strict_failures
 from dscheck.limits import SearchEnd, end_of
@@ -43,13 +43,13 @@ class PartialOrderReduction:
     name = "order"
     system: System
     permuted_sets: Collection[str]
-    unreduced: Problem
+    unreduced: SearchProblem
     order: Order
     stuttering: Sequence[Property]
-    context: Context
+    context: ReductionContext
 
     @classmethod
-    def analyse(cls, problem: Problem, context: Context) -> Self:
+    def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         if context.limits().max_depth is not None:
             raise Refused("a prioritised step may push a violation beyond the depth limit")
@@ -64,7 +64,7 @@ class PartialOrderReduction:
         ]
         return cls(problem.system, sets, replace(problem, system=strict), order, stuttering, context)
 
-    def apply(self) -> Problem:
+    def apply(self) -> SearchProblem:
         """See `Reduction`. The search stops at any violation, because that needs all interleavings anyway."""
         releases = _releases(self.system)
         return replace(
@@ -110,7 +110,7 @@ class PartialOrderReduction:
         return _with_witnesses(self.unreduced, result, explore)
 
 
-def _order_keeping(system: System, coverage: int, context: Context) -> Order:
+def _order_keeping(system: System, coverage: int, context: ReductionContext) -> Order:
     """Return the prioritised moves that preserve the given coverage mask."""
     analyse = partial(partial_order.order_of, system, coverage)
     return context.cache.get((PartialOrderReduction.name, coverage, system), analyse, context.limits())
@@ -120,7 +120,7 @@ def _releases(system: System) -> set[str]:
     return {prop.name for prop in system.properties if prop.claim is Claim.EXPECTED_VIOLATION}
 
 
-def _with_shortest_counterexamples(unreduced: Problem, result: Exploration, explore: Explore) -> Exploration:
+def _with_shortest_counterexamples(unreduced: SearchProblem, result: Exploration, explore: Explore) -> Exploration:
     """Search all interleavings. If a limit ends that, keep the counterexamples of the reduced `result`."""
     whole = _explore_unreduced(unreduced, explore, "a violation needs its shortest counterexample")
     if whole.end in {SearchEnd.EXHAUSTED, SearchEnd.FOUND}:
@@ -136,7 +136,7 @@ def _with_shortest_counterexamples(unreduced: Problem, result: Exploration, expl
     return _note_not_shortest(combined) if more else whole
 
 
-def _with_witnesses(unreduced: Problem, result: Exploration, explore: Explore) -> Exploration:
+def _with_witnesses(unreduced: SearchProblem, result: Exploration, explore: Explore) -> Exploration:
     """Add the shortest witnesses to a result, and find out which antecedents of implications are ever true.
 
     The analysis lets prioritised moves hide the states that satisfy a goal, so only an unreduced search shows that a
@@ -193,7 +193,7 @@ def _shows(result: Exploration, name: str | tuple[str, str]) -> bool:
     return name in {*result.witnesses, *result.violations} if isinstance(name, str) else name not in result.unexercised
 
 
-def _explore_unreduced(unreduced: Problem, explore: Explore, reason: str) -> Exploration:
+def _explore_unreduced(unreduced: SearchProblem, explore: Explore, reason: str) -> Exploration:
     return with_notes(explore(unreduced), f"all interleavings were explored: {reason}")
 
 
@@ -201,7 +201,7 @@ def _note_not_shortest(result: Exploration) -> Exploration:
     return replace(result, notes=(*result.notes, *[_NOT_SHORTEST] * bool(result.violations or result.witnesses)))
 
 
-def _with_properties(problem: Problem, more: Sequence[Property]) -> Problem:
+def _with_properties(problem: SearchProblem, more: Sequence[Property]) -> SearchProblem:
     return replace(problem, system=replace(problem.system, properties=(*problem.system.properties, *more)))
 
 

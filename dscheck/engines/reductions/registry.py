@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, partial_order_passes, symmetry
-from dscheck.engines.reductions.interface import Context, Reduction
+from dscheck.engines.reductions.interface import Reduction, ReductionContext
 from dscheck.model.system import System
 
 _IN_ORDER: tuple[type[Reduction], ...] = (
@@ -15,7 +15,7 @@ _IN_ORDER: tuple[type[Reduction], ...] = (
 )
 
 
-def reductions_for(context: Context) -> list[type[Reduction]]:
+def reductions_for(context: ReductionContext) -> list[type[Reduction]]:
     """Return the reductions to try, in order."""
     reductions = [reduction for reduction in _IN_ORDER if reduction.name in context.wanted]
     return reductions if context.min_permutations is None else [*reductions, symmetry.CanonicalByzantine]

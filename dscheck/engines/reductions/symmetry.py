@@ -8,7 +8,7 @@ from typing import Self
 from dscheck.diagnostics import Refused
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_preserved
-from dscheck.engines.reductions.interface import Context, Explore, Problem
+from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import max_elements
 from dscheck.model.analysis.read_sets import read_by
@@ -56,16 +56,16 @@ class SymmetryReduction:
 
     name = "symmetry"
     system: System
-    reduced: Problem
+    reduced: SearchProblem
 
     @classmethod
-    def analyse(cls, problem: Problem, context: Context) -> Self:
+    def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         sets = symmetric_sets(problem.system, context.min_permutations or 2)
         strict = with_strict_failures(problem.system, sets)
         return cls(problem.system, replace(problem, system=strict, symmetric_sets=sets))
 
-    def apply(self) -> Problem:
+    def apply(self) -> SearchProblem:
         """See `Reduction`."""
         return self.reduced
 
@@ -87,10 +87,10 @@ class CanonicalByzantine:
     name = "byzantine"
     system: System
     sets: Sequence[str]
-    reduced: Problem
+    reduced: SearchProblem
 
     @classmethod
-    def analyse(cls, problem: Problem, _context: Context) -> Self:
+    def analyse(cls, problem: SearchProblem, _context: ReductionContext) -> Self:
         """See `Reduction`."""
         if problem.symmetric_sets or problem.precedences:
             raise Refused("the engine reduces this search")
@@ -105,7 +105,7 @@ class CanonicalByzantine:
             raise Refused("no symmetric process may be Byzantine")
         return cls(system, sets, replace(problem, system=with_strict_failures(replace(system, initial=initial), sets)))
 
-    def apply(self) -> Problem:
+    def apply(self) -> SearchProblem:
         """See `Reduction`."""
         return self.reduced
 

@@ -9,7 +9,7 @@ from functools import partial
 from dscheck.diagnostics import Refused
 from dscheck.engines.effort import listening
 from dscheck.engines.merging import FINISHED, not_searched, with_notes
-from dscheck.engines.reductions.interface import AnalysisCache, Context, Problem, Reduction
+from dscheck.engines.reductions.interface import AnalysisCache, Reduction, ReductionContext, SearchProblem
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import Request
 from dscheck.host.memory import resident_bytes
@@ -39,10 +39,10 @@ class ReducedSearch:
     def __init__(
         self, request: Request, wanted: Collection[str], cache: AnalysisCache, min_permutations: int | None = None
     ) -> None:
-        """Prepare a search. For `min_permutations`, see `Context`."""
+        """Prepare a search. For `min_permutations`, see `ReductionContext`."""
         self.refusals: dict[str, str] = {}
         self._request = request
-        self._context = Context(wanted, request.remaining_limits, cache, min_permutations=min_permutations)
+        self._context = ReductionContext(wanted, request.remaining_limits, cache, min_permutations=min_permutations)
         self._passes: list[Exploration] = []
         self._end: SearchEnd | None = None  # why no further pass may begin
 
@@ -58,13 +58,15 @@ class ReducedSearch:
             NotConfirmed: a run of a reduced system is not a run of the original one.
         """
         with showing_progress(self._request):
-            result = self._search(_reductions(self._context), Problem(self._request.system, self._request.stop_at))
+            result = self._search(
+                _reductions(self._context), SearchProblem(self._request.system, self._request.stop_at)
+            )
         if result.end in FINISHED:
             return result
         largest = max((searched.statistics for searched in self._passes), key=lambda counts: counts.states)
         return replace(result, statistics=replace(largest, complete=False))
 
-    def _search(self, reductions: Sequence[type[Reduction]], problem: Problem) -> Exploration:
+    def _search(self, reductions: Sequence[type[Reduction]], problem: SearchProblem) -> Exploration:
         """Apply the first reduction, search with the others, and lift the result."""
         if not reductions:
             return self._run_pass(problem)
@@ -79,7 +81,7 @@ class ReducedSearch:
             self.refusals[first.name] = str(reason)
         return search(problem)
 
-    def _run_pass(self, problem: Problem) -> Exploration:
+    def _run_pass(self, problem: SearchProblem) -> Exploration:
         """A pass that cannot begin has a result too, so that the reductions still report what earlier ones found."""
         if self._end is None:
             try:
@@ -90,7 +92,7 @@ class ReducedSearch:
                 self._end = end_of(interrupt)
         return not_searched(problem.system, self._passes[-1], self._end)
 
-    def _run_engine(self, problem: Problem) -> Exploration:
+    def _run_engine(self, problem: SearchProblem) -> Exploration:
         """Run one pass, or raise `Refused` if the permutations of its symmetric sets cannot be built."""
         from dscheck.engines.reductions.permutations import Symmetry
 
@@ -115,9 +117,9 @@ class ReducedSearch:
         return result
 
 
-def refusals_of(request: Request, context: Context) -> dict[str, str]:
+def refusals_of(request: Request, context: ReductionContext) -> dict[str, str]:
     """Analyse the wanted reductions as a search would, but do not search. Return why each refused one was refused."""
-    problem = Problem(request.system, request.stop_at)
+    problem = SearchProblem(request.system, request.stop_at)
     refusals = {}
     for reduction in _reductions(context):
         try:
@@ -127,7 +129,7 @@ def refusals_of(request: Request, context: Context) -> dict[str, str]:
     return refusals
 
 
-def _reductions(context: Context) -> list[type[Reduction]]:
+def _reductions(context: ReductionContext) -> list[type[Reduction]]:
     from dscheck.engines.reductions.registry import reductions_for  # A small check does not import the analyses.
 
     return reductions_for(context)

@@ -72,7 +72,8 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
             lacks_evidence = (
                 searched.outcome is TraceOutcome.ACCEPTED and searched.evidence and searched.evidence.omissions
             )
-            if searched.outcome is by_graph.outcome and not lacks_evidence:
+            # The two agree unless one has a bug, which must not become an acceptance.
+            if searched.outcome in {by_graph.outcome, TraceOutcome.REJECTED} and not lacks_evidence:
                 return searched
     return by_graph
 

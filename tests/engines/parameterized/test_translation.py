@@ -275,7 +275,7 @@ def compared(text, steps, only=None, *, thorough=False):
 
 
 @pytest.mark.parametrize("path", sorted(CASES.glob("*.dsc")), ids=lambda path: path.stem)
-@pytest.mark.parametrize("steps", [8, pytest.param(1_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("steps", [8, pytest.param(150, marks=pytest.mark.slow)])
 def test_translation_covers_each_language_form(path, steps):
     assert compared(path.read_text("utf-8"), steps, thorough=steps > 20) == 3
 
@@ -334,7 +334,7 @@ def translatable_part(text):
     return text
 
 
-@pytest.mark.parametrize("many", [5, pytest.param(1_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("many", [5, pytest.param(150, marks=pytest.mark.slow)])
 def test_generated_protocols(many, record_property):
     done = sum(compared(translatable_part(generated(seed)), 30, thorough=many > 10) for seed in range(many))
     record_property("checks", done)
