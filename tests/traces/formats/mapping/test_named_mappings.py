@@ -312,3 +312,28 @@ def test_a_file_that_is_not_recognized_like_the_others_prevents_acceptance(tmp_p
     logs["n3"][:1] = ['I0314 10:00:01.000000 1 main.go:1] "Reconciling" action="create"'] * 1100
     report = verify(as_files(logs), tmp_path)
     assert (report.outcome, "was not read with the named mapping" in " ".join(str(report).split())) == ("unknown", True)
+
+
+@pytest.mark.parametrize(
+    ("line", "outcome"),
+    [
+        ("F0314 10:01:00.000000 1 a.go:1] leaderelection lost", "accepted"),
+        ('E0314 10:01:00.000000 1 a.go:1] "Leaderelection lost"', "accepted"),
+        ('2025-03-14T10:01:00Z\tERROR\tsetup\tproblem running manager\t{"error": "leader election lost"}', "accepted"),
+        ('{"level":"info","ts":"2025-03-14T10:01:00Z","msg":"Stopping and waiting for caches"}', "accepted"),
+        ('time="2025-03-14T10:01:00Z" level=fatal msg="leader election lost"', "accepted"),
+        ('I0314 10:01:00.000000 1 a.go:1] "Pod failed" message="leader election lost"', "rejected"),
+        ("I0314 10:01:00.000000 1 a.go:1] pod x exited with error: leader election lost", "rejected"),
+        ('I0314 10:01:00.000000 1 a.go:1] "Pod failed" log="E0314 b.go:1] failed to renew lease ns/x"', "rejected"),
+        ('I0314 10:01:00.000000 1 a.go:1] "Pod waits" log="attempting to acquire leader lease ns/x"', "rejected"),
+    ],
+)
+def test_a_kubernetes_leader_ends_by_its_own_message_and_not_by_a_quotation(line, outcome, tmp_path):
+    acquired = "I0314 10:0{}:00.000000 1 a.go:1] successfully acquired lease ns/x"
+    logs = {"a": [acquired.format(0), line, "I0314 10:03:00.000000 1 a.go:1] Working"], "b": [acquired.format(2)]}
+    assert verify(as_files(logs), tmp_path, year=2025, time_zone="UTC").outcome == outcome
+
+
+def test_an_acceptance_counts_the_lines_that_gave_a_role(tmp_path):
+    (result,) = verify(as_files(logs_in(FAILOVERS / "kubernetes")), tmp_path).traces
+    assert "finds a role in 8 lines" in " ".join(result.assumptions)
