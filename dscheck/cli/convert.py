@@ -17,8 +17,9 @@ from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
+from dscheck.traces.formats.header_fields import GUESSED, header_with_field, resolve_spec_path, with_specs
 from dscheck.traces.formats.readers import read_traces
+from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, shiviz
 from dscheck.traces.input_files import trace_files
@@ -52,7 +53,7 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
                 raise UserError(f"{times[0]} looks like a time, and contradicts the order of the lines", remedy)
             write = partial(shiviz.write, clocks=with_vector_clocks) if form == shiviz.NAME else WRITERS[form]
             text = "".join(write(read))
-            for note in dict.fromkeys(note for trace in read for note in trace.notes):
+            for note in dict.fromkeys(note for trace in read for note in (*trace.notes, *node_notes(trace))):
                 write_stderr(f"note: {note}")
             if runs.apart:
                 write_stderr(f"note: each file is a separate run, since {runs.apart}; --merge writes them as one")
@@ -66,10 +67,11 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
 
 
 def _moved(trace: Trace, file: str, folder: Path) -> Trace:
-    """Rewrite the spec paths in a header relative to the output directory, and add the time bases."""
+    """Rewrite the spec paths in a header relative to the output directory, and add what the reader knows."""
 
     def named(spec: str) -> str:
         resolved = resolve_spec_path(file, spec)
         return path_relative_to(folder, resolved) if Path(resolved).is_file() else spec
 
-    return replace(trace, header=with_specs(header_with_time_bases(trace), named))
+    header = with_specs(header_with_time_bases(trace), named)
+    return replace(trace, header=header_with_field(header, GUESSED, True) if trace.is_guessed else header)

@@ -68,6 +68,7 @@ OF_TRACE = {
     "nodes": "names",
     "init": "values",
 }
+GUESSED = "guessed"  # the field in which `dscheck convert` saves `Trace.is_guessed`
 UNITS = ("ns", "us", "ms", "s")
 KINDS = OF_TRACE | {name: field.kind for name, field in HEADER_FIELDS.items()}
 

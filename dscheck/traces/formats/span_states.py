@@ -8,7 +8,7 @@ interval, and its name decides which moment counts: a lock is held only after `a
 import re
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from math import inf
 from typing import Any, NamedTuple
@@ -72,16 +72,16 @@ class SpanStates:
         doubts: sentences about spans that have more than one reading.
 
     Args:
-        is_mapped: whether a mapping file has read an attribute already.
+        mapped: the attributes that a mapping file has read already.
     """
 
-    def __init__(self, spans: Sequence[Span], is_mapped: Callable[[str], bool]) -> None:
+    def __init__(self, spans: Sequence[Span], mapped: Container[str]) -> None:
         self.fields: dict[Moment, dict[str, Any]] = {}
         self.doubts: list[str] = []
         self._sources: dict[str, str] = {}
         self._assumptions: dict[str, None] = {}
         self._unread: dict[str, None] = {}
-        self._is_mapped = is_mapped
+        self._mapped = mapped
         self._span_count = len(spans)
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
         self._read_locks([record for record in records if "lock" in record.fields], spans)
@@ -98,7 +98,7 @@ class SpanStates:
         if self.fields:
             spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
             keys = sorted(self._unread, key=_is_unrelated)
-            unread = listed((f"`{key}`" for key in keys if not self._is_mapped(key)), _MAX_LISTED)
+            unread = listed((f"`{key}`" for key in keys if key not in self._mapped), _MAX_LISTED)
             notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
         return (*notes, *self._assumptions)
 

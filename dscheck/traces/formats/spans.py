@@ -206,10 +206,10 @@ def trace_of_spans(
         spans = [_with_mapped_attributes(span, mapping) for span in spans]
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
-    states = SpanStates(spans, mapping.reads)
+    states = SpanStates(spans, mapping.source_paths)
     if states.fields:
         spans = _with_replicas_as_nodes(spans)
-        states = SpanStates(spans, mapping.reads)
+        states = SpanStates(spans, mapping.source_paths)
     builder = EventBuilder()
     events = EventList(options.unread)
     messages, late = _messages(spans)

@@ -208,11 +208,12 @@ class FieldMapping:
             rule.lines[0].fits = True  # it is on no line that could be reported
         return replace(self, rules=(*self.rules, *rules), fields=self.fields.union(names))
 
-    def reads(self, key: str) -> bool:
-        """Return whether the source of some rule names a key of a record, as any of its terms."""
-        name = re.compile(rf"(?<![\w.@-]){re.escape(key)}(?![\w-])")
-        rules = (*self.rules, *self.keep)
-        return any(name.search(rule.lines[0].text.partition("=")[2]) for rule in rules)
+    @property
+    def source_paths(self) -> frozenset[str]:
+        """The paths in all terms of the rules, without quotes."""
+        sources = (rule.lines[0].text.partition("=")[2] for rule in (*self.rules, *self.keep))
+        terms = (term.strip() for source in sources for term in source.split(" + "))
+        return frozenset(_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms)
 
     @property
     def is_partial(self) -> bool:

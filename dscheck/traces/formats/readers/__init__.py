@@ -10,6 +10,7 @@ from dscheck.spelling import hint
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.formats.header_fields import GUESSED
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.log_pattern import compiled
@@ -170,6 +171,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         with gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
         traces = [with_declared_time_bases(trace, source.name) for trace in traces]
+        traces = [replace(trace, is_guessed=True) if trace.header.other.get(GUESSED) else trace for trace in traces]
         if reader.name not in _MAPPED:
             of_spans = reader.name in (otlp.NAME, jaeger.NAME) and maps_attributes(mapping)
             traces = [with_mapped_header(trace, options, fields_are_mapped=of_spans) for trace in traces]

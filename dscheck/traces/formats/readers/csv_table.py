@@ -22,6 +22,7 @@ from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 
 _SEPARATORS = (",", "\t", ";", "|")
@@ -182,9 +183,20 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     table = table_in(source.head.split("\n"))
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
     reader = MappedReader(source.name, options, table.native_record, point="." if table.separator == "," else None)
+    _skip_title(source.head, table, reader.skipped)
     notes: list[str] = []
     trace = reader.trace(_rows(source, table, notes, named=not reader.mapping.rules), NAME, why)
     return (replace(trace, notes=(*trace.notes, *notes)),)
+
+
+def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
+    """Account for the lines above the header row. Sorting a file moves rows there."""
+    for number, line in enumerate(head.split("\n")[: table.line - 1], 1):
+        row = _at([line], 0, table.separator)
+        if row is not None and _fullness(row) == (True, len(table.names)):
+            skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
+        elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
+            skipped.add(number)
 
 
 def _rows(source: Source, table: Table, unclear: list[str], *, named: bool) -> Iterator[tuple[int, TextRecord]]:

@@ -32,6 +32,7 @@ OPTIONS = "options"  # in `#meta`: dscheck encoded nulls as `Option` variants
 _META = re.compile(r'\s*\{\s*"#meta"\s*:\s*\{[^}]*"format"\s*:\s*"ITF"')
 _KEYS = re.compile(r'\s*\{(?=(?s:.*)"vars"\s*:\s*\[)(?=(?s:.*)"states"\s*:\s*\[)')
 _AT_TOP = frozenset({META, "vars", "params", "states", "loop"})
+_EMBEDDED = f"The events are those that `dscheck convert` stored in `{META}`; the variables of the states are not read."
 
 
 def looks_like(head: str, file_name: str) -> str | None:
@@ -92,7 +93,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         other[TAGGED] = True
     header = TraceHeader(options.order or "total", nodes, initial=initial, other=other)
     if loop is not None:
-        notes = (*notes, f"After the last state, the execution loops back to state {loop}.")
+        notes = (*notes, f"After the last state, the execution loops back to state {loop}. That step is not checked.")
     return (Trace(source.name, NAME, why, header, tuple(events), notes),)
 
 
@@ -114,7 +115,7 @@ def _as_recorded(written: dict[str, Any], states: list[tuple[int, dict[str, Any]
         if not isinstance(records, list) or not all(isinstance(record, dict) for record in records):
             raise TraceError(Place(file, line), f"`{RECORD}` in `{META}` must be an array of events")
         events += [builder.event(decoded(record, Place(file, line)), Place(file, line)) for record in records]
-    return Trace(file, NAME, why, header, tuple(events), builder.pairing.notes())
+    return Trace(file, NAME, why, header, tuple(events), (_EMBEDDED, *builder.pairing.notes()))
 
 
 def _with_nulls(state: dict[str, Any]) -> dict[str, Any]:

@@ -176,7 +176,7 @@ def _parse_columns(rest: str, file: str, number: int) -> dict[str, Any]:
 
 _TYPES: Mapping[str, EventKind] = {"invoke": "invoke", "ok": "ok", "fail": "fail", "info": "info"}
 _USED = frozenset({"process", "type", "f", "value", "key", "time"})
-_STANDARD = frozenset({"index", "type", "error", "exception", "node"})
+_STANDARD = frozenset({"type", "error", "exception", "node"})
 _MAX_LISTED = 10
 _NEMESIS = "nemesis"
 _SCANNED_FIELDS = {"value": Column.VALUE, "time": Column.TIME, "key": Column.KEY}

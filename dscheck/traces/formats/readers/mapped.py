@@ -26,6 +26,7 @@ from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carrie
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
+from dscheck.traces.formats.service_logs.log_envelopes import UNKNOWN_OFFSET
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
@@ -41,6 +42,7 @@ DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
 _NODE_SAMPLE = 1000  # events from which the key of the node is chosen
 _DECISIVE_FIELDS = frozenset({"role", "hold", "kind", "action"})
+_SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
 
 
 class MappedReader:
@@ -176,8 +178,11 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
+        is_mapped_table = not (uses_defaults or mapping.pattern or self._options.pattern)
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
+            if logged.pop(UNKNOWN_OFFSET, False) and _SHORT_DELAY not in self._notes:
+                self._notes.append(_SHORT_DELAY)
             defaults = self._default_fields(logged) if uses_defaults else {}
             logged[FILE] = file_node
             self._sample.add(logged)
@@ -192,12 +197,15 @@ class MappedReader:
             place = Place(self._file, line)
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
             entry = Entry(place, logged, native)
+            is_checked = not native.keys().isdisjoint(("role", "term", "hold", "f"))
             if not self._has_chatter:
+                if is_checked and is_mapped_table:
+                    self._reading.add(logged, native)
                 yield entry
             elif self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native):
                     self.skipped.doubt(line, problem)
-                if uses_defaults or not native.keys().isdisjoint(("role", "term", "hold", "f")):
+                if uses_defaults or is_checked:
                     self._reading.add(logged, native)
                 yield entry
 

@@ -6,7 +6,8 @@ matches whole lines, matches inside other lines are ignored. ShiViz's default la
 timestamps or `AppendLog`, need no expression.
 
 A host's own clock entry orders its events, whatever their order in the file. Unmatched text is skipped, as in
-ShiViz, and counted. `dscheck convert` stores the remaining fields and the header in a group called `dscheck`.
+ShiViz, and counted, but a skipped clock or execution prevents acceptance. `dscheck convert` stores the remaining
+fields and the header in a group called `dscheck`.
 """
 
 import re
@@ -22,7 +23,7 @@ from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_o
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.sources import Source
 
 NAME = "shiviz"
@@ -32,6 +33,7 @@ CLOCK_LAST = rf"^{_TIME}(?<event>.*)\n(?<host>\S.*?) (?<clock>\{{.*\}})"
 _BEGUN = "=== Execution #"
 APPENDED = rf"^(?:\d{{19}})? *\n(?:{_BEGUN})(?<trace>.*?) *===$"
 _CLOCK_LINE = re.compile(r"(?:\d{19} )?(\S.*?) (\{.*\})\s*")
+_OWN_CLOCK = re.compile(r'(?:\d{19} )?(\S++) \{.*"\1": ?\d')  # a host with its clock, which may be damaged
 _IN_A_TEXT = re.compile(r'\s*\{\s*\\"')  # the clock is inside a JSON string, with escaped quotes
 _SECOND = 2
 _NEEDED = ("event", "host", "clock")
@@ -93,11 +95,17 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     if appended and _is_one_run(expression, text):
         delimiter = None
     traces = []
-    skip = (options.unmatched or mapping.unmatched) != "refuse"  # skipping is ShiViz's own behaviour
+    unmatched = options.unmatched or mapping.unmatched
+    last_line = first_line + text.count("\n")  # empty, unless it has no terminator
+    between = SkippedLines(source.name, permitted=unmatched == "skip")  # the lines of parts without events
     for title, line, part in _executions(text, delimiter, source.name, first_line):
-        reader = _Execution(source.name, mapping, skip=skip)
+        reader = _Execution(source.name, mapping, unmatched, last_line)
         events = tuple(reader.events(expression, part, line))
-        if events or not title:
+        if not events:
+            if title and part.strip():
+                between.doubt(line, "begins an execution in which the regular expression matches nowhere")
+            _skip(part, line, between, last_line)
+        else:
             name = f"{source.name} ({title})" if title else source.name
             named, assumed = with_names(
                 events, mapping.header(TraceHeader()).nodes, source.name, among_others=options.among_others
@@ -108,10 +116,22 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
                 assumed = (*assumed, "First events are missing: GoVector does not log them where it appends to a file.")
             trace = Trace(name, NAME, why, header, named, (*reader.notes(), *assumed))
             traces.append(reader.skipped.attach_to(trace))
-    traces = [trace for trace in traces if trace.events or len(traces) == 1]
-    if not any(trace.events for trace in traces):
+    if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
-    return tuple(traces)
+    traces[0] = between.attach_to(traces[0])
+    unused = replace(mapping, keep=()).unfitted(list(expression.groupindex))  # ShiViz logs keep every event
+    return tuple(replace(trace, notes=with_total_count((*trace.notes, *unused))) for trace in traces)
+
+
+def _skip(text: str, first_line: int, skipped: SkippedLines, last_line: int) -> None:
+    """Account for text that the expression does not match."""
+    for number, line in enumerate(text.split("\n"), first_line):
+        if _OWN_CLOCK.match(line) and number == last_line:
+            skipped.add_truncated(number, line)
+        elif _OWN_CLOCK.match(line):
+            skipped.add_possible_event(number, f"is a host's clock, but does not match: {shortened(line)}")
+        elif line.strip():
+            skipped.add(number)
 
 
 def _is_one_run(expression: re.Pattern[str], text: str) -> bool:
@@ -149,12 +169,13 @@ def _is_whole_line(match: re.Match[str]) -> bool:
 class _Execution:
     """Reads the events of one execution."""
 
-    def __init__(self, file: str, mapping: FieldMapping, *, skip: bool) -> None:
+    def __init__(self, file: str, mapping: FieldMapping, unmatched: str | None, last_line: int) -> None:
         self.file = file
-        self.skip = skip
+        self.last_line = last_line
+        self.skip = unmatched != "refuse"  # skipping is ShiViz's own behaviour
         self.mapping = mapping
         self.builder = EventBuilder()
-        self.skipped = SkippedLines(file, permitted=True)
+        self.skipped = SkippedLines(file, permitted=unmatched == "skip")
         self.header: TraceHeader | None = None
         self.unordered: dict[str, Place] = {}
         self._last: dict[str, int] = {}
@@ -183,9 +204,7 @@ class _Execution:
                 f"the regular expression does not match here: {shortened(left.strip())}",
                 "remove `unmatched = refuse` from the mapping file to skip such text",
             )
-        for number, part in enumerate(left.split("\n"), line):
-            if part.strip():
-                self.skipped.add(number)
+        _skip(left, line, self.skipped, self.last_line)
 
     def _event(self, groups: Mapping[str, str | None], line: int) -> Event:
         place = Place(self.file, line)
@@ -211,8 +230,11 @@ class _Execution:
             if isinstance(header_fields := whole.pop("format", None), dict):  # events have no field of this name
                 self.header = header_in(decoded(header_fields, place), place)
             record.update(whole)
+        elif _OWN_CLOCK.match(action := groups["event"] or ""):
+            self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
         if self.mapping.rules:
-            record.update(self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults={}))
+            known = {name: record[name] for name in ("node", "kind") if name in record}
+            record.update(self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults=known))
         return self.builder.event(record, place)
 
     def notes(self) -> tuple[str, ...]:
@@ -222,4 +244,4 @@ class _Execution:
             notes.append(
                 f"The events of {host} are not in order in the file ({place}); they are ordered by its own clock entry."
             )
-        return (*notes, *self.builder.pairing.notes())
+        return (*notes, *self.builder.pairing.notes(), *self.builder.unread())

@@ -2,10 +2,13 @@
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, system_lines
@@ -15,6 +18,7 @@ from dscheck.traces.formats.sources import Source
 
 NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
+_NO_TIME = "The pattern reads no time of an operation, and text outside its groups is not searched for one."
 
 
 def read(
@@ -32,7 +36,11 @@ def read(
     expression = compiled(pattern, Place(source.name if options.pattern else reader.mapping.file, 0), ())
     reader.mapping = reader.mapping.with_groups(expression.groupindex)
     lines = lines or (_whole_lines if reader.mapping.detect is None else system_lines)
-    return (reader.trace(_records(source, lines, expression, reader), format_name, why),)
+    trace = reader.trace(_records(source, lines, expression, reader), format_name, why)
+    operations = kinds_of(trace.events, OPERATION_KINDS)
+    if operations.any() and not marks_of(trace.events, "time")[operations].any() and trace.header.order != "total":
+        trace = replace(trace, notes=(*trace.notes, _NO_TIME))
+    return (trace,)
 
 
 def _whole_lines(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:

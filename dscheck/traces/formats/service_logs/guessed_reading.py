@@ -1,12 +1,13 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import compress
 from typing import Any
 
 from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.fields import FIELDS
+from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.key_values import has_prose
 from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in
@@ -31,32 +32,47 @@ PARTS_OF_LINE = {
     TIME: "the start of the line",
     NESTED_TIME: "`instant` or `t.$date`",
 }
-_NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS, *NESTED_FIELDS})
+_NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
 
 class GuessedReading:
-    """Keeps one event for each set of keys that a log uses."""
+    """Keeps one event for each set of keys that a log uses or, under a complete mapping, the paths that it omits."""
 
     def __init__(self, mapping: FieldMapping) -> None:
         self._mapping = mapping
         self._mapped_keys = mapping.source_keys
         self._examples: dict[tuple[str, ...], tuple[Mapping[str, Any], Mapping[str, Any]]] = {}
         self._has_prose = False
+        self._read_paths = mapping.source_paths | _NOT_CONTENT
+        self._entered_paths = {path[:at] for path in self._read_paths for at, sign in enumerate(path) if sign == "."}
+        self._unread_paths: dict[str, None] = {}
 
     def add(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Take note of an event, as it was logged and in native fields."""
-        if len(self._examples) < _MAX_SHAPES:
+        if not self._mapping.is_partial:
+            self._add_paths(logged.items(), "")
+        elif len(self._examples) < _MAX_SHAPES:
             self._examples.setdefault((*logged, *native), (logged, native))
         if not self._has_prose and TEXT in logged and TEXT not in self._mapped_keys:
             self._has_prose = has_prose(str(logged[TEXT]))
 
+    def _add_paths(self, members: Iterable[tuple[Any, Any]], prefix: str) -> None:
+        for key, value in members:
+            if (path := f"{prefix}{key}") in self._read_paths:
+                continue
+            if path in self._entered_paths:
+                inner = constant(value) if isinstance(value, str) else value
+                if isinstance(inner, dict | list):
+                    self._add_paths(inner.items() if isinstance(inner, dict) else enumerate(inner), f"{path}.")
+                    continue
+            self._unread_paths[path] = None
+
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
         if not self._mapping.is_partial:
-            used = dict.fromkeys(key for logged, _ in self._examples.values() for key in logged)
-            return self._unread_note([key for key in used if key not in _NOT_CONTENT and not self._mapping.reads(key)])
+            return self._unread_note(self._unread_paths)
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
         unread: dict[str, None] = {}
         for logged, native in self._examples.values():
@@ -66,7 +82,7 @@ class GuessedReading:
             keys = {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in native}
             for field, key in keys.items():
                 sources[field][key] = None
-            read = {*keys.values(), *self._mapped_keys, *_NOT_CONTENT}
+            read = {*keys.values(), *self._mapped_keys, *_NOT_CONTENT, *NESTED_FIELDS}
             if "role" in native or "term" in native:
                 read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
             unused = (key for key in logged if key in native.get("other", ()) or key.startswith("@"))

@@ -16,6 +16,8 @@ from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, par
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
+UNKNOWN_OFFSET = "@unknown_offset"  # marks an envelope whose delay is known only modulo `_ZONE_STEP`
+
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
 _SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
@@ -65,6 +67,7 @@ def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:
             delay = collected.time - own.time
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
+                envelope = envelope | {UNKNOWN_OFFSET: True}
             if delay >= own.resolution:
                 return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
     return envelope
