@@ -220,7 +220,7 @@ class _ConfigurationBuilder:
         if self.errors:
             return None, self.errors
         network = self._network()
-        faults = self._faults()
+        faults = self._faults(network)
         early = False
         only = None
         deadlock = True
@@ -291,7 +291,7 @@ class _ConfigurationBuilder:
         else:
             self.errors.append(Diagnostic("DS0502", "the network order must be `fifo` or `unordered`", span))
 
-    def _faults(self) -> dict[str, Any]:
+    def _faults(self, network: Mapping[str, Any]) -> dict[str, Any]:
         budgets: _Budgets = {name: {} for name in FAULT_BUDGETS}
         settings: dict[str, Any] = {}
         for option in self.checked.faults.options if self.checked.faults else ():
@@ -322,7 +322,10 @@ class _ConfigurationBuilder:
                         budgets[name][role] = self._amount(override.value, override.span)
                 case ("faults", *_):
                     self._unknown(override)
-        return settings | _effective_budgets(declared, budgets, keeps_zeros=self.link_format_1)
+        # Crashes that `down` only implies must not make the settings invalid. It is then reported as unused.
+        has_persistent = network.get("duplicate", 0) is None or any(one.kept for one in self.checked.messages.values())
+        forbids_crashes = bool(network.get("reset") and (has_persistent or settings.get("torn")))
+        return settings | _effective_budgets(declared, budgets, keeps_zeros=self.link_format_1 or forbids_crashes)
 
     def _only_role(self, budget: str, span: Span | None) -> str | None:
         candidates = _candidate_roles(self.checked, budget)

@@ -124,7 +124,7 @@ def queries_of(system: System) -> Queries:
     )
     layout = layout_of(system)
     if final:
-        kinds[DEADLOCK] = "deadlock"
+        kinds.setdefault(DEADLOCK, "deadlock")
     for failure in FAILURES:
         kinds.setdefault(failure, "failure")
     always = grouped[Method.STATES]

@@ -4,13 +4,16 @@ from collections.abc import Iterable, Iterator
 
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.configuration import IMPLICIT
 from dscheck.model.plans import Plan
 from dscheck.model.settings import declared_key, full_key
 from dscheck.results.verdict import Caution
 
 
 def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
-    """Warn about a setting that another replaces, and about a `total … of P` that limits more than `P`."""
+    """Warn about settings without effect, a `total … of P` that limits more than `P`, and ambiguous result names."""
+    yield from _ignored(checked, plan)
+    yield from _built_in_names(checked, plan)
     overridden = {full_key(checked, override.name) for override in plan.overrides}
     options = checked.faults.options if checked.faults else ()
     declared = [(key, option) for option in options if (key := declared_key(checked, option)) not in overridden]
@@ -25,6 +28,23 @@ def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
     settings = sorted(own.settings if own else (), key=lambda setting: setting.value == syntax.Name("every"))
     keys = (full_key(checked, ".".join(part.name for part in setting.key)) for setting in settings)
     yield from _replaced(checked, zip(keys, settings, strict=True))
+
+
+def _ignored(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
+    for override in plan.overrides:
+        line = checked.source.line_of(override.span) if override.span else plan.line
+        if override.name.startswith("only."):
+            yield Caution("vacuity", f"`{override.name}` has no effect; write `only = {{…}}`", line)
+        elif override.name == "network.full" and plan.configuration.capacity is None:
+            yield Caution("vacuity", "`network.full` has no effect without a `network.capacity`", line)
+
+
+def _built_in_names(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
+    only = plan.configuration.only
+    for name in (*IMPLICIT, "deadlock"):
+        if name in checked.properties and (only is None or name in only):
+            text = f"`{name}` is also a built-in property, and is reported as violated if either is; rename it"
+            yield Caution("vacuity", text, checked.source.line_of(checked.properties[name].span))
 
 
 def _replaced(checked: CheckedSpec, entries: Iterable[tuple[str, syntax.Node]]) -> Iterator[Caution]:

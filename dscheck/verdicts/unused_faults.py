@@ -16,6 +16,7 @@ from dscheck.model.plans import Plan
 from dscheck.model.system import Rule, System
 from dscheck.results.verdict import Caution
 from dscheck.search.exploration import Exploration
+from dscheck.verdicts.vacuity import sent_kinds
 
 _NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full"})
 _IN_TOTAL = frozenset({"byzantine", "crash", "down", "cut", "loss", "duplicate"})
@@ -79,7 +80,8 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
     name, _, process = fault.partition(".")
     kinds = {rule.kind for rule in fired if not process or rule.process == process}
     # Dead-message elimination removes messages before a fault can hit them, but it still counts their deliveries.
-    has_traffic = not kinds.isdisjoint({"arrival", "quorum", "discard"})
+    # Byzantine messages are never in flight.
+    traffic = [rule for rule in fired if rule.kind in {"arrival", "quorum", "discard"} and rule.fault_variant != "lie"]
     crashes = "crash" in kinds
     crashing = {rule.process for rule in fired if rule.kind == "crash"}
     overridden = {override.key[1] for override in plan.overrides if len(override.key) > 1}
@@ -87,13 +89,13 @@ def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, fired:
     match name:
         case "loss":
             # A persistent message is lost as part of its send, without a rule of its own.
-            is_persistent = settings.duplicate is None or any(message.kept for message in checked.messages.values())
-            is_sent = has_traffic or (is_persistent and any(checked.senders.values()))
-            return _Use("loss" in kinds or is_sent, "no message is ever in flight")
+            sent = (kind for body in (system.initial, *(rule.body for rule in fired)) for kind in sent_kinds(body))
+            persistent = (kind for kind in sent if settings.duplicate is None or checked.messages[kind].kept)
+            return _Use("loss" in kinds or bool(traffic) or any(persistent), "no message is ever in flight")
         case "duplicate" if settings.duplicate is None:
-            return _Use(has_traffic, "no message is ever delivered")
+            return _Use(bool(traffic), "no message is ever delivered")
         case "duplicate":
-            if has_traffic and any(variable.role == "channel" for variable in system.variables):
+            if not all(rule.handles_persistent for rule in traffic):
                 return _Use("duplicate" in kinds or settings.capacity is None, "no channel ever has room for a copy")
             return _Use("duplicate" in kinds, "no message is ever in a channel")
         case "cut":

@@ -7,14 +7,17 @@ from typing import TYPE_CHECKING
 from dscheck.language import syntax
 from dscheck.limits import SearchEnd
 from dscheck.model.analysis.folding import constant_truth, is_empty
+from dscheck.model.analysis.read_sets import reads_in
+from dscheck.model.analysis.traversal import conjuncts
 from dscheck.model.domains import Id
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Expression, Literal
-from dscheck.model.lowering.context import FALSE, TRUE
-from dscheck.model.system import Property, Rule, System
+from dscheck.model.lowering.context import TRUE
+from dscheck.model.system import Instance, Property, Rule, System
 from dscheck.property_kinds import KINDS, Claim
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
+from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.verdicts.follow_up_searches import MAPPING_CHANGES
 
 if TYPE_CHECKING:
@@ -81,17 +84,24 @@ def _no_deadlock_to_find(system: System) -> list[Caution]:
 
 
 def _without_instances(system: System) -> Iterator[Caution]:
-    """Warn about liveness properties whose parameters range over an empty set."""
-    for item in system.properties:
-        has_instances = item.antecedents or any(
-            constant_truth(instance.left) is not False for instance in item.instances
-        )
-        if item.claim is Claim.LIVENESS and not has_instances and not _switched_off(system, item, FALSE):
-            yield Caution(
-                "vacuity",
-                f"{item.name}: it has no instances, because its set is empty",
-                system.source.line_of(item.span),
-            )
+    """Warn about liveness properties whose parameters range over an empty set, unless some process set is empty.
+
+    For `progress`, the warning is that its left side is never true.
+    """
+    for item in system.properties if 0 not in system.processes.values() else ():
+        is_tested = item.claim is Claim.LIVENESS and item.kind != "progress"
+        if is_tested and not any(_may_apply(system, instance) for instance in item.instances):
+            text = f"{item.name}: it has no instances, because its set is empty"
+            yield Caution("vacuity", text, system.source.line_of(item.span))
+
+
+def _may_apply(system: System, instance: Instance) -> bool:
+    """Return whether the values of an instance can be in their sets. A computed set has one for every candidate."""
+    constant = (part for part in conjuncts(instance.left) if not reads_in(part))
+    try:
+        return all(evaluate(part, scope_of(system, ())) for part in constant)
+    except StepFailed:  # The search reports that.
+        return True
 
 
 def _not_reached(exploration: Exploration) -> list[Caution]:
@@ -161,6 +171,11 @@ def _cause_of(rule: Rule) -> tuple[str, str]:
         assert isinstance(sender, Id)
         return f"network {sender.process}->{rule.process}", rule.subject
     return f"{rule.process}.{rule.subject}", "timer" if rule.kind == "timeout" else ""
+
+
+def sent_kinds(effects: Effects) -> set[str]:
+    """Return the kinds of message that `effects` can send under the constants."""
+    return {kind for cause, kind in _causes(effects) if cause.startswith("kept for ")}
 
 
 def _causes(effects: Effects, message: str = "timer", *, written: bool = False) -> Iterator[tuple[str, str]]:

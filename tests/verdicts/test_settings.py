@@ -53,6 +53,9 @@ def report_of(declared, settings):
         ("", "faults.crash in 1..1, faults.crash = 0", "faults.crash.Server", None, "`faults.crash in 1..1` has no"),
         ("", "faults.down = 0", "faults.down.Server", "0", None),
         ("", "network.capacity = 0", "network.capacity", "0", None),
+        ("", "only.x = typed", "only", None, "`only.x` has no effect"),
+        ("", "network.full = drop", "network.full", None, "`network.full` has no effect"),
+        ("", "network.capacity = 1 drop", "network.full", "drop", None),
     ],
 )
 def test_a_result_says_how_a_setting_was_read(declared, settings, key, value, warning):
@@ -104,3 +107,11 @@ check c: N = every, faults.down.Spare = 1, faults.down = 1, only = {{one_down}} 
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert result.reason == "proved for every N from 1"
+
+
+@pytest.mark.parametrize("name", ["deadlock", "range"])
+@pytest.mark.parametrize("declaration", ["reachable {}: false", "bound {}: fired(write) <= 0"])
+def test_a_property_with_a_built_in_name_is_checked_and_gets_a_warning(name, declaration):
+    (result,) = dscheck.check_text(f"{SPEC}{declaration.format(name)}\n", engine="definition").checks
+    assert result.met is False
+    assert f"`{name}` is also a built-in property" in result.warnings[0].text

@@ -64,3 +64,43 @@ def test_down_in_a_check_implies_crashes_and_recoveries(declared):
 def test_an_override_that_every_check_replaces_under_another_name_gets_a_warning(given, own, is_lost):
     report = dscheck.check_text(f"{SPEC}check c: faults.{own} = 0 expect holds\n", constants={f"faults.{given}": 1})
     assert any("has no effect" in diagnostic.message for diagnostic in report.files[0].diagnostics) is is_lost
+
+
+TRAFFIC = """protocol Traffic
+const OLD = false
+message Vote kept, Ask
+process Node[2]:
+    var heard: bool = false
+    on start:
+        if OLD:
+            send Ask to Node
+        {start}
+    on Vote:
+        heard = true
+    on Ask:
+        heard = true
+    action vote when OLD:
+        send Vote to Node
+check c: {settings}, network.loss = 1, network.duplicate = 1 expect holds
+"""
+
+
+@pytest.mark.parametrize(
+    ("start", "settings", "unused"),
+    [
+        ("pass", "faults.byzantine = 1", ["network.loss", "network.duplicate"]),
+        ("send Vote to self", "network.order = unordered", ["network.duplicate"]),
+        ("send Vote to self", "network.order = fifo", []),
+    ],
+)
+def test_only_the_messages_that_a_fault_can_hit_count_as_its_use(start, settings, unused):
+    (result,) = dscheck.check_text(TRAFFIC.format(start=start, settings=settings), engine="definition").checks
+    assert [one.text.partition(" is never used")[0] for one in result.warnings if "never used" in one.text] == unused
+
+
+@pytest.mark.parametrize("conflict", ["faults.torn = true", "network.duplicate = unlimited"])
+def test_down_adds_no_crashes_that_reset_would_refuse(conflict):
+    spec = TRAFFIC.replace(" kept", "").replace(", network.loss = 1, network.duplicate = 1", "")
+    text = spec.format(start="send Ask to self", settings=f"faults.down = 1, network.reset = true, {conflict}")
+    (result,) = dscheck.check_text(f"{text}faults:\n    crash up to 0 of Node\n", engine="definition").checks
+    assert "faults.down.Node is never used: Node has no crash budget" in [one.text for one in result.warnings]

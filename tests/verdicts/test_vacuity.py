@@ -114,6 +114,26 @@ HIDING = {
         ),
         [],
     ),
+    "a left side in a goal": (
+        (
+            "process A:\n    var x: 0..1 = 0\n    action go:\n        pass\n"
+            "reachable r: A.x == 1 implies false\nchance c: A.x == 1 implies false\n"
+            "mean m: fired(go) until A.x == 1 implies false\n"
+        ),
+        [f"{name}: its left side `A.x == 1` is never true" for name in "rcm"],
+    ),
+    "computed sets that are empty": (
+        (
+            "const N = 1\nprocess A:\n    var x: 0..1 = 0\n"
+            "eventually a for n in 1..N - 1: A.x == n\nalways eventually b for n in {1} - {N}: A.x == n\n"
+            "always reachable c for n in {k for k in 0..1 if k > N}: A.x == 0 implies A.x == n\n"
+            "progress d for n in 1..N - 1: A.x == 0 ~> A.x == n\neventually e for n in 0..N - 1: A.x == n\n"
+        ),
+        [
+            *(f"{name}: it has no instances, because its set is empty" for name in "abc"),
+            "d: its left side `A.x == 0` is never true",
+        ],
+    ),
     "left sides that the constants make false": (
         (
             "const ON = false\nprocess A:\n    var x: 0..1 = 0\n    fair action go when x == 0:\n        x = 1\n"

@@ -84,7 +84,9 @@ def properties_of(lowering: Lowering) -> tuple[Property, ...]:
                 properties.append(MonitorBuilder(lowering, item).invariant())
             case syntax.Invariant() | syntax.StepProperty() | syntax.Reachable() | syntax.Chance():
                 condition = lower_expression(lowering, item.condition, scope)
-                antecedents = antecedents_of(lowering.checked.source, [condition] * isinstance(item, syntax.Invariant))
+                # The left sides of a step property are about transitions, and get a search of their own.
+                asserted = [] if isinstance(item, syntax.StepProperty) else [condition]
+                antecedents = antecedents_of(lowering.checked.source, asserted)
                 lowered = Property(
                     name, syntax.kind_of(item), condition, antecedents=antecedents, text=text, span=item.span
                 )
@@ -96,7 +98,8 @@ def properties_of(lowering: Lowering) -> tuple[Property, ...]:
             case syntax.Mean():
                 condition = lower_expression(lowering, item.condition, scope)
                 cost = tuple(_cost(lowering, item, scope).items())
-                properties.append(Property(name, "mean", condition, cost, text=text, span=item.span))
+                antecedents = antecedents_of(lowering.checked.source, [condition])
+                properties.append(Property(name, "mean", condition, cost, None, antecedents, text, item.span))
             case syntax.Bound():
                 bound = _bound(lowering, item, scope, text)
                 properties.append(bound)

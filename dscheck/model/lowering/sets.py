@@ -30,7 +30,7 @@ MAX_POWERSET_BASE = 16
 
 def lower_range(lowering: Lowering, low: Expression, high: Expression, span: Span) -> Expression:
     """Lower the inclusive range `low..high` to a set, or raise a `SpecError` if it can be too large."""
-    widest = Int(as_interval(low.domain).low, as_interval(high.domain).high)
+    widest = Int(_possible_values(low).low, _possible_values(high).high)
     if widest.high - widest.low >= MAX_RANGE_SIZE:
         raise lowering.refuse(
             "DS0503",
@@ -44,6 +44,11 @@ def lower_range(lowering: Lowering, low: Expression, high: Expression, span: Spa
         return everything
     number = internal("number", of.element)
     return Collected("set", number.name, everything, _between(number, low, high, span=span), number, of, span=span)
+
+
+def _possible_values(end: Expression) -> Int:
+    """Return the interval of an end of a range. The domain of a literal, such as `Node[1]`, may hold other values."""
+    return Int(end.value, end.value) if isinstance(end, Literal) else as_interval(end.domain)
 
 
 def _numbers(low: Domain, high: Domain, widest: Int) -> Domain:
