@@ -38,3 +38,9 @@ def test_a_counterexample_shows_a_crash_during_start():
     assert "Leader crashed during `on start`" in report_as_text(report)
     diagram = diagram_of(report.checks[0].counterexamples[0])
     assert [event.mark for event in diagram.events] == ["", "crash", ""]
+
+
+def test_a_stop_that_cannot_be_split_from_a_distribution_is_a_stated_assumption():
+    text = CASES[0].with_stem("stop_beside_a_draw").read_text()
+    (result,) = check_text(text, CheckOptions(checks=("weighted",), engine="reference")).checks
+    assert any("`toss` of Node always counts as stopping" in assumption for assumption in result.assumptions)

@@ -280,6 +280,11 @@ class Lowering:
         return has_fairness or (self.link_format_1 and self.checks_traps)
 
     @cached_property
+    def checks_probabilities(self) -> bool:
+        """Whether a selected property uses the weights of probabilistic choices."""
+        return Method.PROBABILITIES in self._methods
+
+    @cached_property
     def checks_traps(self) -> bool:
         """Whether a selected property is `always reachable`, which depends on where executions branch."""
         return Method.TRAPS in self._methods

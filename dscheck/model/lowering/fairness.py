@@ -37,7 +37,9 @@ def with_obligations(lowering: Lowering, rules: Iterable[Rule]) -> list[Rule]:
     """Return the rules with their fairness obligations."""
     fifo = lowering.configuration.order == "fifo"
     result = [replace(rule, obligations=_obligations(rule, fifo=fifo)) for rule in rules]
-    return with_stops_discharging(result) if lowering.checks_liveness and not lowering.link_format_1 else result
+    if lowering.checks_liveness and not lowering.link_format_1:
+        return with_stops_discharging(lowering, result)
+    return result
 
 
 def _obligations(rule: Rule, *, fifo: bool) -> tuple[Obligation, ...]:

@@ -11,7 +11,7 @@ from functools import partial
 from dscheck.model.analysis.traversal import effects_in, has_probabilistic_choice
 from dscheck.model.effects import Effect, ForEach, Write
 from dscheck.model.expressions import Expression
-from dscheck.model.lowering.context import FALSE, TRUE
+from dscheck.model.lowering.context import FALSE, TRUE, Lowering
 from dscheck.model.lowering.paths import always_runs, avoiding, reaching
 from dscheck.model.system import Obligation, Rule
 
@@ -22,15 +22,20 @@ def timeout_obligations(rules: Iterable[Rule]) -> dict[str, Obligation]:
     return {f"{rule.process}.{rule.about}": rule.obligations[0] for rule in timeouts}
 
 
-def with_stops_discharging(rules: Sequence[Rule]) -> list[Rule]:
+def with_stops_discharging(lowering: Lowering, rules: Sequence[Rule]) -> list[Rule]:
     """Let `stop` discharge a timeout in the steps that can start the timer again."""
+
+    def parts_of(rule: Rule, timer: str, obligation: Obligation) -> list[Rule]:
+        parts = list(_discharging(rule, timer, FALSE, obligation)) if _may_restart(rule, timer) else [rule]
+        if len(parts) == 1 or not (lowering.checks_probabilities and has_probabilistic_choice(rule.body)):
+            return parts
+        # A distribution cannot be split between rules. Discharging on all its paths only adds fair executions.
+        lowering.approximate(f"`{rule.name}` of {rule.process} always counts as stopping {timer}, since it may do so")
+        return [replace(parts[-1], body=rule.body)]
+
     result = list(rules)
     for timer, obligation in timeout_obligations(rules).items():
-        result = [
-            part
-            for rule in result
-            for part in (_discharging(rule, timer, FALSE, obligation) if _may_restart(rule, timer) else (rule,))
-        ]
+        result = [part for rule in result for part in parts_of(rule, timer, obligation)]
     return result
 
 
@@ -76,8 +81,7 @@ def _discharging(rule: Rule, timer: str, value: Expression, obligation: Obligati
         yield rule
         return
     discharging = replace(rule, obligations=(*rule.obligations, replace(obligation, enables=False)))
-    # A distribution cannot be split between rules. Discharging on all its paths only adds fair executions.
-    if always_runs(rule.body, is_target) or has_probabilistic_choice(rule.body):
+    if always_runs(rule.body, is_target):
         yield discharging
         return
     yield replace(rule, body=avoiding(rule.body, is_target))
