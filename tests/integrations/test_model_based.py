@@ -1,5 +1,6 @@
 """Model-based testing with correct and faulty in-memory implementations."""
 
+from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
@@ -358,3 +359,60 @@ def test_released_labels_of_byzantine_messages_are_accepted(marker, tmp_path):
     )
     dscheck.drive(adapter, spec, [f"Chair on Vote from {marker} Voter[1]"], left_out=["vote"], settled=False)
     assert senders == ["Voter[1]"]
+
+
+FORK = """protocol Fork
+shared var side: 0..3 = 0
+process P:
+    var started: bool = false
+    action start when not started:
+        started = true
+    action choose(n in {1, 2}) when started and side == 0:
+        side = n
+    action merge when side in {1, 2}:
+        side = 3
+    action finish when side == 1:
+        started = false
+"""
+
+
+class Fork:
+    def __init__(self):
+        self.started = False
+
+    def start(self, _process):
+        self.started = True
+
+    def finish(self, _process):
+        self.started = False
+
+    def observe(self):
+        return {"P.started": self.started}
+
+
+@pytest.mark.parametrize("spontaneous", [["choose"], ["choose", "merge"]])
+@pytest.mark.parametrize("forbidden", [2, 1])
+def test_some_candidate_run_must_satisfy_all_properties(spontaneous, forbidden, tmp_path):
+    spec = tmp_path / "fork.dsc"
+    spec.write_text(f"{FORK}invariant left: side != 1\ninvariant right: side != {forbidden}\n")
+    left_out = {"merge"} - set(spontaneous)
+    with pytest.raises(PropertyBroken, match="left or right of Fork") if forbidden == 2 else nullcontext():
+        dscheck.drive(Fork(), spec, ["P start"], spontaneous=spontaneous, left_out=left_out)
+
+
+@pytest.mark.parametrize(
+    ("spontaneous", "left_out", "reason"),
+    [
+        ([], ["choose", "merge"], "in no state"),
+        (["choose", "merge"], [], "in no state"),
+        (["choose"], ["merge"], "observe more variables"),
+    ],
+)
+def test_a_driven_step_that_is_never_enabled_causes_a_warning(spontaneous, left_out, reason, tmp_path):
+    spec = tmp_path / "fork.dsc"
+    spec.write_text(FORK)
+    with pytest.warns(UserWarning, match=f"the driven step `finish` .*{reason}"):
+        run_state_machine_as_test(
+            dscheck.machine_for(spec, Fork, spontaneous=spontaneous, left_out=left_out),
+            settings=settings(FAST, max_examples=3),
+        )

@@ -31,6 +31,7 @@ from dscheck.traces.runner.specs import STEPPER
 
 MAX_CANDIDATE_STATES = 20_000
 _FIRST_LINE = 2  # Line 1 of a trace file is the header.
+_SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
 
 
 class Deviation(AssertionError):
@@ -82,6 +83,8 @@ class Driver:
         adapter: executes steps on the implementation and observes it.
         observations: how often the implementation has been observed.
         has_compared: whether any observation has had a value to compare with the spec.
+        enabled_rules: the driven rules that were `enabled` after some observation.
+        possible_rules: the driven rules that were enabled in at least one candidate state.
     """
 
     def __init__(
@@ -112,11 +115,14 @@ class Driver:
         self.loop = loop
         self.observations = 0
         self.has_compared = False
+        self.enabled_rules: set[str] = set()
+        self.possible_rules: set[str] = set()
         self._roles = roles
         self._settled = settled
         self._save_to = None if save_to is None else Path(save_to)
         self._events: list[Event] = []
-        self._possible: dict[State, frozenset[str]] = {state: runs.broken(None, state) for state in runs.initial()}
+        self._ever_broken: set[str] = set()
+        self._possible: dict[State, frozenset[str]] = {state: self._broken(None, state) for state in runs.initial()}
         self._initial: Mapping[str, Any] = {}
         self._failing_rules: set[str] = set()
         self._withheld_rules: set[str] = set()
@@ -169,14 +175,16 @@ class Driver:
         with self._save_on_failure():
             self._observe()
 
-    def holds(self, name: str) -> None:
-        """Assert that a property holds on at least one run that is consistent with the observations.
+    def require_properties(self) -> None:
+        """Assert that all properties hold together on at least one run that is consistent with the observations.
 
         Raises:
-            PropertyBroken: every such run violates it.
+            PropertyBroken: every such run violates one.
         """
         __tracebackhide__ = True
-        if all(name in broken for broken in self._possible.values()):
+        if common := frozenset.intersection(*self._possible.values()):
+            either = " or ".join(name for name in self.runs.properties if name in self._ever_broken)
+            name = next((name for name in self.runs.properties if name in common), either)
             if self.observations > 1 and not self.has_compared:  # The violation would be the spec's alone.
                 raise nothing_observed(self.runs)
             values = self.runs.values(next(iter(self._possible)))
@@ -203,11 +211,12 @@ class Driver:
                 stacklevel=3,
             )
 
-    def can_drive(self) -> bool:
-        """Return whether a driven step has been executed or is enabled."""
-        return any(event.action for event in self._events) or bool(self.enabled())
-
     # --- Candidate states ---
+
+    def _broken(self, before: State | None, state: State) -> frozenset[str]:
+        names = self.runs.broken(before, state)
+        self._ever_broken |= names
+        return names | {_SOME_PROPERTY} if names else names
 
     def _call(self, label: Label) -> None:
         assert label.process is not None or label.node == NETWORK
@@ -232,7 +241,7 @@ class Driver:
         for state, broken in self._possible.items():
             for label in self.runs.labels(state):
                 if label.text == text and label.successor is not None:
-                    _add(after, label.successor, broken | self.runs.broken(state, label.successor))
+                    _add(after, label.successor, broken | self._broken(state, label.successor))
         self._possible = after
 
     def _observe(self) -> None:
@@ -256,6 +265,11 @@ class Driver:
         }
         if not self._possible:
             raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values))
+        self.enabled_rules.update(label.rule for label in self.enabled())
+        for state in self._possible:
+            self.possible_rules.update(
+                label.rule for label in self.runs.labels(state) if _can_be_driven(label, self._roles.driven)
+            )
         failing = [
             {label.rule for label in self.runs.labels(state) if label.successor is None} for state in self._possible
         ]
@@ -276,7 +290,7 @@ class Driver:
                 if label.rule not in self._roles.spontaneous or label.successor is None or label.torn:
                     continue
                 active.add(state)
-                broken = closure[state] | self.runs.broken(state, label.successor)
+                broken = closure[state] | self._broken(state, label.successor)
                 if _add(closure, label.successor, broken):
                     todo.append(label.successor)
             if len(closure) > MAX_CANDIDATE_STATES:
@@ -393,8 +407,7 @@ def drive(
     loop = AdapterLoop(lambda: adapter)
     try:
         driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to)
-        for name in runs.properties:
-            driver.holds(name)
+        driver.require_properties()
         for number, text in enumerate(map(upgrade_label, labels), 1):
             if ends_in_failure and number == len(labels) and driver.do_failing(text):
                 break
@@ -406,8 +419,7 @@ def drive(
                 require_run_of_spec(runs, roles, texts, settled=settled)
                 raise AnotherWay(f"`{text}` is not enabled; the enabled steps are {driver.enabled()}")
             driver.do(label)
-            for name in runs.properties:
-                driver.holds(name)
+            driver.require_properties()
         if not driver.has_compared:
             raise nothing_observed(runs)
         if isinstance(steps, Counterexample) and steps.property in runs.properties:

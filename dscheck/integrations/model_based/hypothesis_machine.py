@@ -1,7 +1,9 @@
 """Hypothesis state machines built from a spec: one rule per driven step, with guards as preconditions."""
 
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+import warnings
+from collections.abc import Callable, Iterable, Mapping
+from functools import cache, partial
 from pathlib import Path
 from random import Random
 from typing import Any, ClassVar, cast
@@ -9,6 +11,7 @@ from typing import Any, ClassVar, cast
 from dscheck.integrations.model_based.awaiting import AdapterLoop
 from dscheck.integrations.model_based.driver import Driver, nothing_observed
 from dscheck.integrations.model_based.roles import Roles, WrongAdapter, class_of, method_of, roles_of
+from dscheck.integrations.model_based.stale_runs import MAX_STATES, unreachable_rules
 from dscheck.options import setting_texts
 from dscheck.runs.labelled import Label, SpecRuns
 
@@ -77,6 +80,7 @@ class _Machine(RuleBasedStateMachine):
     """The base class of generated machines, which override `begin`."""
 
     _findings: ClassVar[dict[str, bool]]  # the decided results of `_is_ever_true`, by name
+    _unreachable_rules: ClassVar[Callable[[], set[str]]]
 
     def __init__(self) -> None:
         super().__init__()
@@ -96,11 +100,29 @@ class _Machine(RuleBasedStateMachine):
         driver.warn_of_undriven_steps()
         if not self._is_ever_true("compares", lambda each: each.has_compared):
             raise nothing_observed(driver.runs)
-        if not self._is_ever_true("drives", Driver.can_drive):
+        if not self._is_ever_true("drives", lambda each: bool(each.enabled_rules)):
             raise WrongAdapter(
                 f"no driven step of {driver.runs.system.protocol} was enabled, so none was executed; "
                 "check the constants and `left_out`, or observe more variables"
             )
+        if sys.exception() is None:
+            self._warn_of_disabled_rules(driver)
+
+    def _warn_of_disabled_rules(self, driver: Driver) -> None:
+        """Warn of the driven steps that no example can execute. The spec decides that, unless it is ambiguous."""
+        for name in sorted(type(self)._unreachable_rules() - driver.possible_rules):
+            warnings.warn(
+                f"the driven step `{name}` is enabled in no state that the test can reach (searched up to "
+                f"{MAX_STATES:,}), so it is not tested; check the constants and `settled`, or list it in `left_out`",
+                stacklevel=2,
+            )
+        for name in sorted(driver.possible_rules):
+            if not self._is_ever_true(f"enables {name}", partial(_has_enabled, name)):
+                warnings.warn(
+                    f"the driven step `{name}` was enabled in only some of the states that matched an observation, "
+                    "so it may never be executed; observe more variables",
+                    stacklevel=2,
+                )
 
     def _is_ever_true(self, name: str, condition: Callable[[Driver], bool]) -> bool:
         """Return false if no example satisfies a condition. Hypothesis does not say which is the last, so probe."""
@@ -124,9 +146,14 @@ class _Machine(RuleBasedStateMachine):
                     driver.do(random.choice(labels))
                 else:
                     driver.look()
+                driver.require_properties()
         finally:
             driver.loop.stop()
         return condition(driver)
+
+
+def _has_enabled(name: str, driver: Driver) -> bool:
+    return name in driver.enabled_rules
 
 
 def _machine(
@@ -142,6 +169,7 @@ def _machine(
 
     members: dict[str, Any] = {"begin": begin, "__doc__": f"Drives {class_of(adapter).__name__} from {runs.path}."}
     members["_findings"] = {}
+    members["_unreachable_rules"] = staticmethod(cache(lambda: unreachable_rules(runs, roles, settled=settled)))
     for step_name in roles.driven:
         member = method_of(step_name)
         while member in members or hasattr(_Machine, member):  # such as an action `begin`
@@ -149,7 +177,7 @@ def _machine(
         members[member] = _rule(step_name, member)
     members["look_once_more"] = _fallback_rule()
     if runs.properties:
-        members["keeps_its_properties"] = _invariant(runs.properties)
+        members["keeps_its_properties"] = _invariant()
     return cast("type[RuleBasedStateMachine]", type(name, (_Machine,), members))
 
 
@@ -178,11 +206,10 @@ def _fallback_rule() -> Any:
     return precondition(lambda machine: not _possible(machine))(rule()(look_once_more))
 
 
-def _invariant(names: Sequence[str]) -> Any:
+def _invariant() -> Any:
     """Build one invariant for all properties, because Hypothesis prints every invariant after every step."""
 
     def keeps_its_properties(self: Any) -> None:
-        for name in names:
-            self.under_way.holds(name)
+        self.under_way.require_properties()
 
     return invariant()(keeps_its_properties)

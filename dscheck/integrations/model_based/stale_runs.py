@@ -1,4 +1,7 @@
-"""Tells a run that the spec no longer has from one that the implementation left by a path that the spec allows."""
+"""What the spec alone says about the steps that can be driven.
+
+This tells a run that the spec no longer has from one that the implementation left by a path that the spec allows.
+"""
 
 from collections.abc import Sequence
 
@@ -7,7 +10,7 @@ from dscheck.model.layout import State
 from dscheck.results.counterexample import is_same_label
 from dscheck.runs.labelled import SpecRuns
 
-_MAX_STATES = 20_000
+MAX_STATES = 20_000
 
 
 class AnotherWay(Exception):
@@ -75,12 +78,30 @@ def require_run_of_spec(runs: SpecRuns, roles: Roles, steps: Sequence[str], *, s
             )
 
 
+def unreachable_rules(runs: SpecRuns, roles: Roles, *, settled: bool) -> set[str]:
+    """Return the driven rules that can be driven in none of the first `MAX_STATES` states of a depth-first search."""
+    missing = set(roles.driven)
+    todo = list(runs.initial())
+    seen = set(todo)
+    while todo and missing and len(seen) <= MAX_STATES:
+        labels = [label for label in runs.labels(todo.pop()) if not label.torn]
+        steps = [label for label in labels if label.rule in roles.spontaneous and label.successor is not None]
+        if not (settled and steps):
+            steps += [label for label in labels if label.rule in roles.driven]
+        for label in steps:
+            missing.discard(label.rule)
+            if label.successor is not None and label.successor not in seen:
+                seen.add(label.successor)
+                todo.append(label.successor)
+    return missing
+
+
 def _after_spontaneous_steps(runs: SpecRuns, roles: Roles, states: set[State], *, settled: bool) -> set[State] | None:
     """Return the states in which the next step may be driven, or None if there are too many."""
     closure = set(states)
     todo = list(states)
     active = set()
-    while todo and len(closure) <= _MAX_STATES:
+    while todo and len(closure) <= MAX_STATES:
         state = todo.pop()
         for label in runs.labels(state):
             if label.rule in roles.spontaneous and label.successor is not None and not label.torn:
