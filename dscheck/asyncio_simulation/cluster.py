@@ -40,6 +40,7 @@ class Cluster:
         reads_global_clock: whether the scenario or a condition has read the monotonic clock, which is no node's.
         suspended_jobs: the threads of the executor jobs that sleep or wait for a lock.
         output: what the nodes have written to the console, with its stream.
+        early_timers: as in `Schedule`.
     """
 
     def __init__(
@@ -68,7 +69,7 @@ class Cluster:
         self.suspended_jobs: list[Any] = []
         self.output: list[tuple[TextIO, str]] = []
         self._seed = seed
-        self._early_timers = early_timers
+        self.early_timers = early_timers
         self._is_in_condition = False
         self._scenario_signal_handlers: dict[int, Any] = {}
         self._thread_calls = thread_calls
@@ -89,10 +90,6 @@ class Cluster:
         errors = {("exact clock", name): 0.0, (positive, name): size, (negative, name): -size}
         return errors[self.choose(list(errors))]
 
-    def deviates(self, default: Choice, deviation: Choice) -> bool:
-        """Return whether the schedule takes a deviation within the step of an executor job."""
-        return not self._early_timers and self.choose([default, deviation]) == deviation
-
     def separate_origins(self) -> None:
         """Start the hosts' monotonic clocks far apart. The seed decides which is ahead, as that can hide a bug."""
         hosts = list(self.network.hosts.values())
@@ -103,7 +100,7 @@ class Cluster:
     def start(self, host: Host, program: Program) -> Incarnation:
         """Start or restart a node."""
         table = SocketTable(host, self.network, self.log)
-        loop = SteppedLoop(table, self._thread_calls, self.assertions, self._seed, early_timers=self._early_timers)
+        loop = SteppedLoop(table, self._thread_calls, self.assertions, self._seed, early_timers=self.early_timers)
         incarnation = Incarnation(program, loop)
         self.running[host.name] = incarnation
         self._incarnations.append(incarnation)

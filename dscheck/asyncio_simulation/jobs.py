@@ -213,7 +213,7 @@ class Jobs:
         return table.network.send("job", table.host, table.host, lambda _: effect() if table.alive else None, lane=lane)
 
     def _arrive(self, pool: _Pool, job: _Job) -> None:
-        if job.future.cancelled() and self._deviates(job, "run", "skip", "the cancelled job"):
+        if job.future.cancelled() and self._choose(job, "the cancelled job", "run", "skip") == "skip":
             pool.unfinished -= 1  # No thread had taken it yet.
         elif pool.running < pool.size:
             pool.running += 1
@@ -221,9 +221,12 @@ class Jobs:
         else:
             pool.backlog.append(job)
 
-    def _deviates(self, job: _Job, default: str, deviation: str, what: str) -> bool:
-        subject = f"{what} {job.name}"
-        return self._table.alive and not job.is_pure and active_run().deviates((default, subject), (deviation, subject))
+    def _choose(self, job: _Job, what: str, *verbs: str) -> str:
+        """Let the schedule choose within the step of a job. The first verb is the default."""
+        if not self._table.alive or job.is_pure or active_run().early_timers:
+            return verbs[0]
+        verb: str = active_run().choose([(verb, f"{what} {job.name}") for verb in verbs])[0]
+        return verb
 
     def _start(self, pool: _Pool, job: _Job) -> None:
         if job.is_pure and pool.initialize is None:
@@ -252,10 +255,13 @@ class Jobs:
         else:
             finish = partial(self._finish, job.future, result, None)
         pool.unfinished -= 1
-        if self._deviates(job, "deliver", "delay", "the result of"):
+        now = self._table.network.now
+        verbs = ("deliver", "delay", "postpone") if job.latest > now else ("deliver", "delay")
+        if (verb := self._choose(job, "the result of", *verbs)) != "deliver":
             late = self._send(partial(self._return, pool, worker, finish))
             late.held = True
-            late.earliest = late.latest = max(job.latest, self._table.network.now)
+            late.latest = max(job.latest, now)
+            late.earliest = late.latest if verb == "delay" else now
         else:
             self._return(pool, worker, finish)
 

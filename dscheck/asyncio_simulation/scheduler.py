@@ -2,6 +2,9 @@
 
 By default nodes finish their work, packets arrive in the order in which they were sent, and then time passes. Every
 other choice is a deviation.
+
+Enabling a fault only adds options. Without a duration, `pause` and `delay` let everything else go first at the same
+instant. With one, `postpone` does that.
 """
 
 import math
@@ -18,6 +21,7 @@ from dscheck.asyncio_simulation.sockets import StreamSocket
 from dscheck.asyncio_simulation.watchdog import Watchdog
 
 Options = dict[Choice, Callable[[], None]]
+_END = ("end", "")
 
 
 class Scheduler:
@@ -37,13 +41,12 @@ class Scheduler:
             if cluster.unknown is not None or self._watchdog.reason is not None:
                 return
             options = self._options()
-            if not options:
-                self._take_step(self._check_end)
-                return
-            verb, subject = self._choose(number, list(options))
+            verb, subject = _END if options.keys() == {_END} else self._choose(number, list(options))
             if verb in self._budget:
                 self._budget[verb] -= 1
             self._take_step(options[verb, subject])
+            if (verb, subject) == _END:
+                return
         cluster.assertions.raise_discarded()
         cluster.unknown = cluster.unknown or (
             f"a run took {self._limits.max_steps:,} steps to reach {self._network.now:g} s of virtual time; "
@@ -86,6 +89,17 @@ class Scheduler:
     # Options
 
     def _options(self) -> Options:
+        cluster = self._cluster
+        options = self._options_before_end()
+        if cluster.early_timers:
+            return options or {_END: self._check_end}
+        if not options:
+            return {_END: self._check_end, **self._idle_faults()}
+        if cluster.current is not None and cluster.current.table.alive:  # It may never be active again.
+            options |= self._crashes(cluster.current)
+        return options
+
+    def _options_before_end(self) -> Options:
         now = self._network.now
         packets = self._deliverable()
         ready = [node for node in self._cluster.running.values() if node.wake_time <= now]
@@ -99,14 +113,17 @@ class Scheduler:
             return self._options_for_packets(packets, resumable)
         if resumable or self._next_time() > self._limits.until:
             return resumable
-        return {("wait", ""): self._wait, **self._crashes(*self._cluster.running.values()), **self._idle_resets()}
+        return {("wait", ""): self._wait, **self._idle_faults()}
 
     def _options_while_busy(self, awake: list[Incarnation], packets: list[Packet]) -> Options:
         node = next((node for node in awake if node is self._cluster.current), awake[0])
         options: Options = {("run", node.host.name): partial(self._turn, node)}
         options |= self._deliveries([packet for packet in packets if packet.target is node.host])
-        if packets or len(awake) > 1 or self._limits.pause:
-            options["pause", node.host.name] = partial(self._pause, node)
+        has_rival = bool(packets) or len(awake) > 1
+        if has_rival or self._limits.pause:
+            options["pause", node.host.name] = partial(self._pause, node, self._limits.pause)
+        if has_rival and self._limits.pause and not self._cluster.early_timers:
+            options["postpone", node.host.name] = partial(self._pause, node, 0.0)
         return options | self._crashes(node)
 
     def _options_for_packets(self, packets: list[Packet], resumable: Options) -> Options:
@@ -114,7 +131,10 @@ class Scheduler:
         options = self._deliveries(packets) | resumable
         first = packets[0]
         if not first.held:
-            options["delay", first.name] = partial(self._delay, first)
+            options["delay", first.name] = partial(self._delay, first, first.latest)
+            has_rival = len(packets) > 1 or bool(resumable)
+            if has_rival and first.latest > self._network.now and not self._cluster.early_timers:
+                options["postpone", first.name] = partial(self._delay, first, self._network.now)
         if not resumable and self._next_time() <= min(self._limits.until, *(packet.latest for packet in packets)):
             options["wait", ""] = self._wait
         if first.kind == "udp" and self._budget["loss"]:
@@ -139,10 +159,9 @@ class Scheduler:
             return {}
         return {("crash", node.host.name): partial(self._crash, node) for node in nodes if node.program.restart}
 
-    def _idle_resets(self) -> Options:
-        if not self._budget["reset"]:
-            return {}
-        return self._resets(*(sock for node in self._cluster.running.values() for sock in node.table.sockets.values()))
+    def _idle_faults(self) -> Options:
+        nodes = self._cluster.running.values()
+        return self._crashes(*nodes) | self._resets(*(sock for node in nodes for sock in node.table.sockets.values()))
 
     def _resets(self, *ends: object) -> Options:
         if not self._budget["reset"]:
@@ -203,12 +222,12 @@ class Scheduler:
             if node.wake_time < self._network.now + CLOCK_RESOLUTION:
                 node.wake_time = node.loop.wake_time()
 
-    def _pause(self, node: Incarnation) -> None:
-        node.paused_until = self._network.now + self._limits.pause
+    def _pause(self, node: Incarnation, seconds: float) -> None:
+        node.paused_until = self._network.now + seconds
 
-    def _delay(self, packet: Packet) -> None:
+    def _delay(self, packet: Packet, until: float) -> None:
         packet.held = True
-        packet.earliest = packet.latest
+        packet.earliest = until
 
     def _duplicate(self, packet: Packet) -> None:
         self._network.in_flight.append(replace(packet, name=self._network.next_name(packet.source, packet.target)))

@@ -16,7 +16,7 @@ from random import Random
 from dscheck.asyncio_simulation.cluster import Choice
 from dscheck.asyncio_simulation.runner import Run, Runner, Schedule
 
-_ORDINARY_VERBS = ("run", "deliver", "wait")
+_ORDINARY_VERBS = ("run", "deliver", "wait", "end")
 _MAX_CHANGE_POINTS = 6
 _MAX_SHRINK_RUNS = 1_000
 

@@ -91,7 +91,7 @@ class Summary:
             f"event loop: the selector loop of Python {sys.version_info.major}.{sys.version_info.minor}",
             "shared by all nodes: module globals, files, the process ID and the hash seed",
             "not seen: clock reads and I/O inside C extensions, and times that were read before the test",
-            "other limits, such as tasks that are never garbage-collected: see Limits in asyncio.md in the manual",
+            "a pass says nothing about behaviour outside the model: see Limits in asyncio.md in the manual",
         ]
         for name, place in self.unfinished.items():
             lines.append(f"returned in no run: {name}{' (a server)' * (name in self.servers)}, which waits at {place}")

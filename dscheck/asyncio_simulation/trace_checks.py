@@ -5,7 +5,7 @@ schedules agree on these, so verdicts are cached.
 """
 
 import pickle
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from hashlib import sha256
 
@@ -24,6 +24,7 @@ _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
 _VACUOUS_KINDS = {"no leader", "no holder", "no success", "no read", _UNCONTESTED}
 _STEP_FIELDS = {"node", "action", "args", "vars"}
+_MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _NAME = "run"
 
 
@@ -38,6 +39,15 @@ class Verdict:
 def _is_protocol_step(event: Record) -> bool:
     """Return whether an event shows the code's behaviour. The crashes that the simulation injects do not."""
     return event.get("kind") == "send" or "vars" in event or event.get("action") not in (None, "crash", "recover")
+
+
+def _without_messages(records: list[Record]) -> Iterator[Record]:
+    """Omit sends and deliveries, but keep a role or a lock that a node has recorded with one."""
+    for event in records:
+        if event.get("kind") not in ("send", "recv"):
+            yield event
+        elif "role" in event or "lock" in event:
+            yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
 
 
 def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
@@ -79,7 +89,7 @@ class TraceChecks:
             verdict = self._cached(self._conformance, steps)
             if verdict != Verdict():
                 return verdict
-        local = [event for event in records if event.get("kind") not in ("send", "recv")]
+        local = list(_without_messages(records))
         remaining = [event for event in local if not self._is_step(event, has_conditions=has_conditions)]
         if self.options.checks == (CONFORMANCE,) or not remaining:
             return Verdict()

@@ -1,0 +1,109 @@
+"""The schedules and faults that the manual says are explored."""
+
+import asyncio
+import socket
+import time
+from contextlib import suppress
+
+import pytest
+
+from dscheck import SimulationFailure, assert_explored
+
+
+def two_nodes(world, seen):
+    async def first(node):
+        seen.append(("a", time.time()))
+
+    async def second(node):
+        seen.append(("b", time.time()))
+
+    world.node("a", first)
+    world.node("b", second)
+
+
+def two_jobs(world, seen):
+    async def job(name):
+        await asyncio.to_thread(seen.append, f"effect {name}")
+        seen.append(f"result {name}")
+
+    async def main(node):
+        asyncio.get_running_loop().call_later(0.5, seen.append, "timer")
+        await asyncio.gather(job(1), job(2))
+
+    world.node("a", main)
+
+
+def two_datagrams(world, seen):
+    async def main(node):
+        loop = asyncio.get_running_loop()
+        loop.call_later(0.5, seen.append, "timer")
+        sock = socket.socket(type=socket.SOCK_DGRAM)
+        sock.setblocking(False)
+        sock.bind((node.ip, 1))
+        sock.sendto(b"1", (node.ip, 1))
+        sock.sendto(b"2", (node.ip, 1))
+        while True:
+            seen.append(await loop.sock_recv(sock, 1))
+
+    world.node("a", main, server=True)
+
+
+@pytest.mark.parametrize(("system", "fault"), [(two_nodes, "pause"), (two_jobs, "delay"), (two_datagrams, "delay")])
+def test_enabling_a_fault_removes_no_schedule(system, fault):
+    def outcomes(**faults):
+        def scenario(world):
+            system(world, seen := [])
+            world.at_end(lambda: found.add(tuple(seen)) or True)
+
+        found = set()
+        assert_explored(scenario, samples=0, bound=2, duplicate=1, **faults)
+        return found
+
+    assert outcomes() < outcomes(**{fault: 1})
+
+
+def test_a_node_crashes_after_the_last_step_of_the_run():
+    async def main(node):
+        assert node.disk.get("count", 0) == 0
+        node.disk["count"] = 1
+
+    with pytest.raises(SimulationFailure, match="crash a"):
+        assert_explored(lambda world: world.node("a", main, restart=True), crash=1, samples=0)
+
+
+def test_a_node_crashes_after_its_last_step_while_another_is_busy():
+    def scenario(world):
+        async def stores(node):
+            assert not (node.disk and not done)
+            node.disk["started"] = True
+
+        async def works(node):
+            done.append(True)
+
+        done = []
+        world.node("a", stores, restart=True)
+        world.node("b", works)
+
+    with pytest.raises(SimulationFailure, match="crash a"):
+        assert_explored(scenario, crash=1, bound=2, samples=0)
+
+
+def test_a_connection_is_reset_after_the_last_step_of_the_run():
+    async def main(node):
+        writers = []
+        await asyncio.start_server(lambda _, writer: writers.append(writer), node.ip, 80)
+        reader, _writer = await asyncio.open_connection(node.ip, 80)
+        with suppress(ConnectionResetError):
+            await reader.read()
+        pytest.fail("does not reconnect")
+
+    with pytest.raises(SimulationFailure, match="does not reconnect"):
+        assert_explored(lambda world: world.node("a", main, server=True), reset=1, samples=0)
+
+
+def test_a_role_on_a_recorded_send_is_checked():
+    async def main(node):
+        node.record(kind="send", msg=node.name, role="leader", term=1)
+
+    with pytest.raises(SimulationFailure, match="single-leader"):
+        assert_explored(lambda world: [world.node(name, main) for name in "ab"], samples=0)
