@@ -82,7 +82,7 @@ class _StateFormatter:
         return values
 
     def broken(self, state: State) -> tuple[str, ...]:
-        """Return the names of the violated invariants, ignoring any that cannot be evaluated."""
+        """Return the names of the violated invariants, including any that cannot be evaluated."""
         names = []
         for prop in self.system.properties:
             if prop.kind != "invariant":
@@ -90,6 +90,6 @@ class _StateFormatter:
             try:
                 holds = evaluate(prop.condition, scope_of(self.system, state))
             except StepFailed:
-                continue
+                holds = False
             names += [] if holds else [prop.name]
         return tuple(names)

@@ -41,3 +41,12 @@ def test_states_that_differ_only_in_the_network_can_be_distinguished():
 def test_too_large_a_graph_is_refused():
     with pytest.raises(GraphTooLarge, match="more than 10 states"):
         dscheck.state_graph("specs/lamport_mutex.dsc", check="two", max_states=10)
+
+
+def test_a_state_in_which_an_invariant_cannot_be_evaluated_is_marked(tmp_path):
+    spec = tmp_path / "a.dsc"
+    spec.write_text(
+        "protocol P\nprocess A:\n    var x: 0..1 = 1\n    action down when x == 1:\n        x = 0\n"
+        "invariant ratio: 1 / A.x == 1\n"
+    )
+    assert dict(dscheck.state_graph(spec).nodes(data="broken")) == {0: (), 1: ("ratio",)}
