@@ -381,3 +381,34 @@ def test_reading_an_empty_list_of_files_is_an_error(read):
 
 def timed(node, name, value, time):
     return [{**event, "ts": time + offset} for offset, event in enumerate(operation(node, name, value))]
+
+
+def written_and_read(node, value, time):
+    return [*timed(node, "write", value, time), *timed(node, "read", value, time + 2)]
+
+
+@pytest.mark.parametrize(("read", "outcome"), [(0, "rejected"), (1, "accepted")])
+def test_an_execution_continues_in_the_next_rotation_of_its_log(write, read, outcome):
+    files = [
+        write("a.log.1", json_lines(HEADER, *written_and_read("a", 5, 1), HEADER, *written_and_read("a", 1, 10))),
+        write("a.log", json_lines(*timed("a", "read", read, 20), HEADER, *timed("a", "read", 0, 30))),
+    ]
+    for inputs in (files, api.read_traces(files)):
+        report = api.verify(inputs, model="register", initial=0)
+        assert [trace.outcome for trace in report.traces] == ["accepted", outcome, "accepted"]
+        assert read == 0 or api.assert_linearizable(inputs, "register", initial=0)
+
+
+def test_rotations_that_are_not_joined_are_reported_as_separate_runs(write):
+    execution = [HEADER, *written_and_read("a", 1, 10)]
+    files = [write("a.log.1", json_lines(*execution, *execution)), write("a.log", json_lines(*execution))]
+    assert "checked as a separate run" in str(api.verify(files, model="register", initial=0))
+
+
+@pytest.mark.parametrize("is_stale", [True, False])
+def test_listed_logs_that_cannot_be_merged_must_also_pass_together(write, is_stale):
+    restarted = write("a.log", json_lines(HEADER, *written_and_read("a", 1, 10), HEADER, *written_and_read("a", 2, 50)))
+    other = write("b.log", json_lines(HEADER, *timed("b", "read", 0, 20 if is_stale else 1)))
+    for inputs in ([restarted, other], [*api.read_traces(restarted), other]):
+        with pytest.raises(AssertionError, match=r"Together\s+they\s+are\s+rejected") if is_stale else nullcontext():
+            api.assert_linearizable(inputs, "register", initial=0)

@@ -150,6 +150,14 @@ def test_a_sidecar_does_not_merge_the_executions_of_a_file(run, pytester):
     run().stdout.fnmatch_lines(["  next  dscheck verify a.log b.log", "*1 failed*"])
 
 
+def test_the_summary_says_if_the_files_of_a_sidecar_were_not_merged(run, pytester):
+    header = '{"format": "dscheck-trace/1"}\n'
+    (pytester.path / "a.log").write_text(header + '{"node": "a", "lc": 1}\n' + header + '{"node": "b", "lc": 1}\n')
+    (pytester.path / "b.log").write_text('{"node": "c", "lc": 1}\n')
+    (pytester.path / "run.trace.toml").write_text('trace = "*.log"\n')
+    run().stdout.fnmatch_lines(["dscheck: *checked as a separate run*", "*1 passed*"])
+
+
 def test_compressed(put, run, pytester):
     path = put("lock_by_luck.jsonl", "x", expect="rejected")
     (pytester.path / "luck.trace.jsonl.gz").write_bytes(gzip.compress(path.read_bytes()))

@@ -15,6 +15,7 @@ from dscheck.integrations.pytest_support.expected_trace import (
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
 from dscheck.integrations.pytest_support.settings import record_assumptions
 from dscheck.integrations.pytest_support.trace_detection import is_plain_telemetry
+from dscheck.report.text.assumptions import separate_runs_note
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.source import contents_with_references
 from dscheck.traces.checks import WrongQuestion
@@ -78,6 +79,7 @@ class TraceItem(CheckItem):
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
         record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
+        record_assumptions(self, [separate_runs_note(report)] if report.apart else [])
         return {"events": events}
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

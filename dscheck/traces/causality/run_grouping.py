@@ -1,15 +1,17 @@
 """Groups the files of one command into runs.
 
-The rotated files of one log are always one run. Different logs are one run if no node appears in two of them, and
-either each has a single node or one refers to another, by a message or by an entry of a vector clock. `--merge` and
-`--separate` override these rules. Where a list stands for the logs of one run, as in assertions, only a file with
-several executions separates them.
+The rotated files of one log are one run. If one of them holds several executions, each header starts a run, which may
+continue in the next file. Different logs are one run if no node appears in two of them, and either each has a single
+node or one refers to another, by a message or by an entry of a vector clock. `--merge` and `--separate` override these
+rules. Where a list stands for the logs of one run, as in assertions, only a file with several executions separates
+them.
 """
 
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -75,6 +77,7 @@ class Runs:
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
         logs = self._logs(sources)
         compares_nodes = self._merge is None and not self._is_presumed
+        is_split = len(logs) > 1
         for log in logs:
             file = _name_of(log[0])
             if compares_nodes and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
@@ -82,9 +85,12 @@ class Runs:
                 yield from self._each(held if apart else [])
             names = [shared.get(_name_of(source), _name_of(source)) for source in log]
             parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
-            if len(parts) == len({part.file for part in parts}) > 1:
+            if (files := len({part.file for part in parts})) > 1:
+                groups = _continuations(parts)
+                is_split |= len(parts) - len(groups) < files - 1
                 with limited():
-                    parts = self._join_rotations(parts)
+                    parts = self._join_continuations(groups)
+                del groups
             if self._merge is None and not apart and len(parts) > 1:
                 apart = f"{file} holds {len(parts):,} executions"
             if compares_nodes and not apart and parts:
@@ -101,7 +107,7 @@ class Runs:
             if why:
                 yield from runs
                 return
-        self.apart = (apart or _NO_LINK) if self.reading.among_others and len(logs) > 1 else ""
+        self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split else ""
         yield from self._each(held)
 
     def _why_together(self, parts: Sequence[Part]) -> str:
@@ -117,6 +123,17 @@ class Runs:
         groups = group_rotations([_name_of(source) for source in sources])
         logs = [[sources[index] for index in group] for group in groups]
         return [[source for source in log if len(log) > 1 and not _is_empty_file(source)] or log for log in logs]
+
+    def _join_continuations(self, groups: list[list[Part]]) -> list[Part]:
+        """Join each group. If that ties files together, all runs count as executions of the oldest file."""
+        if all(len(group) == 1 for group in groups):
+            return [group[0] for group in groups]
+        oldest = groups[0][0].file
+        return [
+            Part(oldest, replace(part.trace, files=part.trace.files or (part.file,)))
+            for group in groups
+            for part in (self._join_rotations(group) if len(group) > 1 else group)
+        ]
 
     def _join_rotations(self, parts: list[Part]) -> list[Part]:
         oldest = parts[0].file
@@ -157,6 +174,20 @@ class Runs:
         events = part.trace.events
         events, assumed = with_names(events, (), part.file) if self.reading.among_others else (events, ())
         return Part(part.file, replace(trace, events=events, notes=(*trace.notes, *assumed), spans=()))
+
+
+def _continuations(parts: list[Part]) -> list[list[Part]]:
+    """Group the executions in the rotations of a log, oldest first, into those that continue one another."""
+    if len(parts) == len({part.file for part in parts}):
+        return [parts]
+    has_headers = any(part.trace.has_header for part in parts)
+    groups = [parts[:1]]
+    for before, part in pairwise(parts):
+        if has_headers and not part.trace.has_header and part.file != before.file:
+            groups[-1].append(part)
+        else:
+            groups.append([part])
+    return groups
 
 
 def _files_of_executions(sources: Iterable[str | Trace]) -> dict[str, str]:

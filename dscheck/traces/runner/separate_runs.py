@@ -57,6 +57,18 @@ def revised_results(
             yield run.position, replace(result, findings=tuple(findings))
 
 
+def confirmed_results(results: Sequence[TraceResult], together: TraceResult | str) -> list[TraceResult]:
+    """Withhold the acceptances of inputs that were listed as one run but checked apart, unless `together` agrees."""
+    if isinstance(together, TraceResult) and together.outcome is TraceOutcome.ACCEPTED:
+        return list(results)
+    reason = (
+        f"the inputs are listed as one run, but one holds several executions. Together they {_describe(together)}\n"
+        "Check each run on its own, with one execution per file."
+    )
+    finding = TraceFinding(INPUT, TraceOutcome.UNKNOWN, reason, kind=MAY_BE_ONE_RUN)
+    return [replace(result, findings=(*result.findings, finding)) for result in results]
+
+
 def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *, is_likely: bool) -> TraceFinding:
     """Make a rejection unknown if the other files explain it, or may, as when they hold the write that it misses."""
     if finding.outcome is not TraceOutcome.REJECTED or isinstance(together, str):

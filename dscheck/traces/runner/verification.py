@@ -47,7 +47,7 @@ from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
-from dscheck.traces.runner.separate_runs import SeparateRun, revised_results
+from dscheck.traces.runner.separate_runs import SeparateRun, confirmed_results, revised_results
 from dscheck.traces.runner.validation import (
     misspelled_key_findings,
     require_valid_header,
@@ -123,6 +123,7 @@ class _Verification:
             if not self._errors:
                 self._verify_runs(runs, sources)
                 self._review_separate_runs(runs.reading)
+                self._confirm_listed_inputs(sources, runs.reading)
         except (LimitReached, MemoryError) as cause:
             self._report_unfinished(sources, cause)
         except KeyboardInterrupt:
@@ -170,6 +171,13 @@ class _Verification:
         if not self._interrupted:
             for position, result in revised_results(runs, self._results, partial(self._verify_together, reading)):
                 self._results[position] = result
+
+    def _confirm_listed_inputs(self, sources: Sequence[str | Trace], reading: ReadOptions) -> None:
+        """Check inputs that are presumed to be one run together too, if they were separated and all accepted."""
+        is_split = reading.presumes_one_run and reading.merge is None and len({run.file for run in self._results}) > 1
+        is_accepted = all(result.outcome is TraceOutcome.ACCEPTED for result in self._results)
+        if is_split and is_accepted and not (self._errors or self._interrupted):
+            self._results = confirmed_results(self._results, self._verify_together(reading, sources))
 
     def _verify_together(self, reading: ReadOptions, sources: Sequence[str | Trace]) -> TraceResult | str:
         def read(source: str | Trace) -> Sequence[Trace]:
