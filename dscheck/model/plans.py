@@ -127,6 +127,7 @@ def _steered(checked: CheckedSpec, check: syntax.Check, plan: Plan) -> Plan:
         plan.configuration,
         constraints=tuple(constraint.condition for constraint in check.constraints),
         expectations=tuple(line.condition for line in lines if isinstance(line, syntax.Expect)),
+        refuses_steps=any(isinstance(line, syntax.ScenarioRefused) for line in lines),
     )
     return replace(plan, configuration=configuration, prefix=_prefix(checked, check.start), scenario=scenario)
 

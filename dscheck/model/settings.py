@@ -4,7 +4,7 @@ A check's own settings override `--set`, which overrides the declarations. Depen
 the overrides, so `F = 2` also changes `N = F + 1`.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Literal, get_args
 
@@ -54,6 +54,7 @@ class Configuration:
         constraints: The state constraints of the check.
         expectations: The formulas that a scenario evaluates.
         reset: Whether a crash discards all messages to and from the process, like the reset of a TCP connection.
+        refuses_steps: Whether a scenario has a `refused` line.
     """
 
     constants: Mapping[str, Constant]
@@ -84,6 +85,7 @@ class Configuration:
         return (*self.constraints, *self.expectations)
 
     reset: bool = False
+    refuses_steps: bool = False
 
     def may_crash(self, process: str) -> bool:
         """Return whether a process of this set can crash."""
@@ -155,7 +157,8 @@ def configure(
 ) -> tuple[Configuration | None, list[Diagnostic]]:
     """Return the configuration under the overrides, or None and the errors. A later override wins.
 
-    In format 1 of explorer links, `down` does not replace a declared `crash up to 0`.
+    In format 1 of explorer links, `down` does not replace a declared `crash up to 0`, and a second `cut` keeps the
+    process set of the first.
     """
     return _ConfigurationBuilder(checked, overrides, link_format_1=link_format_1).run()
 
@@ -195,6 +198,14 @@ def declared_key(checked: CheckedSpec, option: syntax.Option) -> str:
     if option.process and option.name.name in FAULT_BUDGETS:
         return f"{key}.{option.process.name}"
     return full_key(checked, key)
+
+
+def declared_settings(checked: CheckedSpec) -> Iterator[tuple[str, syntax.Option]]:
+    """Yield each line of the `network` and `faults` blocks, with the full key of the setting that it declares."""
+    for option in checked.network.options if checked.network else ():
+        yield f"network.{option.name.name}", option
+    for option in checked.faults.options if checked.faults else ():
+        yield declared_key(checked, option), option
 
 
 def _candidate_roles(checked: CheckedSpec, budget: str) -> list[str]:
@@ -263,6 +274,8 @@ class _ConfigurationBuilder:
                     settings["full"] = option.word.name
                 if name == "cut" and option.process is not None:
                     settings["cut_of"] = self._role(option.process.name, option.process.span)
+                elif name == "cut" and not self.link_format_1:
+                    settings["cut_of"] = None
             else:
                 self._unknown_option(option, ("order", "reset", *NETWORK_BUDGETS))
         for override in self.overrides:

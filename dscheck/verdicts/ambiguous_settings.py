@@ -6,7 +6,7 @@ from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.configuration import IMPLICIT
 from dscheck.model.plans import Plan
-from dscheck.model.settings import declared_key, full_key
+from dscheck.model.settings import declared_settings, full_key
 from dscheck.results.verdict import Caution
 
 
@@ -15,8 +15,7 @@ def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
     yield from _ignored(checked, plan)
     yield from _built_in_names(checked, plan)
     overridden = {full_key(checked, override.name) for override in plan.overrides}
-    options = checked.faults.options if checked.faults else ()
-    declared = [(key, option) for option in options if (key := declared_key(checked, option)) not in overridden]
+    declared = [(key, option) for key, option in declared_settings(checked) if key not in overridden]
     yield from _replaced(checked, declared)
     total = dict(declared).get("faults.total")
     if total and total.process and _has_faults_outside(plan, total.process.name):

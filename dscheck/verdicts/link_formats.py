@@ -38,7 +38,7 @@ class LinkFormats:
         first, errors = configure(self._checked, self._plan.overrides, link_format_1=True)
         if first is None:
             raise SpecError(self._checked.source, tuple(errors))
-        configuration = replace(self._plan.configuration, crash=first.crash, recover=first.recover)
+        configuration = replace(self._plan.configuration, crash=first.crash, recover=first.recover, cut_of=first.cut_of)
         return lower(self._checked, configuration, link_format_1=True)
 
     @cached_property

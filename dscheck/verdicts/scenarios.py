@@ -16,7 +16,10 @@ from dscheck.explanations.disabled_actions import disabled_steps
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
+from dscheck.model.analysis.traversal import effects_in
+from dscheck.model.effects import Effect, Note
 from dscheck.model.layout import State, layout_of
+from dscheck.model.lowering.context import TRUE
 from dscheck.model.plans import Plan
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Property, System
@@ -27,7 +30,7 @@ from dscheck.results.verdict import Caution, CheckResult, Outcome, Statistics
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import Run
-from dscheck.semantics.step import Transition, initial_states, transitions
+from dscheck.semantics.step import Transition, initial_states, rule_transitions, transitions
 from dscheck.source import Span
 from dscheck.verdicts.printed_values import Unreadable, read_value
 from dscheck.verdicts.step_patterns import Fit, StepMatcher, StepPattern, tokens_of
@@ -94,6 +97,19 @@ def _is_violated(system: System, prop: Property, run: Run) -> bool:
 
 def _total(run: Run, counter: str) -> int:
     return sum(step.counts.get(counter, 0) for step in run.steps)
+
+
+def _with_messages(system: System, state: State, transition: Transition) -> Transition:
+    """Add the messages that a handler was about to take when its guard failed. Its label omits them."""
+
+    def takes_message(effect: Effect) -> bool:
+        return any(isinstance(part, Note) and part.kind in {"received", "heard"} for part in effects_in((effect,)))
+
+    rule = system.rules[transition.rule]
+    taking = replace(system, rules=(replace(rule, guard=TRUE, body=tuple(filter(takes_message, rule.body))),))
+    given = tuple(binding.value for binding in transition.bindings)
+    taken = next(rule_transitions(taking, 0, state, layout_of(system), given), transition)
+    return replace(transition, notes=taken.notes)
 
 
 class _Replay:
@@ -181,16 +197,20 @@ class _Replay:
         if all(candidate.state is None for candidate in self.candidates):
             raise _Unmet(line.span, f"`{line.text}` cannot be tried after a failure", self.candidates[0].run)
         for candidate, transition, step in self._enabled():
-            if self._fit(pattern, transition, step):
+            if self._fit(pattern, candidate, transition, step):
                 raise _Unmet(line.span, f"`{step.full_label}` is enabled, not refused", candidate.run)
         if pattern.out_of_range:
             text = f"`{line.text}` is refused in every state: {pattern.out_of_range}"
             self.warnings.append(Caution("vacuity", text, self._system.source.line_of(line.span)))
 
-    def _fit(self, pattern: StepPattern, transition: Transition, step: Step) -> Fit:
-        return self._matcher.fit(
-            pattern, self._system.rules[transition.rule], step, self._describer.shown_bindings(transition)
-        )
+    def _fit(self, pattern: StepPattern, source: _Candidate, transition: Transition, step: Step) -> Fit:
+        rule, bindings = self._system.rules[transition.rule], self._describer.shown_bindings(transition)
+        fit = self._matcher.fit(pattern, rule, step, bindings)
+        if fit or source.state is None or transition.notes or not transition.failed:
+            return fit
+        # A step line prefers the steps whose labels show its messages.
+        step = self._describer.step(source.state, _with_messages(self._system, source.state, transition))
+        return min(self._matcher.fit(pattern, rule, step, bindings), Fit.EARLIER)
 
     def _enabled(self) -> Iterator[tuple[_Candidate, Transition, Step]]:
         for candidate in self.candidates:
@@ -205,7 +225,7 @@ class _Replay:
             pattern = self._matcher.parse(line.text)
         except Unreadable as error:
             raise self._disabled(line, labels, f": {error}") from None
-        fits = [self._fit(pattern, transition, step) for _, transition, step in enabled]
+        fits = [self._fit(pattern, *one) for one in enabled]
         best = max(fits, default=Fit.NONE)
         if best is Fit.NONE:
             raise self._disabled(line, labels)

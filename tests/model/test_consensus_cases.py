@@ -211,3 +211,43 @@ check wide: expect deadlock
 def test_too_many_subsets_to_enumerate_become_a_listed_assumption(text, reason):
     (check,) = dscheck.check_text(text).checks
     assert any(reason in assumption for assumption in check.assumptions)
+
+
+BALLOT = """protocol Ballot
+message Vote kept
+process Voter[2]:
+    on start:
+        send Vote to Chair
+process Chair:
+    var passed: bool = false
+    on 2 Vote when not passed:
+        passed = true
+bound two: Chair.passed implies delivered(Vote) >= 2
+bound three: Chair.passed implies delivered(Vote) >= 3
+"""
+
+
+def ballot_result(settings):
+    (result,) = dscheck.check_text(f"{BALLOT}check c: {settings} expect holds\n", engine="definition").checks
+    return result
+
+
+@pytest.mark.parametrize(("bound", "met"), [("two", True), ("three", False)])
+def test_a_quorum_step_in_a_fifo_network_is_not_a_delivery(bound, met):
+    assert ballot_result(f"network.order = fifo, only = {bound}").met is met
+
+
+@pytest.mark.parametrize(
+    ("settings", "listed"),
+    [
+        ("only = two", "each quorum step counts as one delivery of `Vote`"),
+        ("only = two, network.order = fifo, faults.byzantine.Voter = 1", "Byzantine votes do not count"),
+        ("only = {}, network.cut = 1, network.heal = 1", "a state is final even if a `Vote` waits"),
+        ("only = {}, network.cut = 1, network.heal = 1, deadlock = false", None),
+        ("only = {}, network.cut = 1, network.heal = 1, network.order = fifo", None),
+        ("only = {}, network.cut = 1", None),
+    ],
+)
+def test_a_result_that_depends_on_the_omitted_deliveries_of_votes_says_so(settings, listed):
+    assumptions = ballot_result(settings).assumptions
+    assert [text[: len(listed or text)] for text in assumptions] == ([listed] if listed else [])

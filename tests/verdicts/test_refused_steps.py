@@ -215,3 +215,61 @@ def test_a_pattern_sees_every_value_of_a_choice_in_a_loop(lines, met):
 
 def test_two_values_of_a_choice_that_is_made_once_are_an_error():
     assert "`x` is given two values" in str(dscheck.check_text(REPEATED + "refused P once (x = 1, x = 2)\n"))
+
+
+@pytest.mark.parametrize("threshold", ["", "1"])
+@pytest.mark.parametrize("guard", [" when 1 / v == 1:", ":\n        require 1 / v == 1"])
+@pytest.mark.parametrize(
+    ("lines", "met"),
+    [
+        ("refused S on M(0) from C[0]", False),
+        ("refused S on M(0) from C[1]", True),
+        ("refused S on M(1)", True),
+        ("S on M(0) from C[0]\n    expect violates division", True),
+    ],
+)
+def test_a_handler_whose_guard_fails_is_enabled_for_its_message(threshold, guard, lines, met):
+    spec = f"""protocol Failing
+message M(v: 0..1) kept
+process C[2]:
+    action go:
+        send M(0) to S
+process S:
+    on {threshold} M(v){guard}
+        pass
+scenario example:
+    C[0] go
+    {lines}
+"""
+    assert [check.met for check in dscheck.check_text(spec, checks="example").checks] == [met]
+
+
+PERSISTENT = """protocol Persistent
+message M kept, Vote kept
+process C[2]:
+    action go:
+        send M to S
+        send Vote to S
+process S:
+    on M:
+        pass
+    on 1 Vote:
+        pass
+scenario example: faults.crash.S = 1, faults.recover.S = 1, faults.byzantine.C = 1, deadlock = """
+
+
+@pytest.mark.parametrize("deadlock", ["true", "false"])
+@pytest.mark.parametrize(
+    ("lines", "met"),
+    [
+        ("refused S on M, again", True),
+        ("S on M from C[0]; refused S on M, again", False),
+        ("S on Vote from C[0]; refused S on Vote, again", False),
+        ("S crashes; refused M finds S down", False),
+        ("refused S on Vote from Byzantine C[1]", False),
+    ],
+)
+def test_refused_sees_the_steps_that_no_property_needs_to_distinguish(deadlock, lines, met):
+    steps = "".join(f"    {line}\n" for line in ("C[0] go", *lines.split("; ")))
+    (result,) = dscheck.check_text(f"{PERSISTENT}{deadlock}\n{steps}", checks="example").checks
+    assert result.met is met

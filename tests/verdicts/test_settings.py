@@ -115,3 +115,12 @@ def test_a_property_with_a_built_in_name_is_checked_and_gets_a_warning(name, dec
     (result,) = dscheck.check_text(f"{SPEC}{declaration.format(name)}\n", engine="definition").checks
     assert result.met is False
     assert f"`{name}` is also a built-in property" in result.warnings[0].text
+
+
+@pytest.mark.parametrize(("last", "met"), [("cut up to 0 of Spare", True), ("cut up to 1", False)])
+def test_only_the_last_budget_for_cuts_counts_and_the_other_gets_a_warning(last, met):
+    cuts = f"network:\n    cut up to 1 of Server\n    {last}\n"
+    text = f"{SPEC}{cuts}invariant whole: forall s in Spare: linked(s, Server)\n"
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert result.met is met
+    assert f"`cut up to 1 of Server` has no effect, because `{last}` replaces it" in [w.text for w in result.warnings]

@@ -303,7 +303,13 @@ class Lowering:
     def tracks_due_messages(self) -> bool:
         """Whether the check needs to know which persistent messages are still in flight."""
         may_trap_votes = self.checks_traps and bool(self.configuration.cut)
-        return self.checks_liveness or self.checks_deadlock or may_trap_votes or self.uses_quiescence
+        is_observed = self.checks_deadlock or self.uses_quiescence or self.keeps_redundant_steps
+        return self.checks_liveness or may_trap_votes or is_observed
+
+    @property
+    def keeps_redundant_steps(self) -> bool:
+        """Whether steps with equal effects stay distinct, because `refused` would pass for one that is merged away."""
+        return self.configuration.refuses_steps and not self.link_format_1
 
     @cached_property
     def uses_quiescence(self) -> bool:

@@ -86,6 +86,8 @@ def default_final(lowering: Lowering) -> Expression:
         inner = Quantified("forall", "sender", lowering.all_ids(pair[0]), implication(up, empty), BOOL)
         waiting.append(Quantified("forall", "receiver", lowering.all_ids(pair[1]), inner, BOOL))
     for mail in all_mailboxes(lowering):
+        if mail.quorums and mail.held.stored:  # The state does not record whether a vote arrived before the cut.
+            lowering.approximate(f"a state is final even if a `{mail.kind}` waits on a failed link to join a tally")
         ends = Bound("sender", lowering.id_domain(mail.pair[0])), Bound("receiver", lowering.id_domain(mail.pair[1]))
         due = mail.single.due.at(ends)
         expected = conjunction(lowering.is_up(mail.pair[1], ends[1]), negation(unreachable_for_ever(lowering, *ends)))

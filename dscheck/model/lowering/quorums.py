@@ -303,14 +303,25 @@ class _Quorum:
             is_byzantine = Apply("in", (self.voter, speaking), BOOL)
         is_willing = disjunction(self._has_sent(), is_byzantine)
         # The step is redundant while honest messages suffice and can still arrive, unless `said` records the liars.
-        matters = TRUE if recorded else negation(self._can_repeat())
-        if recorded or self.receipts.spent.stored:
+        is_distinct = bool(recorded) or lowering.keeps_redundant_steps
+        matters = TRUE if is_distinct else negation(self._can_repeat())
+        if is_distinct or self.receipts.spent.stored:
             matters = conjunction(matters, self._some(is_byzantine))
         uses_forged_vote = conjunction(self._enough(is_willing), matters)
         for step in steps:
             yield step.varied(uses_forged_vote, self._hearing(is_willing), "lie").followed_by(
                 self._for_voters(is_byzantine, recorded)
             )
+
+    def _counted_deliveries(self) -> Effects:
+        """Return what the step adds to `delivered`, and list where that differs from the translation."""
+        count = fired(self.lowering, f"delivered {self.kind}")
+        if count and self.mail.kept.stored:
+            self.lowering.approximate(f"each quorum step counts as one delivery of `{self.kind}`")
+            return count
+        if count and self.may_be_byzantine:
+            self.lowering.approximate(f"Byzantine votes do not count as deliveries of `{self.kind}`")
+        return ()
 
     def _handler_steps(self) -> Iterator[ProcessStep]:
         """Lower the handler without the quorum condition."""
@@ -325,7 +336,7 @@ class _Quorum:
             process,
             tuple(self.parameters),
             conjunction(lowering.is_honest(self.own), lowering.is_up(process, self.own)),
-            fired(lowering, f"delivered {self.kind}"),
+            self._counted_deliveries(),
             handler.fairness,
             span=handler.span,
             about=self.kind,
