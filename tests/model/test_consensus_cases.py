@@ -224,6 +224,7 @@ process Chair:
         passed = true
 bound two: Chair.passed implies delivered(Vote) >= 2
 bound three: Chair.passed implies delivered(Vote) >= 3
+invariant calm: Chair.passed implies quiet
 """
 
 
@@ -246,8 +247,25 @@ def test_a_quorum_step_in_a_fifo_network_is_not_a_delivery(bound, met):
         ("only = {}, network.cut = 1, network.heal = 1, deadlock = false", None),
         ("only = {}, network.cut = 1, network.heal = 1, network.order = fifo", None),
         ("only = {}, network.cut = 1", None),
+        ("only = calm", "a `Vote` that only joins a tally does not disturb"),
+        ("only = calm, network.order = fifo", None),
     ],
 )
 def test_a_result_that_depends_on_the_omitted_deliveries_of_votes_says_so(settings, listed):
     assumptions = ballot_result(settings).assumptions
     assert [text[: len(listed or text)] for text in assumptions] == ([listed] if listed else [])
+
+
+@pytest.mark.parametrize(("kind", "assumptions"), [("shared", 1), ("ghost", 0)])
+def test_a_result_says_that_a_torn_step_keeps_its_shared_writes(kind, assumptions):
+    text = f"""protocol Flag
+{kind} var flag: bool = false
+process Writer:
+    action write:
+        flag = true
+faults:
+    crash up to 1
+    torn
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert result.assumptions == ("a torn step makes all its writes to shared variables",) * assumptions

@@ -184,8 +184,14 @@ def _torn(lowering: Lowering, info: ProcessInfo, step: ProcessStep) -> Rule:
 
 
 def _undoable_variables(lowering: Lowering, info: ProcessInfo, body: Effects) -> list[Read]:
-    """Return the variables whose writes a torn crash can lose. There are none unless a durable one is written."""
+    """Return the variables whose writes a torn crash can lose. There are none unless a durable one is written.
+
+    Writes to shared variables are never lost, which the result lists.
+    """
     written = {write.variable for write in writes_in(body)}
+    is_shared = any(name in written and one.kind != "ghost" for name, one in lowering.checked.shared.items())
+    if is_shared and lowering.configuration.may_crash(info.name):
+        lowering.approximate("a torn step makes all its writes to shared variables")
     kinds = {f"{info.name}.{name}": variable.kind for name, variable in info.variables.items()}
     names = sorted(name for name, kind in kinds.items() if name in written and kind != "ghost")
     if all(kinds[name] != "durable" for name in names):

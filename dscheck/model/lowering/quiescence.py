@@ -35,6 +35,9 @@ def silence(lowering: Lowering, rules: list[Rule]) -> Definition:
             continue
         inner = Quantified("exists", "sender", lowering.all_ids(pair[0]), some, BOOL)
         moving.append(Quantified("exists", "self", lowering.all_ids(pair[1]), inner, BOOL))
+    for mail in all_mailboxes(lowering) if lowering.uses_quiescence else ():
+        if mail.quorums and mail.kept.stored:  # Its delivery is not a step.
+            lowering.approximate(f"a `{mail.kind}` that only joins a tally does not disturb `quiet` or `silence`")
     moving += [
         _or_failing(lowering, enabled_somewhere(rule))
         for rule in rules
