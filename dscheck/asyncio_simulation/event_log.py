@@ -22,7 +22,7 @@ class EventLog:
     Attributes:
         payloads: a hash of all bytes sent, for the comparison of repeated runs.
         traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket, and which of
-            "tcp" and "udp" have carried data.
+            "tcp" and "udp" have carried data. "listen" and "accept" also appear with the node, as in "listen a".
         caveats: what the run relied on that is not simulated, as lines of the result.
     """
 

@@ -226,6 +226,12 @@ class SteppedLoop(BaseSelectorEventLoop):
     def _check_closed(self) -> None:
         self.has_new_work = True
 
+    def create_future(self) -> asyncio.Future[Any]:
+        future = super().create_future()
+        if sys._getframe(1).f_code is asyncio.shield.__code__:  # It takes over the exception of a task.
+            self.watch_future(future)
+        return future
+
     def create_task(self, coro: Any, **options: Any) -> asyncio.Task[Any]:
         self.table.require_current("an event loop")
         task = super().create_task(coro, **options)

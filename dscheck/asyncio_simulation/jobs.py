@@ -183,7 +183,10 @@ class Jobs:
             raise RuntimeError("cannot schedule new futures after shutdown")
         pool.unfinished += 1
         job = _Job(partial(function, *args), future, isinstance(function, Redirected))
-        packet = self._send(partial(self._arrive, pool, job), lane=executor if pool.size == 1 else None)
+        lane: object = None
+        if pool.size == 1:  # Nodes can share an executor object, as they do a global, but each has its own queue.
+            lane = executor if active_run().early_timers else (self, executor)
+        packet = self._send(partial(self._arrive, pool, job), lane=lane)
         job.name, job.latest = packet.name, packet.latest
 
     def shut_down(self, executor: ThreadPoolExecutor, *, needs_idle: bool) -> None:

@@ -34,9 +34,8 @@ class Schedule:
 
     Attributes:
         shared_origin: whether the monotonic clocks of all hosts start at zero.
-        early_timers: whether a timer may fire a rounding error early, the start of a job is its only choice, sets
-            of tasks have the same order for every seed, nothing is postponed, and no fault follows a node's last step.
-            Only saved schedules that lack the field need it.
+        early_timers: whether a timer may fire a rounding error early, sets of tasks have the same order for every seed,
+            and the scheduler and the executors offer fewer options. Only saved schedules that lack the field need it.
     """
 
     seed: int

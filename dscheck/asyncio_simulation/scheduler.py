@@ -85,35 +85,35 @@ class Scheduler:
             elif node.table.undecoded or any(sock.unframed for sock in node.table.sockets.values()):
                 cluster.unknown = f"{name} wrote bytes in which `world.frame` found no complete message"
         cluster.require(cluster.final_conditions, "final condition")
+        cluster.assertions.raise_discarded()
 
     # Options
 
     def _options(self) -> Options:
         cluster = self._cluster
-        options = self._options_before_end()
-        if cluster.early_timers:
-            return options or {_END: self._check_end}
-        if not options:
-            return {_END: self._check_end, **self._idle_faults()}
-        if cluster.current is not None and cluster.current.table.alive:  # It may never be active again.
-            options |= self._crashes(cluster.current)
-        return options
-
-    def _options_before_end(self) -> Options:
         now = self._network.now
         packets = self._deliverable()
-        ready = [node for node in self._cluster.running.values() if node.wake_time <= now]
+        ready = [node for node in cluster.running.values() if node.wake_time <= now]
         awake = [node for node in ready if node.paused_until is None]
+        resumable = [node for node in ready if node.paused_until is not None and node.paused_until <= now]
+        resumptions: Options = {("run", node.host.name): partial(self._turn, node) for node in resumable}
         if awake:
-            return self._options_while_busy(awake, packets)
-        resumable: Options = {
-            ("run", node.host.name): partial(self._turn, node) for node in ready if (node.paused_until or 0) <= now
-        }
-        if packets:
-            return self._options_for_packets(packets, resumable)
-        if resumable or self._next_time() > self._limits.until:
-            return resumable
-        return {("wait", ""): self._wait, **self._idle_faults()}
+            options = self._options_while_busy(awake, packets)
+        elif packets:
+            options = self._options_for_packets(packets, resumptions)
+        elif resumable:
+            options = resumptions
+        elif self._next_time() > self._limits.until:
+            options = {_END: self._check_end}
+        else:
+            options = {("wait", ""): self._wait, **self._idle_faults()}
+        if cluster.early_timers:
+            return options
+        if not awake:
+            return options | self._idle_faults()
+        # The node that ran last may never be active again.
+        latest = [cluster.current] if cluster.current is not None and cluster.current.table.alive else []
+        return options | resumptions | self._crashes(*resumable, *latest)
 
     def _options_while_busy(self, awake: list[Incarnation], packets: list[Packet]) -> Options:
         node = next((node for node in awake if node is self._cluster.current), awake[0])

@@ -395,7 +395,7 @@ class StreamSocket(Socket):
         self._route(("", 0))
         self._backlog = min(max(backlog, 0), _MAX_BACKLOG)
         self._listening = True
-        self._table.log.traffic.add("listen")
+        self._table.log.traffic |= {"listen", f"listen {self._host.name}"}
 
     def accept(self) -> tuple["StreamSocket", Address]:
         self._require_open()
@@ -403,7 +403,7 @@ class StreamSocket(Socket):
             raise os_error(errno.EINVAL)
         if not self._inbox:
             raise self._would_block()
-        self._table.log.traffic.add("accept")
+        self._table.log.traffic |= {"accept", f"accept {self._host.name}"}
         connection = self._inbox.popleft()
         return connection, connection._remote
 

@@ -97,6 +97,9 @@ class Summary:
             lines.append(f"returned in no run: {name}{' (a server)' * (name in self.servers)}, which waits at {place}")
         if "connect" in self._traffic and "listen" not in self._traffic:
             lines.append("connections: all were refused, because no node ever listened")
+        listeners = sorted(entry.removeprefix("listen ") for entry in self._traffic if entry.startswith("listen "))
+        if unreached := [name for name in listeners if f"accept {name}" not in self._traffic]:
+            lines.append(f"listened, but accepted no connection in any run: {', '.join(unreached)}")
         if self._shared_origin:
             lines.append("monotonic clocks: one origin for all hosts, because the scenario or a condition reads one")
         if runner.ignored_modules:

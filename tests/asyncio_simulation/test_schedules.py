@@ -3,7 +3,9 @@
 import asyncio
 import socket
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from itertools import permutations
 
 import pytest
 
@@ -48,18 +50,63 @@ def two_datagrams(world, seen):
     world.node("a", main, server=True)
 
 
+def outcomes(system, **options):
+    def scenario(world):
+        system(world, seen := [])
+        world.at_end(lambda: found.add(tuple(seen)) or True)
+
+    found = set()
+    assert_explored(scenario, samples=0, **options)
+    return found
+
+
 @pytest.mark.parametrize(("system", "fault"), [(two_nodes, "pause"), (two_jobs, "delay"), (two_datagrams, "delay")])
 def test_enabling_a_fault_removes_no_schedule(system, fault):
-    def outcomes(**faults):
-        def scenario(world):
-            system(world, seen := [])
-            world.at_end(lambda: found.add(tuple(seen)) or True)
+    assert outcomes(system, bound=2, duplicate=1) < outcomes(system, bound=2, duplicate=1, **{fault: 1})
 
-        found = set()
-        assert_explored(scenario, samples=0, bound=2, duplicate=1, **faults)
-        return found
 
-    assert outcomes() < outcomes(**{fault: 1})
+@pytest.mark.parametrize("steps", ["aaabbb", "aabbc"])
+def test_every_order_of_steps_is_explored(steps):
+    def system(world, seen):
+        async def main(node):
+            seen.append(node.name)
+            for _ in range(1, steps.count(node.name)):
+                await asyncio.sleep(0)
+                seen.append(node.name)
+
+        for name in sorted(set(steps)):
+            world.node(name, main)
+
+    assert outcomes(system, bound=5) == set(permutations(steps))
+
+
+def test_a_delayed_job_does_not_hold_up_that_of_another_node():
+    executor = ThreadPoolExecutor(1)
+
+    def system(world, seen):
+        async def main(node):
+            await asyncio.sleep(0.1 * (node.name == "b"))
+            await asyncio.get_running_loop().run_in_executor(executor, seen.append, node.name)
+
+        world.node("a", main)
+        world.node("b", main)
+
+    assert outcomes(system, delay=0.3) == set(permutations("ab"))
+
+
+def test_an_idle_connection_is_reset_while_its_node_waits_for_something_else():
+    def system(world, seen):
+        async def main(node):
+            writers = []
+            await asyncio.start_server(lambda _, writer: writers.append(writer), node.ip, 80)
+            _, writer = await asyncio.open_connection(node.ip, 80)
+            await asyncio.to_thread(int)
+            await asyncio.to_thread(int)
+            seen.append(writer.is_closing())
+
+        world.node("a", main)
+
+    assert outcomes(system, reset=1) == {(False,), (True,)}
 
 
 def test_a_node_crashes_after_the_last_step_of_the_run():

@@ -553,3 +553,45 @@ def test_runs_whose_values_print_alike_are_checked_separately(kind):
 
     with pytest.raises(SimulationFailure, match="rejected by linearizability"):
         assert_explored(scenario, samples=0)
+
+
+def test_an_assertion_that_a_final_condition_swallows_fails_the_run():
+    def is_healthy():
+        with suppress(Exception):
+            raise AssertionError("swallowed")
+        return True
+
+    def scenario(world):
+        world.node("a", lambda _: asyncio.sleep(0))
+        world.at_end(is_healthy)
+
+    with pytest.raises(SimulationFailure, match="swallowed"):
+        assert_explored(scenario, samples=0)
+
+
+def test_the_exception_of_a_shielded_task_that_nobody_awaits_fails_the_run():
+    async def save():
+        raise ValueError("unretrieved")
+
+    async def main(node):
+        node.disk["pending"] = asyncio.shield(save())
+
+    with pytest.raises(SimulationFailure, match="unretrieved"):
+        assert_explored(lambda world: world.node("a", main), samples=0)
+
+
+def test_a_pass_names_the_servers_that_no_connection_reached():
+    async def serve(node):
+        await asyncio.start_server(lambda _, writer: writer.close(), node.ip, 80)
+
+    async def client(_node):
+        await asyncio.sleep(1)
+        await asyncio.open_connection("primary", 80)
+        with suppress(ConnectionRefusedError):
+            await asyncio.open_connection("backup", 81)
+
+    def scenario(world):
+        for name, main in {"primary": serve, "backup": serve, "client": client}.items():
+            world.node(name, main)
+
+    assert "listened, but accepted no connection in any run: backup" in str(assert_explored(scenario, samples=0))
