@@ -87,6 +87,14 @@ def with_typed_empties(value: Expression, target: Domain) -> Expression:
             return value
 
 
+def with_typed_elements(collection: Expression, element: Domain) -> Expression:
+    """Like `with_typed_empties`, for the elements of a set or list or the keys of a map, which meet an `element`."""
+    of = collection.domain
+    return with_typed_empties(
+        collection, replace(of, key=element) if isinstance(of, domains.Map) else domains.Set(element)
+    )
+
+
 def unified(values: Iterable[Expression]) -> tuple[Expression, ...]:
     """Give the untyped empty collections among `values` the type of the others."""
     values = tuple(values)

@@ -51,3 +51,8 @@ def test_excessive_call_depth_is_reported():
     check = check_of("x", "f(x) + f(x)", "f(A.x) < 1")
     assert "A.x" in str(check)
     assert len(str(check).splitlines()) < 4 * LEVELS
+
+
+def test_repeated_calls_of_one_function_keep_their_own_values():
+    functions = f"def g(y) = {' + '.join('y' * 60)}\ndef h(a, b, c) = g(a) + g(a) + g(b) + g(b) + g(c) + g(c)"
+    assert check_of("x", "x", f"h(1, 2, A.x) == 120 * (3 + A.x)\n{functions}", levels=1).met

@@ -47,7 +47,7 @@ def arithmetic(operator: str, left: Domain, right: Domain) -> Int:
             # A quotient is never larger in magnitude than the dividend.
             return (
                 Int(min(a.low, -a.high), max(a.high, -a.low))
-                if b.low <= 0
+                if min(b.low, b.high) <= 0  # The interval of an empty process set is inverted.
                 else hull(a.low // b.low, a.low // b.high, a.high // b.low, a.high // b.high)
             )
         case _:
@@ -68,10 +68,9 @@ def _join(left: Domain, right: Domain) -> Domain:
             return right  # The empty tuple is the placeholder inside `none` and untyped empty collections.
         case _, domains.Tuple(()):
             return left
-        case Int(), Int():
-            return hull(left.low, left.high, right.low, right.high)
-        case (Int(), domains.Id()) | (domains.Id(), Int()):
-            return _join(as_interval(left), as_interval(right))
+        case Int() | domains.Id(), Int() | domains.Id():  # IDs of different process sets meet only as integers.
+            one, other = as_interval(left), as_interval(right)
+            return hull(one.low, one.high, other.low, other.high)
         case domains.Enum(a), domains.Enum(b):
             return domains.Enum(a + tuple(literal for literal in b if literal not in a))
         case domains.Optional(a), domains.Optional(b):

@@ -207,8 +207,10 @@ class Lowering:
                 return domains.Vector(process, self.sizes[process])
             case types.Int():
                 return domains.Int(0, 0)
-            case _:
+            case types.Bool():
                 return BOOL
+            case _:
+                return domains.Tuple(())  # The placeholder, which any other domain replaces in a join.
 
     @cached_property
     def linked_sets(self) -> set[tuple[str, str]]:

@@ -42,7 +42,7 @@ from dscheck.model.lowering.repeated_calls import repeated_calls, should_hoist
 from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.lowering.sets import in_interval, included, intersection, lower_range, lower_slice
 from dscheck.model.lowering.symmetry_whitelist import audit_expression
-from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_empties
+from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_elements, with_typed_empties
 from dscheck.source import Span
 
 
@@ -330,16 +330,13 @@ def inside(
     The body sees the caller's process, but none of the caller's other names.
     """
     declaration = expansion.declaration
-    hidden = {f"·{name}": meaning for name, meaning in scope.local.items()}
     before = replace(scope, old=True, repeated={})
     old_arguments = {
         parameter.name.name: partial(_argument, lowering, argument, parameter, before)
         for argument, parameter in zip(call.arguments, declaration.parameters, strict=True)
         if not scope.old
     }
-    inner = replace(scope, tables=expansion.tables, local=hidden, repeated={}, old_arguments=old_arguments)
-    if "self" in scope.local:
-        inner = inner.with_local("self", scope.local["self"])
+    inner = replace(scope.without_locals(), tables=expansion.tables, repeated={}, old_arguments=old_arguments)
     lets: list[tuple[str, Expression]] = []
     for argument, parameter in zip(call.arguments, declaration.parameters, strict=True):
         value = _argument(lowering, argument, parameter, scope)
@@ -392,7 +389,7 @@ def _symbolic_membership(
             number, first, last = (lower_expression(lowering, part, scope) for part in (element, low, high))
             return None if isinstance(number.domain, domains.Optional) else in_interval(number, first, last, span)
         case syntax.Call(_, (whole,)) if scope.tables.call.get(id(collection)) == checked.BuiltinMeaning("subsets"):
-            one, other = (lower_expression(lowering, part, scope) for part in (element, whole))
+            one, other = unified(lower_expression(lowering, part, scope) for part in (element, whole))
             return included("<=", one, other, span) if isinstance(one.domain, domains.Set) else None
         case _:
             return None
@@ -462,9 +459,30 @@ def lower_condition(lowering: Lowering, when: syntax.Expression | None, scope: L
 
 def _comparison(operator: str, left: Expression, right: Expression, span: Span) -> Expression:
     """Lower a comparison. On sets, the ordering operators test inclusion."""
-    if isinstance(left.domain, domains.Set) and operator not in {"==", "!="}:
-        return included(operator, left, right, span)
+    match left.domain:
+        case _ if operator in {"==", "!="}:
+            pass
+        case domains.Set():
+            return included(operator, left, right, span)
+        case domains.Tuple(items) if any(isinstance(item, domains.Vector) for item in items):
+            return _field_by_field(operator, left, right, span)
     return Apply(operator, (left, right), BOOL, span=span)
+
+
+def _field_by_field(operator: str, left: Expression, right: Expression, span: Span) -> Expression:
+    """Compare tuples by the first field that differs. The IR's order on tuples is total, unlike that of vectors."""
+    assert isinstance(left, Apply)
+    assert isinstance(right, Apply)
+    size = len(left.arguments)
+
+    def build(*values: Expression) -> Expression:
+        *earlier, last = zip(values[:size], values[size:], strict=True)
+        result: Expression = Apply(operator, last, BOOL, span=span)
+        for pair in reversed(earlier):
+            result = Conditional(Apply("==", pair, BOOL), result, Apply(operator, pair, BOOL, span=span), BOOL, span)
+        return result
+
+    return strictly((*left.arguments, *right.arguments), build)
 
 
 def _binary(left: Expression, right: Expression, expression: syntax.Binary, lowering: Lowering) -> Expression:
@@ -476,10 +494,8 @@ def _binary(left: Expression, right: Expression, expression: syntax.Binary, lowe
         case "iff":
             return Apply("iff", (left, right), BOOL, span=span)
         case "in" | "not in":
-            right = (
-                with_typed_empties(right, domains.Set(left.domain)) if right.domain in domains.UNTYPED_EMPTY else right
-            )
-            member = Apply("in", (with_typed_empties(left, domains.element_of(right.domain)), right), BOOL, span=span)
+            right = with_typed_elements(right, left.domain)
+            member = Apply("in", (with_typed_empties(left, element_of(right.domain)), right), BOOL, span=span)
             return member if expression.operator == "in" else Apply("not", (member,), BOOL, span=span)
         case "&":
             left, right = unified((left, right))
@@ -521,7 +537,9 @@ def _index(base: Expression, index: Expression, text: str, expression: syntax.In
     match base.domain:
         case domains.Map(_, value):
             failure = Failure("absent", f"`{text}`: the map has no key {{value}}", expression.span)
-            return Apply("lookup", (base, index), value, failure, expression.span)
+            base = with_typed_elements(base, index.domain)
+            key = with_typed_empties(index, element_of(base.domain))
+            return Apply("lookup", (base, key), value, failure, expression.span)
         case domains.List(element, _):
             failure = Failure("absent", f"`{text}`: the list has no element {{value}}", expression.span)
             return Apply("item", (base, index), element, failure, expression.span)
