@@ -39,7 +39,7 @@ FEATURE_SETS = {
     "torn": Features(faults=True, torn=True, collections=False),
     "byzantine": Features(byzantine=True),
     "everything": EVERYTHING,
-    "conveniences": Features(conveniences=True, faults=True, timers=True),
+    "conveniences": Features(conveniences=True, faults=True, timers=True, stamps=True),
 }
 
 

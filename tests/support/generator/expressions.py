@@ -258,6 +258,7 @@ class Expressions:
             "int": [
                 lambda: f"{extreme}({self.of(self.collection_type(INT))}, default = {self.of(INT)})",
                 lambda: self.aggregate_with_default(extreme),
+                lambda: f"{extreme}({self.id_as_integer()}, {self.id_as_integer()})",
                 lambda: f"{extreme}({self.version()}, {self.version()}).minor",
                 lambda: f"{extreme}({{{self.version()}, {self.version()}}}).minor",
             ],
@@ -411,7 +412,10 @@ class Expressions:
         other = self.any_of(lambda: self.of(clock), lambda: stored)
         if clock == STAMP and self.context.one_in(3):
             other = f"{self.pick(['min', 'max'])}({other}, {stored})"
-        return self.partial(self.comparison(stored, other), f"{stored} != none", BOOL)
+        sides = [stored, other]
+        if self.context.features.conveniences and self.context.one_in(2):
+            sides = [f"({side}, {self.leaves.of(INT)})" for side in sides]
+        return self.partial(self.comparison(*sides), f"{stored} != none", BOOL)
 
     def system_predicate(self):
         """A built-in predicate about faults, timers or the network."""
@@ -497,6 +501,14 @@ class Expressions:
         process = self.context.any_process()
         require(process.ordered)
         return f"({self.of(process.id)} {self.pick('+-*')} {self.of(INT)})"
+
+    def id_as_integer(self):
+        """An ID that has become an integer without any arithmetic."""
+        process = self.context.any_process()
+        require(process.ordered)
+        name = f"f{len(self.context.definitions)}"
+        self.context.definitions.append(Definition(name, "", None, (process.id,), [f"def {name}(x: int) = x"]))
+        return f"{name}({self.of(process.id)})"
 
     def process_id(self, wanted):
         process = self.context.processes[wanted.text]
