@@ -28,6 +28,7 @@ from dscheck.traces.conformance.name_matching import (
     argument_names,
     match_nodes,
     require_distinct,
+    require_known_peers,
     rules_named,
 )
 from dscheck.traces.conformance.properties import Properties
@@ -147,6 +148,9 @@ def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
     names = match_nodes(system, [node for node in _nodes(problem.trace, events) if node not in outside], problem.nodes)
     names = replace(names, actors={**names.actors, **dict.fromkeys(outside)})
     require_distinct(system, names, dict.fromkeys(event.node for event in events), problem.nodes)
+    peers = dict.fromkeys(event.peer for event in events if event.peer and event.kind != "internal")
+    nodes = dict.fromkeys((*problem.trace.header.nodes, *(event.node for event in events)))
+    require_known_peers(system, names, [peer for peer in peers if peer not in problem.nodes], nodes)
     return StepMatcher(system, names, problem.words, flat_names)
 
 

@@ -116,6 +116,8 @@ class EventConstraint:
         after: recorded variables after the step.
         before: recorded variables before the step.
         torn: the process crashed in the middle of the step; None if the event does not say.
+        is_broadcast: it is a send whose peer is `*` or a synonym.
+        involves: the message kinds that an internal event may name, of which its step must send or handle one.
     """
 
     event: Event
@@ -125,6 +127,8 @@ class EventConstraint:
     after: tuple[ObservedValue, ...]
     before: tuple[ObservedValue, ...]
     torn: bool | None
+    is_broadcast: bool = False
+    involves: frozenset[str] | None = None
 
     def recorded_name(self) -> str:
         """Return the recorded name of the action or message."""

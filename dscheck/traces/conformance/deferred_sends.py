@@ -60,6 +60,9 @@ class SendLedger:
         matching = [sent for sent in own if matcher.is_sent(item.first, actor, sent)]
         for sent in matching:
             assert actor is not None
+            if item.first.is_broadcast:
+                yield from (self._releasing(actor, copies) for copies in matcher.broadcasts(actor, sent, matching))
+                continue
             # An event without a peer may be a multicast.
             if item.first.message.peer is None and len(copies := matcher.copies(sent, matching)) > 1:
                 yield self._releasing(actor, copies)

@@ -249,6 +249,8 @@ def _refused_by_messages(moves: Moves, item: RecordedStep, source: Configuration
         return f"`{name}` needs a quorum of {too_few.spec}, and {too_few.recorded} is recorded"
     if delivery is not None and (is_counted or not ways):
         return explain_other_message(moves.matcher, item, delivery, moves.tags, source.tags)
+    if any(event.is_broadcast for event in (item.first, *item.sends)):
+        return f"`{name}` is enabled, but a broadcast stands for all copies of a message, and it sends no further ones"
     return f"`{name}` is enabled, but {OUT_OF_ORDER}"
 
 

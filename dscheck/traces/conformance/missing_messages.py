@@ -122,6 +122,8 @@ def compare_lone_send(
         if item.first.torn is not None and item.first.torn != matcher.is_torn(sent):
             of_values.append(Mismatch("`torn`", str(item.first.torn).lower(), str(not item.first.torn).lower()))
         name = "on start" if sent.rule == START else matcher.system.rules[sent.rule].name
+        if item.first.is_broadcast and not matcher.broadcasts(item.actor, sent, mine):
+            of_values.append(Mismatch("the other end", "a broadcast", "not every node"))
         differences = "; ".join(map(matcher.difference, (*mismatches, *of_values))) or OUT_OF_ORDER
         lines = [f"the previous step, `{name}`, sends {matcher.message_text(item.actor, sent)}: {differences}"]
         slots = tuple(mismatch.place for mismatch in of_values if mismatch.place >= 0)

@@ -249,7 +249,9 @@ class Moves:
     @staticmethod
     def _pairs_sends(item: RecordedStep) -> bool:
         """Return whether it matters later which message of its transition each send event of a step records."""
-        return item.precedes_lone_send or any(item.links[item.first.event.kind != "send" :])
+        if item.precedes_lone_send or any(item.links[item.first.event.kind != "send" :]):
+            return True
+        return bool(item.sends) and any(event.is_broadcast for event in (item.first, *item.sends))
 
     def _after_sends(
         self, item: RecordedStep, state: State, step: Transition, tags: Tags
@@ -278,7 +280,8 @@ class Moves:
         assert event.message is not None
         matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one)]
         receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
-        matching = [one for one in matching if one.receiver in receivers] or matching
+        if not event.is_broadcast:
+            matching = [one for one in matching if one.receiver in receivers] or matching
         for at, one in enumerate(matching):
             # Equal messages are matched in order. Only their positions in a FIFO channel can tell them apart.
             skipped = [
@@ -286,7 +289,11 @@ class Moves:
             ]
             if skipped and not (self._follows_ids and self.tags.is_fifo):
                 continue
-            for recorded in self._multicasts(one, matching, link) if len(receivers) > 1 else ([one],):
+            if event.is_broadcast:
+                choices = self.matcher.broadcasts(item.actor, one, matching)
+            else:
+                choices = list(self._multicasts(one, matching, link)) if len(receivers) > 1 else [[one]]
+            for recorded in choices:
                 named = self.tags.named(tags, item.actor, skipped, None) if skipped else tags
                 if named and (named := self.tags.named(named, item.actor, recorded, link)) is None:
                     continue

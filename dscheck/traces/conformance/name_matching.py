@@ -6,7 +6,7 @@ in the header.
 """
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Any
 
@@ -20,6 +20,7 @@ from dscheck.wording import listed
 NETWORK = "network"  # the node of message loss, duplication and link failures
 _MAX_NAMES = 6
 _ASSIGNMENT_HINT = "Assign it with --node NODE=PROCESS"
+_INDEXED = re.compile(r"(\w+)\[(\d+)\]")
 _NUMBERED = re.compile(r"(.*?)[\[(_:#-]*(\d+)[\])]*")
 
 
@@ -75,6 +76,11 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
         if node not in actors and node.lower() in lowered:
             actors[node] = lowered[node.lower()]
     open_nodes = [node for node in nodes if node not in actors]
+    sizes = {process.lower(): size for process, size in system.processes.items()}
+    for node in open_nodes:
+        if (match := _INDEXED.fullmatch(node.lower())) and match[1] in sizes and int(match[2]) >= sizes[match[1]]:
+            problem = f"`{node}` is not a process; the spec has {listed(written, _MAX_NAMES)}"
+            raise UnknownName(f"{problem}. {_ASSIGNMENT_HINT}, or add processes with --set")
     others = _by_number(system, open_nodes, actors)
     open_nodes = [node for node in open_nodes if node not in actors]
     taken = set(actors.values())
@@ -121,6 +127,24 @@ def require_distinct(system: System, names: Naming, nodes: Iterable[str], given:
             raise UnknownName(f"{problem}. Assign them with --node NODE=PROCESS, or add processes with --set")
 
 
+def require_known_peers(system: System, names: Naming, peers: Iterable[str], nodes: Collection[str]) -> None:
+    """Require evidence for the process of each peer that is none of the `nodes`.
+
+    Raises:
+        UnknownName: a peer was matched by position although no node was, or by a number with the process of a node.
+    """
+    taken = {names.actors[node]: node for node in nodes}
+    for peer in peers:
+        actor = names.actors.get(peer)
+        if peer in nodes or actor is None:
+            continue
+        name = system.process_name(*actor)
+        if actor in taken and peer.lower() not in (name.lower(), str(actor[1])):
+            raise UnknownName(f"the node `{taken[actor]}` and the peer `{peer}` both match {name}. {_ASSIGNMENT_HINT}")
+        if peer in names.by_position and names.by_position.keys().isdisjoint(nodes):
+            raise UnknownName(f"the peer `{peer}` is neither a node of the trace nor a process. {_ASSIGNMENT_HINT}")
+
+
 def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> dict[str, tuple[str, int]]:
     """Add numbered nodes, such as `n1`, `server-2` or `3`, to `actors` if their process set is unambiguous.
 
@@ -144,12 +168,7 @@ def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> di
         size = system.processes[fitting[0]]
         numbers = {number for number, _ in numbered}
         first = 0 if 0 in numbers else 1
-        # `Node[2]` is not the second of two processes if `Node[1]` is that one.
-        is_taken = any(
-            node == f"{fitting[0]}[{number}]" and (fitting[0], number - first) in actors.values()
-            for number, node in numbered
-        )
-        if max(numbers) - first < size and len(numbers) == len(numbered) and not is_taken:
+        if max(numbers) - first < size and len(numbers) == len(numbered):
             actors.update({node: (fitting[0], number - first) for number, node in numbered})
             number, node = numbered[0]
             before, digits, after = node.rpartition(str(number))
@@ -193,4 +212,4 @@ def _names_of_rule(name: str) -> tuple[str, ...]:
 
 
 def _plain(name: str) -> str:
-    return re.sub(r"[^a-z0-9]", "", name.lower())
+    return re.sub(r"[\W_]", "", name.lower())

@@ -98,6 +98,7 @@ class StepMatcher:
         rules: frozenset[int] | None = None
         message: MessagePattern | None = None
         kinds: frozenset[str] | None = None
+        involves: frozenset[str] | None = None
         if name:
             rules = self._rules_named(name)
             if event.kind in ("send", "recv") and name not in self._rule_names:
@@ -105,12 +106,10 @@ class StepMatcher:
                 rules = None if kinds else rules
         if event.kind in ("send", "recv"):
             kinds = self._kinds(event, kinds, known)
-        elif event.other.get("message") not in (None, ""):
-            self._ignore("`message` of an event whose `kind` is neither send nor recv")
+        elif event.other.get("message") != event.action:
+            involves = self._kinds(event, None, None)
         if event.kind == "internal" and event.peer is not None:
             self._ignore("`peer` of an event whose `kind` is neither send nor recv")
-        elif event.kind == "send" and event.peer in BROADCAST_PEERS and event.peer not in self.names.actors:
-            self._ignore("whether a broadcast is sent to every node")
         if self._flat_names:
             event = self._with_flat_fields(event, rules, kinds)
         arguments = event.arguments
@@ -128,6 +127,8 @@ class StepMatcher:
             tuple(self._values(actor, event.variables)),
             tuple(self._values(actor, event.before)),
             None if event.other.get("torn") in (None, "") else bool(switch_of(event, "torn")),
+            event.kind == "send" and bool(event.peer) and event.peer in BROADCAST_PEERS - self.names.actors.keys(),
+            involves,
         )
 
     def _word(self, name: str | None) -> str:
@@ -189,7 +190,7 @@ class StepMatcher:
         """Report the fields of an observation that describe a step."""
         if event.action is not None:
             self._ignore(f"the action `{event.action}` of an observation")
-        if event.kind != "internal":
+        if event.kind != "internal" or event.other.get("message"):
             self._ignore("the message of an observation")
         if event.other.get("torn"):
             self._ignore("`torn` of an observation")
@@ -295,6 +296,8 @@ class StepMatcher:
             kinds = RECEIVED_KINDS if constraint.event.kind == "recv" else SENT_KINDS
             differences += self._message_mismatches(constraint, step, kinds)
             yield from differences
+        if constraint.involves and constraint.involves.isdisjoint(note.message[0] for note in step.notes):
+            yield Mismatch("the message", " or ".join(sorted(constraint.involves)), "neither sent nor handled")
         yield from self._argument_mismatches(constraint, step)
         yield from self.values(constraint.after, step.successor)
         for send in item.sends:
@@ -310,6 +313,12 @@ class StepMatcher:
             if left is not None and not (differences and recorded[left] is constraint):
                 text = ", ".join(self.message_text(item.actor, one) for one in sent) or "nothing"
                 yield Mismatch("what is sent", self.pattern_text(recorded[left]), text)
+        for send in (constraint, *item.sends):
+            if send.is_broadcast and item.actor is not None:
+                matching = [one for one in self.sent(step) if self.is_sent(send, item.actor, one)]
+                if matching and not any(self.broadcasts(item.actor, one, matching) for one in matching):
+                    text = ", ".join(self.message_text(item.actor, one) for one in matching)
+                    yield Mismatch("what is sent", self.pattern_text(send), text)
 
     def accepts(self, item: RecordedStep, before: State, step: Transition) -> bool:
         """Return whether a transition matches the recorded step."""
@@ -333,6 +342,19 @@ class StepMatcher:
             if other.message[:width] == sent.message[:width]:
                 copies.setdefault(other.receiver, other)
         return list(copies.values())
+
+    def broadcasts(self, sender: Process, sent: SentMessage, others: Iterable[SentMessage]) -> list[list[SentMessage]]:
+        """Return a list of the `copies` of a message if they form a broadcast, and otherwise an empty one.
+
+        A broadcast reaches every other process of the sets that it is sent to, or of the whole spec if it is sent
+        only to singletons. A crash may cut it short.
+        """
+        copies = self.copies(sent, others)
+        reached = {sender, *(one.receiver for one in copies)}
+        sizes = self.system.processes
+        sets = {one.receiver[0] for one in copies} - self.system.singletons or sizes.keys()
+        is_complete = all((name, index) in reached for name in sets for index in range(sizes[name]))
+        return [copies] if is_complete or self.is_torn(sent) else []
 
     def earlier_values(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
@@ -528,7 +550,7 @@ class StepMatcher:
         fields = ", ".join(f"{name}: {_text(value)}" for name, value in message.fields.items())
         text = f"{kind}({fields})" if fields else kind
         if message.peer is None:
-            return text
+            return f"{text} to every node" if constraint.is_broadcast else text
         return f"{text} {'from' if constraint.event.kind == 'recv' else 'to'} {self.system.process_name(*message.peer)}"
 
 

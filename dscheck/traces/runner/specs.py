@@ -4,6 +4,7 @@ The settings come from the check that the options or the trace header name, or e
 An initial value in the header overrides a constant of the same name.
 """
 
+import filecmp
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
@@ -19,21 +20,26 @@ from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, plans_of
 from dscheck.model.system import System
 from dscheck.options import setting_text
+from dscheck.property_kinds import KINDS
 from dscheck.search.stepper import StepperFactory
 from dscheck.source import SourceFile
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
+from dscheck.traces.conformance.validation import undecided
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
-from dscheck.traces.finding import TraceFinding
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import Unreadable
+from dscheck.wording import listed
 
+_MAX_LISTED = 6
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))
 
 
@@ -112,7 +118,7 @@ class TraceSpecs:
             """Return a header field, unless the header describes a different spec."""
             return nothing if another else header_value(trace.header, name) or nothing
 
-        return conforms(
+        finding = conforms(
             trace,
             steps.system,
             make=STEPPER,
@@ -124,6 +130,25 @@ class TraceSpecs:
             ignored=(*(header_value(trace.header, "ignore") or ()), *options.ignored),
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
+        if finding.outcome is TraceOutcome.ACCEPTED and (lost := self._lost_settings(path, trace, file, steps.system)):
+            cause = f"The header's settings are for {trace.header.spec}, which was not found and may be this spec."
+            remedy = f"Pass {' '.join(lost)} to apply them, or other values to replace them."
+            return undecided(finding, cause, remedy)
+        return finding
+
+    def _lost_settings(self, path: str, trace: Trace, file: str, system: System) -> list[str]:
+        """Return, as options, the header's settings that would fit the spec if the header names it by an old name."""
+        if not self._overrides_header(trace, file) or Path(resolve_spec_path(file, trace.header.spec or "")).is_file():
+            return []
+        checked, check, constants = self._settings(path, trace, file)
+        lost = []
+        named = header_value(trace.header, "check")
+        if check is None and any(named in (plan.name, plan.name.partition("[")[0]) for plan in plans_of(checked, {})):
+            lost.append(f"--check {named}")
+        for name, value in (header_value(trace.header, "set") or {}).items():
+            if name not in constants and "." in name and setting_text(value) != system.settings.get(name):
+                lost.append(f"--set {name}={setting_text(value)}")
+        return lost
 
     def _unapplied_settings(self, path: str, trace: Trace, file: str, system: System) -> Iterator[str]:
         """Describe the settings of the header and the options that `system` does not have."""
@@ -159,9 +184,27 @@ class TraceSpecs:
             OSError: the spec cannot be read.
         """
         declared = None if self._overrides_header(trace, file) else header_value(trace.header, "words")
-        return self._objects_of(path, *self._settings(path, trace, file)).object(
-            {**(declared or {}), **self._options.words}
-        )
+        objects = self._objects_of(path, *self._settings(path, trace, file))
+        return objects.object({**(declared or {}), **self._options.words}, trace.header.initial)
+
+    def model_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
+        """Return notes on what is not checked if a spec is the model of a history. The check reports its errors."""
+        try:
+            objects = self._objects_of(path, *self._settings(path, trace, file))
+        except (OSError, SpecError):
+            return ()
+        system = objects.system
+        unused = list(self._unapplied_settings(path, trace, file, system))
+        known = {"value", *system.settings, *objects.variables}
+        unused += [f"`{name}` of the header's `init`" for name in trace.header.initial if name not in known]
+        if (kinds_of(trace.events, ("internal", "send", "recv")) & marks_of(trace.events, "action")).any():
+            unused.append("the `action` of events that are not operations")
+        if any(any(column_of(trace.events, field)) for field in ("variables", "before")):
+            unused.append("recorded variables")
+        notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
+        if names := [f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored]:
+            notes.append(f"The properties of a model are not checked along a history: {listed(names, _MAX_LISTED)}.")
+        return tuple(notes)
 
     def is_object(self, path: str, trace: Trace, file: str) -> bool:
         """Whether a spec should serve as the sequential specification of this history.
@@ -191,12 +234,16 @@ class TraceSpecs:
         return self._steps[key]
 
     def _overrides_header(self, trace: Trace, file: str) -> bool:
-        """Whether `--spec` names a different spec than the header, whose settings then do not apply."""
+        """Whether `--spec` names a different spec than the header, whose settings then do not apply.
+
+        A copy is the same spec. So is a file of the same name, if the header's is not found.
+        """
         options = self._options.spec
         named = trace.header.spec
         if options is None or named is None:
             return False
-        return Path(options).resolve() != Path(resolve_spec_path(file, named)).resolve()
+        own = Path(resolve_spec_path(file, named))
+        return not (filecmp.cmp(own, options, shallow=False) if own.is_file() else own.name == Path(options).name)
 
     def _settings(self, path: str, trace: Trace, file: str) -> tuple[CheckedSpec, str | None, Mapping[str, str]]:
         """Return the spec, the check whose settings apply, and the constants that the header or the options set."""

@@ -275,6 +275,7 @@ class _Verification:
                 *incomplete_event_notes(trace),
                 *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),
+                *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
             )
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"

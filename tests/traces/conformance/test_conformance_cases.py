@@ -126,6 +126,7 @@ SPECS = {
     "fragile poll": POLL.replace(
         "check all", f"faults:\n    {CRASHES.replace('Reader', 'Chair', 2).replace('Writer', 'Voter')}\n\ncheck all"
     ),
+    "private poll": POLL.replace("open:\n        send Open to Voter", "open(v in Voter):\n        send Open to v"),
     "renamed poll": POLL.replace("Vote(round):\n        won = round", "Vote(r):\n        won = r"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
@@ -167,6 +168,7 @@ TWICE = [act("twice", step=1), send("m1", step=1), send("m2", step=1)]
 LONE_TWICE = [act("twice"), send("m1"), send("m2")]
 VOTES = [send(f"v{voter}{number}", f"Voter[{voter}]", action="vote") for voter in (0, 1) for number in (1, 2)]
 OPEN = send("o", "Chair", action="open")
+TO_ALL = send(None, "Chair", peer="*")
 UNSENT_VOTES = [act("vote", f"Voter[{voter}]") for voter in (0, 1)]
 WON = act("Vote", "Chair", vars={"won": 1})
 STOP = send(None, action="stop", args={"code": 1}, step=1)
@@ -277,8 +279,18 @@ CASES = {
     "observed vote": ("poll", [*VOTES, recv("v01", "Chair", message="Vote", observes=True), WON], "accepted", ""),
     "field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 1}}], "accepted", ""),
     "wrong field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 2}}], "rejected", ""),
-    "receivers of a broadcast": ("pipe", [send("m1", action="put", peer="*")], "accepted", "whether a broadcast"),
-    "peer that matches no name": ("pipe", [send("m1", action="put", peer="Log")], "accepted", "`Log` is Reader"),
+    "broadcast to the only other node": ("pipe", [send("m1", action="put", peer="*")], "accepted", ""),
+    "broadcast of a send to one node": ("private poll", [{**OPEN, "peer": "*"}], "rejected", "to every node"),
+    "broadcast of a send to a singleton": ("poll", [{**VOTES[0], "peer": "*"}], "rejected", "to every node"),
+    "lone broadcast of a send to one node": ("private poll", [act("open", "Chair"), TO_ALL], "rejected", "not every"),
+    "lone broadcast": ("poll", [act("open", "Chair"), TO_ALL, recv(None, "Voter[1]")], "accepted", ""),
+    "second broadcast of a step": ("poll", [{**TO_ALL, "step": 1}] * 2, "rejected", "all copies"),
+    "peer that matches no name": ("pipe", [send("m1", action="put", peer="Log")], "unknown", "the peer `Log`"),
+    "peer by position": ("poll", [act("vote", "ann"), {**OPEN, "peer": "bob"}], "accepted", "`bob` is Voter[1]"),
+    "peer beyond the processes": ("poll", [{**OPEN, "peer": "Voter[7]"}], "unknown", "not a process"),
+    "peer just beyond the processes": ("poll", [VOTES[0], {**OPEN, "peer": "Voter[2]"}], "unknown", "not a process"),
+    "peer with the number of a node": ("poll", [VOTES[0], {**OPEN, "peer": "db1"}], "unknown", "both match"),
+    "peer by its index": ("poll", [VOTES[0], {**OPEN, "peer": "0"}], "accepted", ""),
     "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
     # Crashes
     "delivery at a crashed node": ("fragile pipe", [PUTS[0], CRASH, recv("m1")], "rejected", ""),
@@ -308,7 +320,7 @@ CASES = {
         "free",
         [act("enter", "Node[0]"), act("enter", "Node[1]"), act("leave", "Node[2]")],
         "unknown",
-        "more nodes",
+        "not a process",
     ),
     "two nodes for one process": ("free", [act("enter", "Node[0]"), act("leave", "node-1")], "unknown", "both match"),
     "message id without a kind": ("pipe", [act("put", msg="m1")], "accepted", "the message id of an event"),
@@ -327,7 +339,10 @@ CASES = {
     "unknown message beside an action": ("pipe", [send("m1", action="put", message="Putt")], "unknown", "`Put`?"),
     "action and message disagree": ("pipe", [send("m1", action="Put", message="Stop")], "rejected", ""),
     "log text as message": ("pipe", [send("m1", action="put", message="sent it")], "accepted", "compared: `message`"),
-    "message without a kind": ("pipe", [act("put", message="Stop")], "accepted", "neither send nor recv"),
+    "message without a kind": ("pipe", [act("put", message="Stop")], "rejected", "neither sent nor handled"),
+    "sent message without a kind": ("pipe", [act("put", message="Put")], "accepted", ""),
+    "unknown message without a kind": ("pipe", [act("put", message="Delete")], "unknown", "no message called"),
+    "action with letters outside ASCII": ("pipe", [act("put失败")], "rejected", "no step called"),
     "earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 0})], "accepted", ""),
     "wrong earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 2})], "rejected", ""),
     "wrong earlier value in a step": (
@@ -453,6 +468,10 @@ def test_sends_only_compares_the_parameter_of_a_deferred_send(code, outcome):
 def test_sends_only_releases_all_copies_of_a_multicast(peer, outcome):
     seen = [{"node": f"Voter[{voter}]", "observes": True, "vars": {"last": 2}} for voter in (0, 1)]
     assert verdict("called poll", [{**OPEN, "peer": peer}, *seen], sends_only=True).outcome == outcome
+
+
+def test_sends_only_rejects_a_broadcast_of_a_send_to_one_node():
+    assert verdict("private poll", [act("open", "Chair"), TO_ALL], sends_only=True).outcome == "rejected"
 
 
 def test_nodes_that_the_user_assigns_may_share_a_process():

@@ -103,25 +103,70 @@ def test_payload_that_the_spec_lacks_is_noted(action, colour, notes):
 
 
 FIFO = {"network.order": "fifo"}
+CHECKS = "check ordered: network.order = fifo expect holds\ncheck any_order: network.order = unordered expect holds\n"
 
 
 @pytest.mark.parametrize(
-    ("header", "options", "text"),
+    ("header", "options", "outcome", "text"),
     [
-        ({"spec": "moved.dsc", "check": "ordered"}, {}, "check `ordered`"),
-        ({"spec": "moved.dsc", "set": FIFO}, {}, "`network.order` of the header's `set`"),
-        ({"check": "any_order", "set": FIFO}, {}, "network.order = fifo, which the check"),
-        ({"settings": FIFO}, {}, "`network.order` of the header's `settings`"),
-        ({}, {"check": "any_order", "constants": FIFO}, "network.order = fifo, which the check"),
+        ({"spec": "copy.dsc", "check": "ordered"}, {}, "rejected", "ahead of it"),
+        ({"spec": "elsewhere/bag.dsc", "set": FIFO}, {}, "rejected", "ahead of it"),
+        ({"spec": "moved.dsc", "check": "ordered"}, {}, "unknown", "Pass --check ordered"),
+        ({"spec": "moved.dsc", "set": FIFO}, {}, "unknown", "Pass --set network.order=fifo"),
+        ({"spec": "moved.dsc", "check": "ordered"}, {"check": "any_order"}, "accepted", ""),
+        ({"spec": "other.dsc", "check": "ordered"}, {}, "accepted", "check `ordered`"),
+        ({"spec": "other.dsc", "set": FIFO}, {}, "accepted", "`network.order` of the header's `set`"),
+        ({"check": "any_order", "set": FIFO}, {}, "accepted", "network.order = fifo, which the check"),
+        ({"settings": FIFO}, {}, "accepted", "`network.order` of the header's `settings`"),
+        ({}, {"check": "any_order", "constants": FIFO}, "accepted", "network.order = fifo, which the check"),
     ],
 )
-def test_setting_that_is_not_applied_is_noted(tmp_path, header, options, text):
-    checks = (
-        "check ordered: network.order = fifo expect holds\ncheck any_order: network.order = unordered expect holds\n"
-    )
-    (tmp_path / "bag.dsc").write_text(SPECS["bag"] + checks)
+def test_setting_is_applied_or_reported(tmp_path, header, options, outcome, text):
+    for name, spec in {"bag": "bag", "copy": "bag", "other": "poll"}.items():
+        (tmp_path / f"{name}.dsc").write_text(SPECS[spec] + CHECKS)
     records = [TOTAL | header, *PUTS, recv("m2"), recv("m1")]
     (tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
     report = dscheck.verify(tmp_path / "run.jsonl", tmp_path / "bag.dsc", "conformance", **options)
-    assert report.outcome == "accepted"
+    assert report.outcome == outcome
+    assert text in " ".join(str(report).split())
+
+
+CELL = """
+protocol Cell
+
+process Cell:
+    var held: 0..2 = 0
+
+    action put(key in {1, 2}):
+        held = key
+
+    action get(result in {held}):
+        pass
+
+invariant small: Cell.held < 2
+
+check all: expect holds
+"""
+
+
+@pytest.mark.parametrize(
+    ("header", "fields", "steps", "outcome", "text"),
+    [
+        ({}, {}, [], "accepted", "not checked along a history: `small`"),
+        ({"init": {"held": 1}}, {}, [], "rejected", ""),
+        ({"init": {"Cell.held": 1}}, {}, [], "rejected", ""),
+        ({"init": {"hold": 1}}, {}, [], "accepted", "`hold` of the header's `init`"),
+        ({"spec": "moved.dsc", "check": "big"}, {}, [], "accepted", "the header's check `big`"),
+        ({}, {"vars": {"held": 2}}, [], "accepted", "recorded variables"),
+        ({}, {}, [act("explode", "Cell")], "accepted", "events that are not operations"),
+        ({}, {"key": 2}, [], "unknown", "no parameter `key`"),
+    ],
+)
+def test_model_of_a_history_applies_or_reports_recorded_data(tmp_path, header, fields, steps, outcome, text):
+    (tmp_path / "cell.dsc").write_text(CELL)
+    get = {"node": "a", "f": "get", **fields}
+    records = [TOTAL | header, get | {"kind": "invoke"}, get | {"kind": "ok", "value": 0}, *steps]
+    (tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
+    report = dscheck.verify(tmp_path / "run.jsonl", tmp_path / "cell.dsc")
+    assert report.outcome == outcome
     assert text in " ".join(str(report).split())

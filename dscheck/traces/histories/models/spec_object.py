@@ -6,6 +6,7 @@ calling process. All other parameters are arguments, matched by name or by posit
 
 import re
 from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Optional, Value
@@ -90,7 +91,7 @@ class SpecObjects:
         Raises:
             NotAnObject: the system is not a sequential object.
         """
-        self._system = system
+        self.system = system
         self._actions = actions_of(system, make)
         self._first = initial_states_of(system)
 
@@ -99,9 +100,22 @@ class SpecObjects:
         """The names of the operations."""
         return tuple(self._actions)
 
-    def object(self, words: Mapping[str, str]) -> ObjectType:
-        """Build the specification for one history. `words` maps recorded operation names to actions."""
-        return _SpecObject(self._system, self._actions, self._first, words)
+    @property
+    def variables(self) -> Mapping[str, str]:
+        """The short name of each variable, by that name and by its name with the process."""
+        short = {variable.name: variable.name.rpartition(".")[2] for variable in self.system.variables}
+        return {name: name for name in short.values()} | short
+
+    def object(self, words: Mapping[str, str], initial: Mapping[str, Any] | None = None) -> ObjectType:
+        """Build the specification for one history.
+
+        Args:
+            words: maps recorded operation names to actions.
+            initial: the header's `init`. Its variables apply unless the history has an initial value.
+        """
+        names = self.variables
+        given = {names[name]: value for name, value in (initial or {}).items() if name in names}
+        return _SpecObject(self.system, self._actions, self._first, words, given)
 
 
 class _SpecObject(ObjectType):
@@ -110,11 +124,17 @@ class _SpecObject(ObjectType):
     is_opaque = True
 
     def __init__(
-        self, system: System, actions: Mapping[str, SpecAction], first: Sequence[State], words: Mapping[str, str]
+        self,
+        system: System,
+        actions: Mapping[str, SpecAction],
+        first: Sequence[State],
+        words: Mapping[str, str],
+        initial: Mapping[str, Any],
     ) -> None:
         self._system = system
         self._actions = actions
         self._first = first
+        self._initial = initial
         variables = [variable for variable, _ in layout_of(system).slots]
         self._slots = [variable.name.rpartition(".")[2] for variable in variables]
         self._is_ghost = [variable.ghost for variable in variables]
@@ -147,6 +167,11 @@ class _SpecObject(ObjectType):
     def call(self, operation: Operation, assumed: Assumptions) -> Call:
         action = self._named[operation.function.lower()]
         _require_no_surplus_argument(action, operation)
+        if self._is_keyed and operation.key is not None and all(one.name != KEY for one in action.parameters):
+            raise ValueError(
+                f"{operation.invoked}: {action.name} has no parameter `key`, although other actions have one. "
+                "Add it, or do not record the key"
+            )
         arguments = tuple(_argument(action, parameter, operation, self._clients) for parameter in action.parameters)
         return Call(action.name, arguments, _result(action, operation, self._clients))
 
@@ -162,6 +187,8 @@ class _SpecObject(ObjectType):
         return not any(self._actions[call.function].writes(arguments, result) for result in _results(call))
 
     def initial(self, assumed: Assumptions) -> State:
+        if assumed.value is None and self._initial:
+            assumed = replace(assumed, value=self._initial)
         if assumed.value is None:
             return self._first[0] if len(self._first) == 1 else _AnyOf(tuple(self._first))
         given = assumed.value if isinstance(assumed.value, Mapping) else None
