@@ -132,9 +132,9 @@ class NoOrder:
 def matching_of(trace: Trace) -> Matching:
     """Match the deliveries of a trace with its sends."""
     matching = matched_messages(trace.events)
-    if not has_anonymous_sends(trace):
+    if not (trace.header.gaps or has_anonymous_sends(trace)):
         return matching
-    # A node that receives an id and then sends it may relay a message whose own send is not identified.
+    # A node that receives an id and then sends it may relay a message whose own send is missing or not identified.
     columns = columns_of(trace)
     got, sent = columns.row[matching.send_of.deliveries], columns.row[matching.send_of.sends]
     is_relay = (got < sent) & (columns.node[got] == columns.node[sent])

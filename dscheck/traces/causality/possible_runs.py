@@ -44,7 +44,8 @@ def outline_of(trace: Trace) -> RunOutline | None:
     if trace.format.startswith("jepsen"):
         return None
     events = packed(trace.events)
-    codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS)]).tolist()
+    is_versioned = marks_of(events, "key") & (marks_of(events, "version") | marks_of(events, "dot"))
+    codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS) | is_versioned]).tolist()
     subjects: set[_Subject] = {("key", frozen(events.decoded(code))) for code in codes}
     if (roles := marks_of(events, "role")).any():  # A role without a term belongs to that of an earlier event.
         subjects.update(

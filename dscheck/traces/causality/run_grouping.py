@@ -15,7 +15,7 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from dscheck.traces.causality.messages import matched_messages
+from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
@@ -269,7 +269,7 @@ def _link(parts: Sequence[Part]) -> str:
         for other in parts if unsent else ():
             for sent in _sent(other.trace.events, unsent):
                 got = unsent[sent.msg]
-                if sent.peer in (None, got.node) and got.peer in (None, sent.node):
+                if sent.peer in (None, got.node, *BROADCAST_PEERS) and got.peer in (None, sent.node, *BROADCAST_PEERS):
                     received = f"{got.node} receives {sent.msg} ({got.place})"
                     return f"{together}{received}, which {sent.node} sends ({sent.place})."
     return ""

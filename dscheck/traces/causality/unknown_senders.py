@@ -1,7 +1,8 @@
-"""Confirms an acceptance of a trace in which a delivery does not say which of several nodes sent its id.
+"""Confirms the verdict on a trace in which the send of a delivery is in doubt.
 
-Happens-before has no edge for such a delivery, so the rules pass over it. A rejection stands, because it holds for
-every sender. An acceptance is repeated with one sender for each delivery, and is unknown if it does not hold there.
+If several nodes send its id, happens-before has no edge for it, so the rules pass over it. A rejection stands, because
+it holds for every sender. An acceptance is repeated with one sender for each delivery, and is unknown if it does not
+hold there. If its sender also has a send without an id, that may be another copy, and a rejection is repeated.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -18,10 +19,11 @@ from dscheck.traces.causality.happens_before import (
     matching_of,
 )
 from dscheck.traces.causality.known_order import timestamp_orders
+from dscheck.traces.causality.messages import Ends
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
 
 _UNKNOWN_SENDER = "unknown sender"
@@ -54,6 +56,27 @@ def confirmed_for_some_senders(
             f"With the likeliest ones: {repeated.reason}"
         )
     return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind=_UNKNOWN_SENDER, counts=finding.counts)
+
+
+def unless_a_copy_lacks_its_id(trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
+    """Run a check, and let it reject only if it also does so without the ids of deliveries that are in doubt.
+
+    A delivery is in doubt if its sender has a send without an id that may have gone to the same node.
+    """
+    finding = check(trace)
+    if finding.outcome is not TraceOutcome.REJECTED or not has_anonymous_sends(trace):
+        return finding
+    ends = Ends.of(packed(trace.events))
+    anonymous = np.flatnonzero(kinds_of(trace.events, ("send",)) & ~marks_of(trace.events, "msg"))
+    channels = set(zip(ends.node[anonymous].tolist(), np.maximum(ends.peer[anonymous], -1).tolist(), strict=True))
+    events = list(trace.events)
+    for got, sent in matching_of(trace).edges().items():
+        if any((int(ends.node[sent]), peer) in channels for peer in (-1, int(ends.node[got]))):
+            events[got] = replace(events[got], msg=None)
+    if check(replace(trace, events=packed(events))).outcome is TraceOutcome.REJECTED:
+        return finding
+    reason = f"{finding.reason}\nHowever, a send without an id may be the copy that arrived. Record its `msg`."
+    return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind=_UNKNOWN_SENDER)
 
 
 @once_per_trace

@@ -55,12 +55,14 @@ class ClockResult:
         matrix: the result for the clocks by themselves.
         deliveries: the number of deliveries that have a clock and a known send.
         exact: how many of them had to equal the merge of two recorded clocks. The others had only bounds.
+        unexplained: in a trace with message ids, the number of clocks that grew although their source is not known.
     """
 
     fault: Fault | None
     matrix: VectorResult
     deliveries: int = 0
     exact: int = 0
+    unexplained: int = 0
 
 
 def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
@@ -81,7 +83,10 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
         return ClockResult(explained, matrix, int(deliveries))
     merges = Merges(trace, matching)
     fault = merges.first_fault()
-    return ClockResult(None if fault is None else _explained(clocks, fault), matrix, *merges.count_deliveries())
+    unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
+    return ClockResult(
+        None if fault is None else _explained(clocks, fault), matrix, *merges.count_deliveries(), unexplained
+    )
 
 
 def _explained(clocks: _Clocks, fault: VectorFault) -> Fault:

@@ -1,7 +1,7 @@
 """Checks that each vector clock is the merge of the previous one at its node and the one that it received, if any.
 
 An event without a clock still has bounds on it, which follow from the events before it. Its lower bound is what it
-certainly knows, and its upper bound is unlimited after a delivery whose send is unknown.
+certainly knows. Its upper bound covers all copies of a message, and is unlimited if the send is unknown.
 """
 
 from collections.abc import Iterator
@@ -54,7 +54,11 @@ class Merges:
         edges = matching.edges()
         cause = np.full(count, -1)
         cause[columns.row[edges.deliveries]] = columns.row[edges.sends]
+        copies = {
+            int(columns.row[got]): columns.row[list(sends)].tolist() for got, sends in matching.candidates.items()
+        }
         missing = np.flatnonzero(is_anchor & ~self._stamped)
+        self._upper[missing] = _UNLIMITED  # A later copy may follow a delivery that is not bounded yet.
         order = happens_before(trace)
         if isinstance(order, HappensBefore):
             missing = missing[np.argsort(order.heights()[columns.index[missing]], kind="stable")]
@@ -62,11 +66,12 @@ class Merges:
             raise TableTooLarge(order.reason)
         else:  # The cycle is reported later. Without an order, the sends of these deliveries count as unknown.
             cause[:] = -1
+            copies = {}
             self._source[missing] = _UNKNOWN_SOURCE
         for row in missing.tolist():
-            self._bound_delivery(row, int(cause[row]))
+            self._bound_delivery(row, int(cause[row]), copies.get(row, []))
 
-    def _bound_delivery(self, row: int, cause: int) -> None:
+    def _bound_delivery(self, row: int, cause: int, copies: list[int]) -> None:
         node = self._columns.node[row]
         lower, upper = self._bounds_of(row - 1, node)
         own = upper[node] + 1
@@ -74,8 +79,10 @@ class Merges:
             least, most = self._bounds_of(cause, self._columns.node[cause])
             lower = np.maximum(lower, least)
             upper = np.maximum(upper, most)
+        for copy in copies:
+            upper = np.maximum(upper, self._bounds_of(copy, self._columns.node[copy])[1])
         self._lower[row] = lower
-        self._upper[row] = _UNLIMITED if self._source[row] == _UNKNOWN_SOURCE else upper
+        self._upper[row] = _UNLIMITED if self._source[row] == _UNKNOWN_SOURCE and not copies else upper
         self._upper[row, node] = own
 
     def _bounds_of(self, row: int, node: int) -> tuple[Numbers, Numbers]:
@@ -132,6 +139,13 @@ class Merges:
         is_first = rows == self._columns.starts[self._columns.node[rows]]
         is_exact = self._stamped[self._source[rows]] & (is_first | self._stamped[rows - 1])
         return len(rows), 0 if self._gaps else int(is_exact.sum())
+
+    def count_unexplained(self) -> int:
+        """Return the number of clocks that learn of another node from an unknown source, which nothing bounds."""
+        rows = np.flatnonzero(self._stamped & (self._source == _UNKNOWN_SOURCE))
+        grew = self._lower[rows] > self._previous(rows)[1]
+        grew[np.arange(len(rows)), self._columns.node[rows]] = False
+        return int(grew.any(axis=1).sum())
 
     def first_fault(self) -> VectorFault | None:
         """Return the first error of the kind with the highest precedence. The clocks must be valid by themselves."""

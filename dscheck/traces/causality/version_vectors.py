@@ -24,6 +24,7 @@ from dscheck.traces.causality.versions import (
 from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault
 
@@ -35,7 +36,7 @@ _Before = Callable[[int, int], bool]
 
 
 def version_fault(
-    columns: Columns, send_of: Mapping[int, int], before: _Before, failed: Iterable[int], *, gaps: bool = False
+    columns: Columns, send_of: Mapping[int, int], before: _Before, invocations: Mapping[int, int], *, gaps: bool = False
 ) -> tuple[Fault | None, int]:
     """Return the first error in the versions, if any, and the number of events checked.
 
@@ -48,32 +49,38 @@ def version_fault(
     Args:
         send_of: maps the index of a delivery to that of an earlier send.
         before: whether an event precedes a write, by their indices.
-        failed: the events of failed operations. Such a write did not happen.
+        invocations: maps the index of a completion to that of its invocation. A write that fails did not happen.
         gaps: writes and merges may be missing, so a version may include an unrecorded write.
     """
     marks = [marks_of(columns.events, field) for field in ("version", "dot", "context", "siblings")]
     marked = marks[0] | marks[1] | marks[2] | marks[3]
     is_named_write = packed(columns.events).map_rows(lambda row: (row.function or "").casefold() in WRITES, bool)
-    marked[[at for at in failed if is_named_write[at]]] = False
+    failures = np.flatnonzero(kinds_of(columns.events, ("fail",))).tolist()
+    failed = [*failures, *(invocations[at] for at in failures if at in invocations)]
+    may_write = is_named_write | ~marks_of(columns.events, "function")
+    marked[[at for at in failed if may_write[at]]] = False
     versioned = {index: columns.events[index] for index in columns.index[marked[columns.index]].tolist()}
     if not versioned:
         return None, 0
     for index, event in versioned.items():
         if event.key is None and index in send_of:  # A delivery need not repeat the key.
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
+        elif index in invocations:
+            versioned[index] = _completed(event, columns.events[invocations[index]])
     unversioned = np.flatnonzero(is_named_write & ~marks[0] & ~marks[1] & ~kinds_of(columns.events, ("invoke", "fail")))
     incomplete = {hashable(columns.events[index].key) for index in unversioned.tolist()}
-    tracker = _Versions(columns, versioned.values(), send_of, incomplete, gaps=gaps)
+    tracker = _Versions(columns, versioned, send_of, incomplete, gaps=gaps)
     involved = [index for index in columns.index.tolist() if index in versioned or send_of.get(index) in versioned]
     for index in involved:
         if send_of.get(index) in versioned:
             tracker.learn(columns.events[index].node, versioned[send_of[index]])
         if index in versioned:
             tracker.find_writes(index, versioned[index])
+    tracker.assign_replicas()
     for index in involved:
         event = versioned.get(index)
         if send_of.get(index) in versioned:
-            tracker.receive(index)
+            tracker.receive(index, columns.events[index].node)
         if event is not None:
             fault = tracker.fault_of(index, event) or tracker.fault_of_names(index, event, before)
             if fault is not None:
@@ -92,7 +99,7 @@ class _Versions:
     def __init__(
         self,
         columns: Columns,
-        versioned: Iterable[Event],
+        versioned: Mapping[int, Event],
         send_of: Mapping[int, int],
         incomplete: set[_Key],
         *,
@@ -101,10 +108,12 @@ class _Versions:
         self.count = 0
         self.unrecorded: Fault | None = None
         self._incomplete = incomplete  # the keys that have a write without a version
-        self._events = columns.events
+        self._events = versioned
         self._send_of = send_of
         self._gaps = gaps
-        self._replicas = {node for event in versioned for node in (*(event.version or ()), *(event.dot or ())[:1])}
+        self._replicas = {
+            node for event in versioned.values() for node in (*(event.version or ()), *(event.dot or ())[:1])
+        }
         self._held: dict[tuple[str, _Key], HeldVersions] = {}  # what a node last reported
         # The maximal versions that a node has stored, written, read or received, each with an event that shows it.
         self._seen: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}
@@ -114,6 +123,7 @@ class _Versions:
         self._by_dot: dict[tuple[_Key, Dot], int] = {}
         self._by_vector: dict[tuple[_Key, frozenset[tuple[str, int]]], int] = {}
         self._numbers: dict[tuple[_Key, str], list[tuple[int, int]]] = {}  # each replica's (number, event index)
+        self._unassigned: dict[int, dict[str, int]] = {}  # the new entries of the writes that have several
         self._written: set[_Key] = set()
         self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
         self._row = columns.row
@@ -131,9 +141,22 @@ class _Versions:
             else:
                 base = seen if event.context is None else event.context
                 new = {node: number for node, number in (event.version or {}).items() if number > base.get(node, 0)}
-                for node in {event.node} & new.keys() or new:  # a client may write on behalf of a replica
+                replicas = {event.node} & new.keys() or new.keys()  # a client may write on behalf of a replica
+                if len(replicas) == 1:
+                    (node,) = replicas
                     self._numbers.setdefault((key, node), []).append((new[node], index))
+                else:
+                    self._unassigned[index] = new
         self.learn(event.node, event)
+
+    def assign_replicas(self) -> None:
+        """Let a write with several new entries account for one that no other write does. Lower ones choose first."""
+        made = {(*replica, number) for replica, writes in self._numbers.items() for number, _ in writes}
+        for index in sorted(self._unassigned, key=lambda at: sum((self._events[at].version or {}).values())):
+            key = hashable(self._events[index].key)
+            for node, number in [entry for entry in self._unassigned[index].items() if (key, *entry) not in made][:1]:
+                made.add((key, node, number))
+                self._numbers.setdefault((key, node), []).append((number, index))
 
     def learn(self, node: str, event: Event) -> None:
         """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
@@ -185,14 +208,12 @@ class _Versions:
             _include(seen, version, event)
         return None
 
-    def receive(self, index: int) -> None:
+    def receive(self, index: int, node: str) -> None:
         """Process the versions that the send of a delivery records."""
         key = hashable(self._events[self._send_of[index]].key)
         sent = self._sent(index, key)
         for version in () if sent is None else sent.versions:
-            _include(
-                self._seen.setdefault((self._events[index].node, key), []), version, self._events[self._send_of[index]]
-            )
+            _include(self._seen.setdefault((node, key), []), version, self._events[self._send_of[index]])
 
     def _dot_fault(self, index: int, event: Event, key: _Key, *, write: bool) -> Fault | None:
         """Check that a dot belongs to one write, is not in its own context, and always has the same context."""
@@ -260,7 +281,7 @@ class _Versions:
 
     def _sent(self, index: int, key: _Key) -> HeldVersions | None:
         """Return the versions of a key that a delivery carries, or None if they are not recorded."""
-        send = self._events[self._send_of[index]] if index in self._send_of else None
+        send = self._events.get(self._send_of[index]) if index in self._send_of else None
         if send is None or hashable(send.key) != key:
             return None
         if send.siblings is not None:
@@ -278,7 +299,7 @@ class _Versions:
         exact = [entry for entry in (event.dot, *(event.siblings or ())) if not isinstance(entry, Mapping | None)]
         for node, number in (*_named_writes(event).items(), *exact):
             writes = self._numbers.get((key, node), [])
-            at = bisect_right(writes, (number, len(self._events))) - 1
+            at = bisect_right(writes, (number, len(self._row))) - 1
             missing = number and (
                 at < 0 or (writes[at][0] < number and (at + 1 == len(writes) or (node, number) in exact))
             )
@@ -312,6 +333,13 @@ class _Versions:
             node = self._events[write[1]].node
             last[node] = max(last.get(node, write), write, key=lambda one: self._row[one[1]])
             yield tuple(last.values())
+
+
+def _completed(completion: Event, invocation: Event) -> Event:
+    """Give a completion the function, the key and, for a write, the context that only its invocation records."""
+    function = completion.function or invocation.function
+    event = replace(completion, function=function, key=invocation.key if completion.key is None else completion.key)
+    return replace(event, context=invocation.context) if event.context is None and _is_write(event, {}) else event
 
 
 def _include(maximal_versions: list[tuple[Version, Event]], version: Version, cause: Event) -> None:
@@ -354,7 +382,8 @@ def _is_write(event: Event, seen: Mapping[str, int]) -> bool:
 
 def _one_operation(event: Event, other: Event) -> bool:
     """Return whether two events are the invocation and the completion of one operation."""
-    return event.op is not None and (event.node, event.op) == (other.node, other.op)
+    is_reused = event.kind == other.kind and event.kind in OPERATION_KINDS and event.seq != other.seq
+    return event.op is not None and (event.node, event.op) == (other.node, other.op) and not is_reused
 
 
 def _context_fault(event: Event) -> Fault | None:

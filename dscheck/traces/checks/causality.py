@@ -26,7 +26,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_lacks_its_id
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
@@ -53,7 +53,7 @@ _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
 def check(trace: Trace) -> TraceFinding:
     """Check all logical clocks of a trace. With `gaps` in the header, accept whatever missing events could explain."""
-    return confirmed_for_some_senders(trace, _check, cycle_kind=CYCLE)
+    return unless_a_copy_lacks_its_id(trace, partial(confirmed_for_some_senders, check=_check, cycle_kind=CYCLE))
 
 
 def _check(trace: Trace) -> TraceFinding:
@@ -173,6 +173,8 @@ def _clock_fault(
             )
         if bounded := result.deliveries - result.exact:
             summary.append(f"{counted_with(bounded, 'receive event', 'includes', 'include')} what the sender knew")
+        if result.unexplained:
+            summary.append(f"{counted(result.unexplained, 'clock')} may have merged a message whose send is not known")
         if result.matrix.missing_count:
             lacking = "that the trace does not have" if trace.header.gaps else "without a clock"
             summary.append(f"{counted(result.matrix.missing_count, 'reference')} to events {lacking}")
@@ -182,7 +184,7 @@ def _clock_fault(
     for name, verbs, right, (fault, count) in (
         ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
         ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
-        ("versions", ("dominates", "dominate"), "everything that was read", _versions(trace, columns, matching)),
+        ("versions", ("keeps", "keep"), "the rules for writes and siblings", _versions(trace, columns, matching)),
     ):
         if count:
             counts[name] = count
@@ -205,12 +207,11 @@ def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault
     edges = matching.edges().followed_by(SendOf.of(forwarded))
     certain = certain_order(trace)
     invocations = _invocations(trace)
-    failures = np.flatnonzero(kinds_of(trace.events, ("fail",))).tolist()
-    failed = [*failures, *(invocations[at] for at in failures if at in invocations)]
-    fault, count = version_fault(columns, edges, _before(trace, certain, invocations), failed, gaps=trace.header.gaps)
+    first_fault = partial(version_fault, columns, edges, invocations=invocations, gaps=trace.header.gaps)
+    fault, count = first_fault(_before(trace, certain, invocations))
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
-        fault, _ = version_fault(columns, edges, _before(trace, assumed, invocations), failed, gaps=trace.header.gaps)
+        fault, _ = first_fault(_before(trace, assumed, invocations))
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
     return fault, count
 

@@ -10,7 +10,14 @@ from functools import partial
 from dscheck.record import record
 from dscheck.spelling import hint
 from dscheck.traces.causality.columns import Columns, columns_of
-from dscheck.traces.causality.delivery_order import causal_fault, fifo_fault, first_deliveries, with_last_copies
+from dscheck.traces.causality.delivery_order import (
+    NOT_CAUSAL,
+    NOT_FIFO,
+    causal_fault,
+    fifo_fault,
+    first_deliveries,
+    with_last_copies,
+)
 from dscheck.traces.causality.happens_before import (
     HappensBefore,
     NoOrder,
@@ -21,7 +28,7 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_lacks_its_id
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -94,7 +101,10 @@ def check(
         causal: require causal order. The result always reports whether it holds.
     """
     run = partial(_check, once=once, lossless=lossless, fifo=fifo, causal=causal)
-    return confirmed_for_some_senders(trace, run, cycle_kind=EARLY)
+    confirmed = partial(confirmed_for_some_senders, check=run, cycle_kind=EARLY)
+    finding = confirmed(trace)
+    # Another copy can explain when a message arrived, but not how often.
+    return unless_a_copy_lacks_its_id(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
 
 
 def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool) -> TraceFinding:
@@ -212,6 +222,9 @@ def _unordered(messages: _Messages) -> Iterator[Omission]:
         yield Omission(NOT_ORDERED, reason, "Record the sender in `peer`.")
     if messages.matching.unsent and not messages.matching.edges():
         yield Omission(NOT_ORDERED, "No delivery has a recorded send, so no order is tested.", _RECORD_IDS)
+    elif messages.matching.unsent:
+        reason = f"{placed(events[messages.matching.unsent[0]])} without a recorded send, so its order is not checked."
+        yield Omission(NOT_ORDERED, reason, _RECORD_IDS)
 
 
 def _anonymous(messages: _Messages) -> Omission:
@@ -234,7 +247,7 @@ def _summary(messages: _Messages, orders: _Orders, sends: int, deliveries: int) 
     if matching.unreceived and deliveries:
         yield f"{len(matching.unreceived):,} of {counted(sends, 'message')} never received"
     if checked:
-        yield _describe_order(orders)
+        yield _describe_order(orders) + (", as far as events are recorded" if messages.trace.header.gaps else "")
     if len(messages.anonymous):
         yield f"note: {counted(len(messages.anonymous), 'event')} without a message id not checked"
 

@@ -14,7 +14,7 @@ from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
-from dscheck.traces.exclusion.sections import LockUse, leases_by_lock, lock_uses
+from dscheck.traces.exclusion.sections import LockUse, Section, leases_by_lock, lock_uses
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
@@ -78,6 +78,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     if reported.outcome is TraceOutcome.ACCEPTED:
         reason += f"; {counted(unfinished, 'section')} not released in the trace" if unfinished else ""
         reason += f"; {counted(begun, 'section')} begun before the trace" if begun else ""
+        reason += _describe_unpaired(sections)
         reason += "" if lease is None else "; the lease is not checked, because no acquire or release has a timestamp"
     return TraceFinding(
         CHECK,
@@ -129,6 +130,8 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         reason += f", {agree}. {DECLARE_SKEW}"
     elif agree and result.outcome is not TraceOutcome.UNKNOWN:
         reason += f"\nThis holds {agree}." if "\n" in reason else f", {agree}"
+    if result.outcome is TraceOutcome.ACCEPTED:
+        reason += _describe_unpaired([section for of_lock in locks.values() for section in of_lock])
     return TraceFinding(
         CHECK,
         result.outcome,
@@ -140,6 +143,13 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         data={"by_timestamps": True},
         evidence=replace(evidence, omissions=(*evidence.omissions, *system.omissions)),
     )
+
+
+def _describe_unpaired(sections: Sequence[Section]) -> str:
+    """Return a clause about the sections that gaps reduce to one event, or an empty string."""
+    unpaired = sum(section.start == section.end for section in sections)
+    clause = f"; {counted(unpaired, 'section')} with a missing acquire or release checked only at the recorded end"
+    return clause if unpaired else ""
 
 
 def _repeated_release(trace: Trace) -> Exclusion | None:
