@@ -14,7 +14,7 @@ from typing import Literal
 
 from dscheck.record import record
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
-from dscheck.traces.causality.messages import Matching, SendOf, matched_messages
+from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
@@ -138,6 +138,8 @@ def matching_of(trace: Trace) -> Matching:
     columns = columns_of(trace)
     got, sent = columns.row[matching.send_of.deliveries], columns.row[matching.send_of.sends]
     is_relay = (got < sent) & (columns.node[got] == columns.node[sent])
+    peer = Ends.of(columns.events).peer  # A peer at either end shows that the node sends to itself.
+    is_relay &= (peer[matching.send_of.deliveries] < 0) & (peer[matching.send_of.sends] < 0)
     return matching.without(is_relay) if is_relay.any() else matching
 
 
