@@ -2,6 +2,8 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from itertools import product
+from math import prod
 
 from dscheck.record import record
 from dscheck.traces.causality.possible_runs import RunOutline, possible_runs
@@ -13,6 +15,7 @@ from dscheck.traces.verdict import TraceResult
 
 MAY_BE_ONE_RUN = "may be one run"
 _REMEDY = "Pass --merge if they are one run, or --separate if they are not."
+_MAX_COMBINATIONS = 100
 
 
 @record
@@ -22,44 +25,94 @@ class SeparateRun:
     Attributes:
         position: the index of its result.
         sources: its files, or its trace if they cannot be read again.
+        outline: None if it has nothing that another run could share.
     """
 
     position: int
     sources: tuple[str | Trace, ...]
-    outline: RunOutline
+    outline: RunOutline | None
+
+
+Log = Sequence[SeparateRun]  # the executions of one input
+
+
+def sources_of(log: Log) -> list[str | Trace]:
+    """Return the files and traces of the executions, each once."""
+    sources = (source for run in log for source in run.sources)
+    return list({source if isinstance(source, str) else id(source): source for source in sources}.values())
+
+
+def combinations(executions: Sequence[Sequence[Trace]]) -> list[Sequence[Trace]] | str:
+    """Return the ways to form a run from one execution of each log, or the reason why they cannot be listed.
+
+    Logs with equally many executions are taken to hold the same runs, in the same order.
+    """
+    counts = {len(log) for log in executions} - {1}
+    if len(counts) == 1:
+        return [[log[index % len(log)] for log in executions] for index in range(counts.pop())]
+    if prod(map(len, executions)) > _MAX_COMBINATIONS:
+        return f"their executions can be combined in more than {_MAX_COMBINATIONS} ways"
+    return list(product(*executions))
 
 
 def revised_results(
-    runs: Sequence[SeparateRun],
+    logs: Sequence[Log],
     results: Sequence[TraceResult],
-    verify_together: Callable[[Sequence[str | Trace]], TraceResult | str],
+    verify_together: Callable[[Sequence[Log]], TraceResult | str],
 ) -> Iterator[tuple[int, TraceResult]]:
-    """Check each group of runs that could be one, and yield the positions and new values of its results.
+    """Check each group of logs that could be one run, and yield the positions and new values of its results.
 
     Args:
-        verify_together: returns the result of some sources as one run, or the reason why there is none.
+        verify_together: returns the result of some logs as one run, or the reason why there is none.
     """
-    for members, shared in possible_runs([run.outline for run in runs]):
-        group = [runs[member] for member in members]
-        if all(results[run.position].outcome is TraceOutcome.UNKNOWN for run in group):
+    outlined = [(log, outline) for log in logs if (outline := _outline_of_log(log)) is not None]
+    for members, shared in possible_runs([outline for _, outline in outlined]):
+        group, outlines = zip(*(outlined[member] for member in members), strict=True)
+        positions = [run.position for log in group for run in log]
+        if all(results[position].outcome is TraceOutcome.UNKNOWN for position in positions):
             continue
-        together = verify_together([source for run in group for source in run.sources])
-        names = listed_values([results[run.position].name for run in group])
+        together = verify_together(group)
+        firsts = [(results[log[0].position], len(log)) for log in group]
+        names = listed_values([result.name if executions == 1 else result.file for result, executions in firsts])
         reason = f"{names} could be one run, since they share {shared}. Together they {_describe(together)}"
-        nodes = [node for run in group for node in run.outline.nodes]
-        is_likely = len(set(nodes)) == len(nodes) or all(run.outline.is_dated for run in group)
-        for run in group:
-            result = results[run.position]
+        nodes = [node for outline in outlines for node in outline.nodes]
+        is_likely = len(set(nodes)) == len(nodes) or all(outline.is_dated for outline in outlines)
+        for position in positions:
+            result = results[position]
             findings = [_reviewed(finding, together, reason, is_likely=is_likely) for finding in result.findings]
-            is_confirmed = isinstance(together, TraceResult) and together.outcome is TraceOutcome.ACCEPTED
-            if result.outcome is TraceOutcome.ACCEPTED and not is_confirmed:
+            if result.outcome is TraceOutcome.ACCEPTED and not is_accepted(together):
                 findings.append(TraceFinding(INPUT, TraceOutcome.UNKNOWN, f"{reason}\n{_REMEDY}", kind=MAY_BE_ONE_RUN))
-            yield run.position, replace(result, findings=tuple(findings))
+            yield position, replace(result, findings=tuple(findings))
+
+
+def is_accepted(result: TraceResult | str) -> bool:
+    """Return whether this is an acceptance. A string is the reason why there is no result."""
+    return isinstance(result, TraceResult) and result.outcome is TraceOutcome.ACCEPTED
+
+
+def _outline_of_log(log: Log) -> RunOutline | None:
+    """Return an outline that covers all executions, or None if none has one."""
+    outlines = [run.outline for run in log if run.outline is not None]
+    if not outlines:
+        return None
+    first = outlines[0]
+    has_times = all(outline.times and outline.scale == first.scale for outline in outlines)
+    times = [time for outline in outlines for time in outline.times or ()]
+    return replace(
+        first,
+        nodes=first.nodes.union(*(outline.nodes for outline in outlines)),
+        subjects=first.subjects.union(*(outline.subjects for outline in outlines)),
+        held=first.held.union(*(outline.held for outline in outlines)),
+        times=(min(times), max(times)) if has_times else None,
+        period=max(outline.period for outline in outlines),
+        is_dated=any(outline.is_dated for outline in outlines),
+        has_header=all(outline.has_header for outline in outlines),
+    )
 
 
 def confirmed_results(results: Sequence[TraceResult], together: TraceResult | str) -> list[TraceResult]:
     """Withhold the acceptances of inputs that were listed as one run but checked apart, unless `together` agrees."""
-    if isinstance(together, TraceResult) and together.outcome is TraceOutcome.ACCEPTED:
+    if is_accepted(together):
         return list(results)
     reason = (
         f"the inputs are listed as one run, but one holds several executions. Together they {_describe(together)}\n"

@@ -1,10 +1,11 @@
 """Runs the selected checks on each trace and collects their findings in a report."""
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
+from copy import deepcopy
 from dataclasses import replace
 from functools import partial
+from itertools import filterfalse
 from pathlib import Path
 from time import perf_counter
 from typing import TYPE_CHECKING
@@ -33,6 +34,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
+from dscheck.traces.formats.joined_traces import Part
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
@@ -47,7 +49,15 @@ from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
-from dscheck.traces.runner.separate_runs import SeparateRun, confirmed_results, revised_results
+from dscheck.traces.runner.separate_runs import (
+    Log,
+    SeparateRun,
+    combinations,
+    confirmed_results,
+    is_accepted,
+    revised_results,
+    sources_of,
+)
 from dscheck.traces.runner.validation import (
     misspelled_key_findings,
     require_valid_header,
@@ -107,7 +117,7 @@ class _Verification:
         self._limits = VerificationLimits(options.timeout, options.max_memory)
         self._specs: TraceSpecs | None = None
         self._results: list[TraceResult] = []
-        self._separate_runs: list[SeparateRun] = []
+        self._separate_logs: dict[str | int, list[SeparateRun]] = {}
         self._errors: list[Unreadable] = []
         self._interrupted = False
 
@@ -123,7 +133,7 @@ class _Verification:
             if not self._errors:
                 self._verify_runs(runs, sources)
                 self._review_separate_runs(runs.reading)
-                self._confirm_listed_inputs(sources, runs.reading)
+                self._confirm_listed_inputs(runs.reading)
         except (LimitReached, MemoryError) as cause:
             self._report_unfinished(sources, cause)
         except KeyboardInterrupt:
@@ -158,35 +168,56 @@ class _Verification:
 
     def _remember_separate_run(self, trace: Trace, file: str, reading: ReadOptions) -> None:
         """Keep what is needed to check the trace of the next result together with others."""
-        if (outline := outline_of(with_promoted_variables(trace))) is not None:
-            files = trace.files or (file,)
-            is_on_disk = all(
-                name in reading.files and name != STANDARD_INPUT and Path(name).is_file() for name in files
-            )
-            self._separate_runs.append(SeparateRun(len(self._results), files if is_on_disk else (trace,), outline))
+        outline = outline_of(with_promoted_variables(trace))
+        files = trace.files or (file,)
+        is_on_disk = all(name in reading.files and name != STANDARD_INPUT and Path(name).is_file() for name in files)
+        position = len(self._results)
+        log = file if file in reading.files or trace.execution_of else position  # Traces in memory may share a name.
+        sources = files if is_on_disk else (replace(trace, execution_of=file if log == file else ""),)
+        self._separate_logs.setdefault(log, []).append(SeparateRun(position, sources, outline))
 
     def _review_separate_runs(self, reading: ReadOptions) -> None:
-        executions = Counter(result.file for result in self._results)
-        runs = [run for run in self._separate_runs if executions[self._results[run.position].file] == 1]
+        logs = list(self._separate_logs.values())
         if not self._interrupted:
-            for position, result in revised_results(runs, self._results, partial(self._verify_together, reading)):
+            for position, result in revised_results(logs, self._results, partial(self._verify_together, reading)):
                 self._results[position] = result
 
-    def _confirm_listed_inputs(self, sources: Sequence[str | Trace], reading: ReadOptions) -> None:
+    def _confirm_listed_inputs(self, reading: ReadOptions) -> None:
         """Check inputs that are presumed to be one run together too, if they were separated and all accepted."""
-        is_split = reading.presumes_one_run and reading.merge is None and len({run.file for run in self._results}) > 1
-        is_accepted = all(result.outcome is TraceOutcome.ACCEPTED for result in self._results)
-        if is_split and is_accepted and not (self._errors or self._interrupted):
-            self._results = confirmed_results(self._results, self._verify_together(reading, sources))
+        logs = list(self._separate_logs.values())
+        is_split = reading.presumes_one_run and len(logs) > 1
+        if is_split and all(map(is_accepted, self._results)) and not (self._errors or self._interrupted):
+            self._results = confirmed_results(self._results, self._verify_together(reading, logs))
 
-    def _verify_together(self, reading: ReadOptions, sources: Sequence[str | Trace]) -> TraceResult | str:
+    def _verify_together(self, reading: ReadOptions, logs: Sequence[Log]) -> TraceResult | str:
+        """Check logs as one run, and return the result or the reason why there is none.
+
+        The executions of a log may be restarts within that run, or parts of different runs. An acceptance must hold
+        for both readings, since a write of one run could explain a read of the next.
+        """
+
         def read(source: str | Trace) -> Sequence[Trace]:
-            return (source,) if isinstance(source, Trace) else read_traces([source], self._options.format, reading)
+            if isinstance(source, Trace):  # Joining empties the packed events, which are needed again.
+                return (replace(source, events=deepcopy(source.events)),)
+            return read_traces([source], self._options.format, reading)
+
+        def runs_in(sources: Sequence[str | Trace], *, merge: bool | None) -> list[Part]:
+            with self._limits.enforced():
+                return list(Runs(replace(reading, merge=merge), len(sources), raised).of(sources, read))
+
+        def verify_merged(sources: Sequence[str | Trace]) -> TraceResult:
+            (run,) = runs_in(sources, merge=True)
+            return self._verify_trace(run.trace, run.file)
 
         try:
-            with self._limits.enforced():
-                (run,) = Runs(replace(reading, merge=True), len(sources), raised).of(sources, read)
-            return self._verify_trace(run.trace, run.file)
+            whole = verify_merged([source for log in logs for source in sources_of(log)])
+            results = [whole, *(self._results[run.position] for log in logs for run in log)]
+            if all(len(log) == 1 for log in logs) or not all(map(is_accepted, results)):
+                return whole
+            runs = combinations([[run.trace for run in runs_in(sources_of(log), merge=None)] for log in logs])
+            if isinstance(runs, str):
+                return runs
+            return next(filterfalse(is_accepted, map(verify_merged, runs)), whole)
         except TraceError as error:
             return error.message
         except (LimitReached, MemoryError) as cause:
