@@ -1,7 +1,7 @@
 """Options and resource limits for checks, shared by the command line, the pytest plugin and the API."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import KW_ONLY, field, replace
 from pathlib import Path
 from typing import Literal, get_args
@@ -191,6 +191,11 @@ class CheckOptions:
         words += ["--cross-check", self.cross_check] if self.cross_check else []
         is_only_for_check = self.strict or self.cross_check  # `check` also evaluates blocks.
         return dscheck_command("check" if is_only_for_check else name, [path], *words, *more)
+
+
+def names_in(given: str | Iterable[str] | None) -> tuple[str, ...]:
+    """Return an argument that lists names as a tuple. A string is one name, not a sequence of letters."""
+    return (given,) if isinstance(given, str) else tuple(given or ())
 
 
 def setting_text(value: object) -> str:

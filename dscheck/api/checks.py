@@ -6,7 +6,7 @@ from os import PathLike, fspath
 from pathlib import Path
 
 from dscheck import pipeline
-from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode, StoreKind, setting_texts
+from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode, StoreKind, names_in, setting_texts
 from dscheck.report.text.as_text import report_as_text
 from dscheck.results.verdict import Report
 
@@ -112,9 +112,8 @@ def _options(
     reduce: str,
     search: SearchMode,
 ) -> CheckOptions:
-    names = (checks,) if isinstance(checks, str) else tuple(checks or ())
     return CheckOptions(
-        checks=names,
+        checks=names_in(checks),
         constants=setting_texts(constants),
         engine=engine,
         limits=limits,

@@ -7,7 +7,7 @@ from os import PathLike, fspath
 from pathlib import Path
 from typing import Any
 
-from dscheck.options import setting_texts
+from dscheck.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import WrongQuestion
@@ -232,8 +232,7 @@ def verify(
     """
     times = TimeDefaults(time_zone, year, time_unit)
     options = VerifyOptions(
-        checks=((checks,) if isinstance(checks, str) else tuple(checks or ()))
-        + (("could-precede",) if could_precede is not None else ()),
+        checks=names_in(checks) + (("could-precede",) if could_precede is not None else ()),
         format=format,
         reading=replace(
             _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge), order=order
@@ -241,9 +240,9 @@ def verify(
         spec=None if spec is None else fspath(spec),
         spec_check=check,
         constants=setting_texts(constants),
-        hidden=tuple(hidden),
+        hidden=names_in(hidden),
         sends_only=sends_only,
-        ignored=tuple(ignored),
+        ignored=names_in(ignored),
         words=words or {},
         processes=processes or {},
         model=None if isinstance(model, type) else model,
@@ -251,8 +250,8 @@ def verify(
         isolation=isolation,
         initial=initial,
         strict_null=strict_null,
-        ignored_results=(ignore_results,) if isinstance(ignore_results, str) else tuple(ignore_results),
-        delivery=tuple(delivery),
+        ignored_results=names_in(ignore_results),
+        delivery=names_in(delivery),
         skew=skew,
         drift_ppm=drift_ppm,
         delay_min=delay_min,

@@ -25,7 +25,7 @@ from dscheck.asyncio_simulation.trace_checks import TraceChecks
 from dscheck.asyncio_simulation.watchdog import Watchdog
 from dscheck.host.failed_assertions import module_names
 from dscheck.host.patching import CannotPatch
-from dscheck.options import setting_texts
+from dscheck.options import names_in, setting_texts
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
@@ -143,8 +143,8 @@ def assert_explored(
         spec=None if spec is None else str(Path(spec).resolve()),
         spec_check=check,
         constants=setting_texts(settings),
-        hidden=tuple(hidden),
-        checks=(checks,) if isinstance(checks, str) else tuple(checks),
+        hidden=names_in(hidden),
+        checks=names_in(checks),
         model=str(Path(model).resolve()) if model is not None and names_a_spec(model) else model,
         initial=initial,
         timeout=timeout,

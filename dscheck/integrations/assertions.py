@@ -9,7 +9,7 @@ from typing import Any, NoReturn
 from dscheck import pipeline
 from dscheck.inputs import find_specs
 from dscheck.integrations.assumption_log import log_assumptions
-from dscheck.options import CheckOptions, Limits, SearchMode, setting_text, setting_texts
+from dscheck.options import CheckOptions, Limits, SearchMode, names_in, setting_text, setting_texts
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import report_as_text, result_as_text
 from dscheck.report.text.assumptions import caveats, caveats_of_passes
@@ -209,9 +209,9 @@ def assert_conforms(
         spec=None if spec is None else fspath(spec),
         spec_check=check,
         constants=setting_texts(constants, settings),
-        hidden=tuple(hidden),
+        hidden=names_in(hidden),
         sends_only=sends_only,
-        ignored=tuple(ignored),
+        ignored=names_in(ignored),
         words=words or {},
         processes=processes or {},
         timeout=timeout,

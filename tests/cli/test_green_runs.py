@@ -412,3 +412,55 @@ def test_listed_logs_that_cannot_be_merged_must_also_pass_together(write, is_sta
     for inputs in ([restarted, other], [*api.read_traces(restarted), other]):
         with pytest.raises(AssertionError, match=r"Together\s+they\s+are\s+rejected") if is_stale else nullcontext():
             api.assert_linearizable(inputs, "register", initial=0)
+
+
+def keyed(*events):
+    return [{**event, "key": "x"} for event in events]
+
+
+@pytest.mark.parametrize(("time", "outcome"), [(20, "unknown"), (1, "accepted")])
+def test_a_file_with_several_executions_is_also_checked_with_the_other_files(write, time, outcome):
+    first, second = keyed(*written_and_read("a", 1, 10)), keyed(*written_and_read("a", 2, 50))
+    restarted = write("a.log", json_lines(HEADER, *first, HEADER, *second))
+    other = write("b.log", json_lines(HEADER, *keyed(*timed("b", "read", 0, time))))
+    for inputs in ([restarted, other], [*api.read_traces(restarted), other]):
+        assert api.verify(inputs, model="register", initial=0).outcome == outcome
+        assert api.verify(inputs, model="register", initial=0, merge=False)
+
+
+@pytest.mark.parametrize("later_runs", [0, 1])
+def test_a_write_of_one_run_does_not_explain_a_stale_read_of_the_next(write, later_runs):
+    unfinished = timed("c", "write", 0, 5)[0]
+    first, second = keyed(*timed("a", "read", 0, 1), unfinished), keyed(*written_and_read("a", 1, 10))
+    reads = [[HEADER, *keyed(*timed("b", "read", 0, time))] for time in (3, 20, 30)[: 2 + later_runs]]
+    files = [
+        write("a.log", json_lines(HEADER, *first, HEADER, *second)),
+        write("b.log", json_lines(*(record for execution in reads for record in execution))),
+    ]
+    with pytest.raises(AssertionError, match=r"Together\s+they\s+are\s+rejected"):
+        api.assert_linearizable(files, "register", initial=0)
+    assert api.verify(files, model="register", initial=0).outcome == "unknown"
+
+
+def test_traces_with_one_name_are_also_checked_together(write):
+    writes = keyed(*timed("a", "write", 1, 1), *timed("b", "read", 1, 3))
+    stale_reads = keyed(*timed("c", "read", 0, 6), *timed("d", "read", 0, 8))
+    traces = [api.read_trace(write("run.log", json_lines(HEADER, *events))) for events in (writes, stale_reads)]
+    assert api.verify(traces, model="register", initial=0).outcome == "unknown"
+
+
+def test_a_string_of_ignored_actions_is_one_name(write):
+    spec = write("lamp.dsc", LAMP + "    action t when false:\n        lit = false\n")
+    events = [TOGGLE, {"node": "Lamp", "action": "t"}]
+    assert not api.verify(events, spec, ignored="tock")
+    with pytest.raises(AssertionError, match="rejected"):
+        api.assert_conforms(events, spec, ignored="tock")
+
+
+@pytest.mark.parametrize("command", ["verify run.log --spec", "simulate", "generate"])
+@pytest.mark.parametrize("name", ["sweep", "sweep[K=2]"])
+def test_a_command_that_uses_one_member_of_a_sweep_names_it(dscheck, write, command, name):
+    write("run.log", json_lines(TOGGLE))
+    spec = write("lamp.dsc", LAMP + "const K = 1\ncheck sweep: K in 1..2 expect holds\n")
+    _, out, err = dscheck(*command.split(), spec, "--check", name)
+    assert ("first member, sweep[K=1]" in " ".join((out + err).split())) == (name == "sweep")
