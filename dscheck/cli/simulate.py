@@ -22,7 +22,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.results.verdict import EXIT_MET
 from dscheck.source import SourceFile
-from dscheck.traces.runner.specs import STEPPER, system_of
+from dscheck.traces.runner.specs import STEPPER, sweep_notes, system_of
 from dscheck.traces.simulation import as_json_lines
 from dscheck.traces.simulation import simulate as walks
 from dscheck.wording import counted
@@ -91,7 +91,10 @@ def simulate(
     a report like `dscheck check`. If it finds no violation, the result is unknown (exit code 3).
     """
     with reading(file):
-        name, system = system_of(read_spec(SourceFile.read(Path(file))), check, constants)
+        checked = read_spec(SourceFile.read(Path(file)))
+    name, system = system_of(checked, check, constants)
+    for note in sweep_notes(checked, check or name.partition("[")[0], constants):
+        write_stderr(f"note: {note}")
     if judge:
         if steps > _MAX_CHECKED_STEPS:
             raise click.UsageError(f"--judge allows at most {_MAX_CHECKED_STEPS:,} steps per run; raise --runs instead")

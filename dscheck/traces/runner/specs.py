@@ -16,6 +16,7 @@ from dscheck.engines.registry import engine_named, stepper_of
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.syntax import RangeType
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, plans_of
 from dscheck.model.system import System
@@ -72,6 +73,15 @@ def plan_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, str
         message = f"there is no check named {check}" if names else "the spec has no process"
         raise SpecError(checked.source, (Diagnostic("", message, help=f"the checks are {names}" if names else ""),))
     return chosen
+
+
+def sweep_notes(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> tuple[str, ...]:
+    """Say which member `system_of` uses if `check` names a whole sweep. Its errors are raised only for a sweep."""
+    settings = (setting for one in checked.checks if one.name.name == check for setting in one.settings)
+    if not any(isinstance(setting.value, RangeType) for setting in settings):
+        return ()
+    member = plan_of(checked, check, constants).name
+    return (f"The check {check} is a sweep. Only its first member, {member}, is used; name a member to select it.",)
 
 
 def system_as_declared(checked: CheckedSpec, constants: Mapping[str, str]) -> System:
@@ -186,6 +196,13 @@ class TraceSpecs:
         declared = None if self._overrides_header(trace, file) else header_value(trace.header, "words")
         objects = self._objects_of(path, *self._settings(path, trace, file))
         return objects.object({**(declared or {}), **self._options.words}, trace.header.initial)
+
+    def setting_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
+        """Return notes on the choice of settings for a trace. The check reports the errors of the spec."""
+        try:
+            return sweep_notes(*self._settings(path, trace, file))
+        except (OSError, SpecError):
+            return ()
 
     def model_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
         """Return notes on what is not checked if a spec is the model of a history. The check reports its errors."""

@@ -300,6 +300,7 @@ class _Verification:
             if spec in (None, model):
                 trace = with_promoted_variables(trace)
             has_spec = spec is not None or model is not None
+            used = model or (spec if self._checks_conformance else None)
             notes = (
                 *node_notes(trace),
                 *unknown_key_notes(trace),
@@ -307,6 +308,7 @@ class _Verification:
                 *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),
                 *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
+                *(self._loaded_specs().setting_notes(used, trace, file) if used else ()),
             )
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"
