@@ -27,7 +27,7 @@ _EXPORT_NAMES = """
 StateConstraint
 None Init Next Spec Step TypeOK Fail FailInit Running NoFailure PropertyFailures NoDeadlock Terminal ProtocolStep
 FaultStep Fairness Quiet Silence View Processes Channels Links Linked Envelope Multicast Send Enqueue Consume InFlight
-Incoming Deliver Delivery DeliverTorn Discard CountVote Undeliverable Purge Overflows Load IsKept IsVote
+Incoming Deliver Delivery DeliverTorn Discard CountVote RecountVote Undeliverable Purge Overflows Load IsKept IsVote
 Kept Votes Signatures Losable PerHandler Forgery Lose Duplicate Cut Heal Redeliver Gone Messages
 Changes Resent Reaction Effective Progresses Settle Track Forget ForgetIn HappenedBefore Concurrent Origin Relative
 Obligations Repeated TrackedStep Present ForgetInNetwork LivenessView StepPropertyFailures NoStepPropertyFailure

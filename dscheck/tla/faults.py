@@ -44,6 +44,9 @@ def _define_recovery(context: Context, role: str) -> str:
     scope = effects.remove_from(ExportScope.top(context, role), "downSet", f"{{{address}}}")
     scope = effects.retain(scope, "pendingVotes", f"msg2.vote.to # {address}")
     scope = effects.retain(scope, "heardMsgs" if context.features.is_fifo else "countedMsgs", f"msg2.to # {address}")
+    if context.has("heardMsgs") and context.has("cutLinks") and not context.features.is_fifo:
+        withheld = tla.subset("evt", "heardMsgs", rf"evt.to = {address} /\ ~Linked(evt)")
+        scope = effects.remove_from(effects.add_to(scope, "heldMsgs", withheld), "heardMsgs", withheld)
     if context.settings.recover[role] is not None:
         scope = scope.write("recoveries", f"[recoveries EXCEPT ![{tla.string(role)}] = @ + 1]")
     choices = []

@@ -140,6 +140,8 @@ def add_delivery(context: Context, catalogue: Catalogue, handlers: list[Handler]
             tracked = tla.conjunction("Redeliver(msg)", "Repeated({msg})")
             catalogue.repeats.append(Repetition(repeated("Redeliver(msg)"), repeated(tracked)))
         catalogue.faults.append(tla.exists("msg", first, "Redeliver(msg)"))
+    if features.is_fifo:
+        _add_recounts(context, catalogue)
     if context.has("pendingMsgs"):
         repeated = partial(tla.exists, "msg", r"keptMsgs \ pendingMsgs")
         again = tla.disjunction(taken, forged)
@@ -171,6 +173,20 @@ def _define_unhandled(context: Context) -> list[str]:
         )
         calls.append("CountVote(msg)")
     return calls
+
+
+def _add_recounts(context: Context, catalogue: Catalogue) -> None:
+    """Let a vote that no ordinary handler takes stay in its queue, if a recovery can erase its tally."""
+    features = context.features
+    forgetful = set(filter(context.settings.may_recover, features.crashing))
+    if routes := [route for route in features.votes if route not in features.handled and route.receiver in forgetful]:
+        condition = tla.conjunction(
+            network.on_routes(context, routes), network.linked(context), r"msg.to \notin downSet"
+        )
+        flow = guarded(effects.count_votes(ExportScope.top(context), "{msg}"), condition)
+        remark = "A message counts towards a quorum and remains at the head of its queue."
+        effects.define_action(context, "RecountVote(msg)", flow, remark)
+        catalogue.faults.append(tla.exists("msg", "Incoming", "RecountVote(msg)"))
 
 
 def _add_forgeries(context: Context, catalogue: Catalogue, handlers: list[Handler]) -> None:

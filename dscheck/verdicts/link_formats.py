@@ -2,8 +2,8 @@
 
 A move is a position among the rules and their transitions. Format 2 uses the rules of the search. Format 1 divides the
 same steps into other rules: it has no variants for Byzantine signatures or stopped timers, and simpler tests for
-retries and for repeated quorums. It also lacks the faults that `down` and `linked` imply. A link is marked as format 2
-only if the two differ for its check.
+retries and for repeated quorums. It also lacks the faults that `down` and `linked` imply, and a recovery keeps the
+votes on failed links. A link is marked as format 2 only if the two differ for its check.
 """
 
 from collections.abc import Iterator, Sequence
@@ -22,7 +22,7 @@ from dscheck.model.system import Rule, System
 from dscheck.results.links import FORMAT_2, Move, spec_checksum
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 
-_BOOKKEEPING = frozenset({"due", "receipts"})  # The roles of the variables that depend on the division into rules.
+_BOOKKEEPING = frozenset({"kept", "due", "receipts"})  # The roles of the variables whose values depend on the format.
 
 
 class LinkFormats:

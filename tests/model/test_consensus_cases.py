@@ -269,3 +269,45 @@ faults:
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert result.assumptions == ("a torn step makes all its writes to shared variables",) * assumptions
+
+
+@pytest.mark.parametrize(
+    ("budget", "senders", "is_listed"),
+    [(2, "", True), (2, " from Q", True), (1, "", False), (2, " from Q in Voter", False)],
+)
+def test_a_result_says_that_a_quorum_ignores_byzantine_processes_of_another_set(budget, senders, is_listed):
+    text = VOTES.replace("1 of Voter", f"{budget} of Guest").replace("2 Vote(yes)", f"2 Vote(yes){senders}")
+    (result,) = dscheck.check_text(f"{text}process Guest[2]:\n    var idle: bool = true\n", engine="definition").checks
+    assert result.assumptions == ("Byzantine members of Guest form no quorum of `Vote`",) * is_listed
+
+
+@pytest.mark.parametrize(
+    ("settings", "is_listed"),
+    [
+        ("faults.crash.Voter = 1", True),
+        ("faults.crash.Voter = 1, faults.torn = true", False),
+        ("faults.crash.Chair = 1", False),
+    ],
+)
+def test_a_result_says_that_no_crash_prevents_a_start_hook(settings, is_listed):
+    assumptions = ballot_result(f"only = {{}}, {settings}").assumptions
+    assert assumptions == ("every Voter completes `on start` before it can crash",) * is_listed
+
+
+@pytest.mark.parametrize("head", ["action toss", "on recover"])
+@pytest.mark.parametrize(("only", "is_listed"), [("heads", True), ("{}", False)])
+def test_a_probability_says_that_a_torn_step_is_chosen_before_its_draw(head, only, is_listed):
+    text = f"""protocol Coin
+process Player:
+    durable var side: bool = false
+    {head}:
+        choose drawn in {{true, false}} by chance:
+            side = drawn
+faults:
+    down up to 1
+    torn
+chance heads: Player.side
+check c: only = {only} expect holds
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert result.assumptions == ("a crash inside a step of Player does not depend on its later draws",) * is_listed

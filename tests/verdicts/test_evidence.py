@@ -112,7 +112,8 @@ def test_a_result_lists_that_clocks_survive_crashes(recoveries, assumptions):
 )
 def test_a_result_lists_the_faults_that_its_budgets_exclude(settings, assumptions):
     spec = (
-        "protocol Scope\nmessage M\nprocess A[2]:\n    on start:\n        send M to B\n"
+        "protocol Scope\nmessage M\nprocess A[2]:\n    var sent: bool = false\n"
+        "    action go when not sent:\n        sent = true\n        send M to B\n"
         "process B:\n    on M from a when not crashed(a):\n        pass\n"
         f"network:\n    cut up to 0 of A\nfinal: true\ncheck c: {settings} expect holds\n"
     )

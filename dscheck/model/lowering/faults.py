@@ -9,6 +9,7 @@ from dscheck.language.checked import ProcessInfo
 from dscheck.language.clock_ticks import ticks_clock
 from dscheck.model import domains
 from dscheck.model.analysis.read_sets import writes_in
+from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Failure, Literal, Read
@@ -20,6 +21,7 @@ from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.persistent_messages import (
     after_cutting,
     after_healing,
+    after_recovery,
     all_mailboxes,
     clear_mailboxes,
     expiry_rules,
@@ -176,6 +178,7 @@ def crash_rules(lowering: Lowering, info: ProcessInfo, steps: list[ProcessStep])
 def _torn(lowering: Lowering, info: ProcessInfo, step: ProcessStep) -> Rule:
     """Return the variant of a step in which the process crashes after sending any subset of its messages."""
     own = Bound("self", lowering.id_domain(info.name))
+    _list_torn_assumptions(lowering, info, step.torn_body)
     saved = _undoable_variables(lowering, info, step.torn_body)
     undo = _maybe_undo(tuple(Write(read.variable, read.indices, replace(read, old=True)) for read in saved))
     body = (*step.torn_body, *undo, *_crash_effects(lowering, info, own))
@@ -183,15 +186,19 @@ def _torn(lowering: Lowering, info: ProcessInfo, step: ProcessStep) -> Rule:
     return replace(step.rule, guard=guard, body=body, torn=True, fairness="")
 
 
-def _undoable_variables(lowering: Lowering, info: ProcessInfo, body: Effects) -> list[Read]:
-    """Return the variables whose writes a torn crash can lose. There are none unless a durable one is written.
-
-    Writes to shared variables are never lost, which the result lists.
-    """
+def _list_torn_assumptions(lowering: Lowering, info: ProcessInfo, body: Effects) -> None:
+    """List the crashes inside a body that its torn variant omits."""
     written = {write.variable for write in writes_in(body)}
-    is_shared = any(name in written and one.kind != "ghost" for name, one in lowering.checked.shared.items())
-    if is_shared and lowering.configuration.may_crash(info.name):
+    if any(name in written and one.kind != "ghost" for name, one in lowering.checked.shared.items()):
         lowering.approximate("a torn step makes all its writes to shared variables")
+    # The scheduler picks the torn variant before the body runs.
+    if lowering.checks_probabilities and has_probabilistic_choice(body):
+        lowering.approximate(f"a crash inside a step of {info.name} does not depend on its later draws")
+
+
+def _undoable_variables(lowering: Lowering, info: ProcessInfo, body: Effects) -> list[Read]:
+    """Return the variables whose writes a torn crash can lose. There are none unless a durable one is written."""
+    written = {write.variable for write in writes_in(body)}
     kinds = {f"{info.name}.{name}": variable.kind for name, variable in info.variables.items()}
     names = sorted(name for name, kind in kinds.items() if name in written and kind != "ghost")
     if all(kinds[name] != "durable" for name in names):
@@ -219,6 +226,8 @@ def _hook_bodies(lowering: Lowering, info: ProcessInfo, kind: OneOf["start", "re
     prelude = tick(lowering, info.name, own) if ticks_clock(info.hooks[kind].body, scope.tables) else ()
     if scope.notes.sends > 1:
         lowering.broadcasting_hooks.add(info.name)
+    if lowering.configuration.may_crash(info.name):
+        _list_torn_assumptions(lowering, info, torn)
     saved = _undoable_variables(lowering, info, torn)
     if not (torn and lowering.configuration.may_crash(info.name) and (scope.notes.sends or saved)):
         return (*prelude, *plain), ()
@@ -248,7 +257,7 @@ def _recoveries(lowering: Lowering, info: ProcessInfo) -> Iterator[Rule]:
     scope = own_scope(lowering, info)
     own = scope.local["self"]
     guard = conjunction(negation(lowering.is_up(info.name, own)), lowering.can_recover(info.name))
-    effects = list(clear_mailboxes(lowering, own, for_ever=False))
+    effects = list(after_recovery(lowering, own))
     for variable in info.variables.values():
         if not variable.kind:
             effects.extend(initialise(lowering, variable, own_scope(lowering, info)))

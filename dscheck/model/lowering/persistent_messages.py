@@ -80,7 +80,7 @@ class Mailbox:
         tally: What a quorum counts: `kept`, or in a FIFO network the messages delivered since the last crash.
         counted: The messages that a quorum step has used since the last crash. They have certainly been delivered.
             It is stored only if a crash or link failure can prevent that for the other messages in `kept`.
-        held: The messages sent over a link that has been cut ever since.
+        held: The messages whose link has been cut ever since they were sent, or since their receiver recovered.
         single: The delivery status for single-message handlers.
         quorums: The delivery status for each quorum handler, by node identity.
     """
@@ -230,7 +230,7 @@ def after_cutting(lowering: Lowering, one: Expression, other: Expression) -> Eff
         for ends in ((one, other), (other, one)):
             if mail.counted.stored and (ends[0].domain, ends[1].domain) == mail.counted.variable.indices:
                 missing = Apply("difference", (mail.kept.at(ends), mail.counted.at(ends)), mail.kept.variable.domain)
-                effects += (*mail.held.change("union", ends, missing), *mail.kept.change("difference", ends, missing))
+                effects += _withhold(mail, ends, missing)
     if not effects:
         return ()
     is_early = Bound("votes withheld!", BOOL)
@@ -238,6 +238,22 @@ def after_cutting(lowering: Lowering, one: Expression, other: Expression) -> Eff
     return (
         Choose(is_early.name, both, (If(is_early, tuple(effects), ()),), Failure("choice", "nothing to choose from")),
     )
+
+
+def _withhold(mail: Mailbox, ends: Ends, messages: Expression) -> Effects:
+    return (*mail.held.change("union", ends, messages), *mail.kept.change("difference", ends, messages))
+
+
+def after_recovery(lowering: Lowering, receiver: Expression) -> Iterator[Effect]:
+    """Erase the tallies of a process. A vote on a failed link cannot join them again until that link is repaired."""
+    assert isinstance(receiver.domain, Id)
+    yield from clear_mailboxes(lowering, receiver, for_ever=False)
+    for mail in () if lowering.link_format_1 else all_mailboxes(lowering):
+        has_votes = mail.quorums and mail.kept.stored and mail.pair[1] == receiver.domain.process
+        if has_votes and cut_variable(lowering, *mail.pair):
+            ends = Bound("from!", lowering.id_domain(mail.pair[0])), receiver
+            withheld = If(is_linked(lowering, *ends), (), _withhold(mail, ends, mail.kept.at(ends)))
+            yield ForEach("from!", lowering.all_ids(mail.pair[0]), (withheld,))
 
 
 def after_healing(lowering: Lowering, one: Expression, other: Expression) -> Iterator[Effect]:

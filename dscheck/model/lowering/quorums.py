@@ -104,6 +104,7 @@ class _Quorum:
         wanted = lower_expression(lowering, handler.threshold, self.scope)
         max_threshold = max(1, len(self.everybody), as_interval(wanted.domain).high)
         self.threshold = fit(wanted, Int(1, max_threshold), "the size of the quorum", handler.threshold.span)
+        self._list_ignored_sets(as_interval(wanted.domain).low)
         self.parameters = [self_parameter(lowering, info.name)]
         self.shared = {
             at: self._parameter(name.name, self._values(at))
@@ -112,6 +113,13 @@ class _Quorum:
         }
         self.named = self._senders(as_interval(wanted.domain).low)
         self.vote = self._vote() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
+
+    def _list_ignored_sets(self, least: int) -> None:
+        """List the other process sets with enough Byzantine members for a quorum, unless the handler names its set."""
+        lowering = self.lowering
+        for role, budget in lowering.configuration.byzantine.items():
+            if role != self.role and self.handler.sender_process is None and min(budget, lowering.sizes[role]) >= least:
+                lowering.approximate(f"Byzantine members of {role} form no quorum of `{self.kind}`")
 
     def _parameter(self, name: str, over: Expression, *, shown: bool = True) -> Expression:
         assert isinstance(over.domain, Set)
