@@ -116,7 +116,10 @@ class _Replay:
     """The runs that match the lines played so far. There is always at least one."""
 
     def __init__(self, system: System, span: Span) -> None:
-        self._system = system
+        # A search omits the redeliveries of queued votes, which have no effect. Only `refused` considers them.
+        self._searched_rules = len(system.rules)
+        omitted = (rule for rule in system.receipts if not rule.handles_persistent)
+        self._system = system = replace(system, rules=(*system.rules, *omitted))
         self._describer = Describer(system, layout_of(system))
         self._matcher = StepMatcher(system)
         self.warnings: list[Caution] = []
@@ -210,7 +213,7 @@ class _Replay:
             return fit
         # A step line prefers the steps whose labels show its messages.
         step = self._describer.step(source.state, _with_messages(self._system, source.state, transition))
-        return min(self._matcher.fit(pattern, rule, step, bindings), Fit.EARLIER)
+        return min(self._matcher.fit(pattern, rule, step, bindings), Fit.PARTS)
 
     def _enabled(self) -> Iterator[tuple[_Candidate, Transition, Step]]:
         for candidate in self.candidates:
@@ -219,17 +222,23 @@ class _Replay:
                     yield candidate, transition, self._describer.step(candidate.state, transition)
 
     def _take(self, line: syntax.ScenarioStep) -> None:
-        enabled = list(self._enabled())
+        enabled = [one for one in self._enabled() if one[1].rule < self._searched_rules]
         labels = list(dict.fromkeys(step.full_label for _, _, step in enabled))
         try:
             pattern = self._matcher.parse(line.text)
         except Unreadable as error:
             raise self._disabled(line, labels, f": {error}") from None
         fits = [self._fit(pattern, *one) for one in enabled]
-        best = max(fits, default=Fit.NONE)
-        if best is Fit.NONE:
+        least = min(max(fits, default=Fit.NONE), Fit.PARTS)
+        if least is Fit.NONE:
             raise self._disabled(line, labels)
-        matching = [(source, taken) for (source, taken, _), fit in zip(enabled, fits, strict=True) if fit is best]
+        # Each run takes its closest steps, even if those of another run are closer.
+        best: dict[State | None, Fit] = {}
+        for (source, _, _), fit in zip(enabled, fits, strict=True):
+            best[source.state] = max(fit, best.get(source.state, least))
+        matching = [
+            (source, taken) for (source, taken, _), fit in zip(enabled, fits, strict=True) if fit is best[source.state]
+        ]
         distinct: dict[object, _Candidate] = {}
         for source, transition in matching:
             run = Run(source.run.initial, (*source.run.steps, transition))

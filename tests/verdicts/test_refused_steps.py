@@ -273,3 +273,21 @@ def test_refused_sees_the_steps_that_no_property_needs_to_distinguish(deadlock, 
     steps = "".join(f"    {line}\n" for line in ("C[0] go", *lines.split("; ")))
     (result,) = dscheck.check_text(f"{PERSISTENT}{deadlock}\n{steps}", checks="example").checks
     assert result.met is met
+
+
+@pytest.mark.parametrize(("lines", "met"), [("", False), ("S on Vote", True)])
+def test_refused_sees_the_redelivery_of_a_queued_vote(lines, met):
+    spec = f"""protocol Queued
+message Vote kept
+process C[2]:
+    action go:
+        send Vote to S
+process S:
+    on 2 Vote:
+        pass
+scenario example: network.order = fifo
+    C[0] go
+    {lines}
+    refused S on Vote from C[0], again
+"""
+    assert [check.met for check in dscheck.check_text(spec, checks="example").checks] == [met]

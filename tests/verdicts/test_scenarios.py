@@ -157,3 +157,35 @@ def test_catalogue_counterexamples_replay(name):
     text = (Path(__file__).parents[2] / "specs" / f"{name}.dsc").read_text("utf-8")
     lines = [line for line in text.splitlines() if not line.startswith("check") or "expect holds" not in line]
     assert_runs_replay("\n".join([*lines, ""]), max_states=30_000)
+
+
+@pytest.mark.parametrize(
+    ("lines", "met"),
+    [
+        ("P go; expect P.x == 1", False),
+        ("P go; expect P.x == 1 or P.x == 2", True),
+        ("P go (v = 2); expect P.x == 2", True),
+        ("P on M(1) from P", False),
+        ("given P.mode = 1; P on M(1) from P", True),
+    ],
+)
+def test_a_run_is_kept_although_a_line_describes_the_step_of_another_run_more_fully(lines, met):
+    spec = """protocol Modes
+message M(v: 0..1)
+process P:
+    var mode: 0..1 in {0, 1}
+    var x: 0..2 = 0
+    on start:
+        send M(1) to P
+    on M(v) when v / mode == 1:
+        pass
+    action go:
+        if mode == 1:
+            x = 1
+        else:
+            choose v in {2}:
+                x = v
+scenario example:
+"""
+    spec += "".join(f"    {line}\n" for line in lines.split("; "))
+    assert [check.met for check in dscheck.check_text(spec, checks="example").checks] == [met]
