@@ -180,12 +180,14 @@ class SteppedLoop(BaseSelectorEventLoop):
 
     def _failure_in(self, error: BaseException | None) -> BaseException | None:
         """Return the part of an exception that no program may discard: an assertion, or `pytest.skip` and the like."""
-        if isinstance(error, Exception | BaseExceptionGroup | None):
+        if isinstance(error, Exception | BaseExceptionGroup | asyncio.CancelledError | None):
             return self._assertions.failure_in(error)
         return error
 
     def raise_unretrieved(self) -> None:
         """Raise the first exception of a task or a job that the program has not looked at."""
+        if self.errors:  # It reached the handler after the loop's last iteration.
+            raise self.errors[0]
         self.raise_failed_assertion()
         for future in (*self._tasks, *self._watched):
             if future._log_traceback:

@@ -12,7 +12,7 @@ import threading
 from _thread import LockType
 from collections import deque
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import CancelledError, InvalidStateError, ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import field
 from functools import partial, wraps
@@ -28,6 +28,11 @@ DEFAULT_WORKERS = 32  # the most that asyncio's default executor has on any mach
 _MIN_DEFAULT_WORKERS = 5  # on a machine with one core
 REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the simulation
 UNLIMITED = object()  # an executor that starts a thread whenever none is idle
+# `run_in_executor` translates these exceptions of a job, whereas anyio does not.
+_ASYNCIO_ERRORS: dict[type, type[BaseException]] = {
+    CancelledError: asyncio.CancelledError,
+    InvalidStateError: asyncio.InvalidStateError,
+}
 _POLL_SECONDS = 0.1
 _MAX_UNWINDINGS = 50
 _acquire = LockType.acquire  # The hand-over of control must bypass the replacement.
@@ -254,7 +259,8 @@ class Jobs:
                 _initialize(pool.initialize)
             result = job.function()
         except BaseException as error:  # noqa: BLE001 - it belongs to the task that awaits the job
-            finish = partial(self._finish, job.future, None, error)
+            counterpart = None if pool is self._unlimited else _ASYNCIO_ERRORS.get(type(error))
+            finish = partial(self._finish, job.future, None, error if counterpart is None else counterpart(*error.args))
         else:
             finish = partial(self._finish, job.future, result, None)
         pool.unfinished -= 1

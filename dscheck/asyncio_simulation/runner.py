@@ -172,7 +172,8 @@ class Runner:
             raise
         if cluster.reads_global_clock and len(cluster.running) > 1 and not schedule.shared_origin:
             # A time that no host has read is comparable with the nodes' times only if they all have one origin.
-            return self._run_once(replace(schedule, shared_origin=True), policy, earlier)
+            same = schedule if policy is None else run.schedule  # The policy would choose anew, and lose a failure.
+            return self._run_once(replace(same, shared_origin=True), None, earlier)
         if self.thread_calls and run.unknown is None:
             run = replace(run, unknown=f"another thread called into the event loop of {min(self.thread_calls)}")
         if run.unknown is not None:

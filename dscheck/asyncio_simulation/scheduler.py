@@ -183,9 +183,12 @@ class Scheduler:
         return packets
 
     def _next_time(self) -> float:
+        return min(self._later_times(), default=math.inf)
+
+    def _later_times(self) -> list[float]:
         times = [packet.earliest for packet in self._network.in_flight]
         times += [max(node.wake_time, node.paused_until or 0) for node in self._cluster.running.values()]
-        return min((time for time in times if time > self._network.now), default=math.inf)
+        return [time for time in times if time > self._network.now]
 
     # Effects
 
@@ -217,7 +220,11 @@ class Scheduler:
         self._cluster.require(self._cluster.invariants, "invariant")
 
     def _wait(self) -> None:
-        self._network.now = self._next_time()
+        times = self._later_times()
+        now = min(times)
+        if not self._cluster.early_timers:  # Events whose times differ only by rounding can happen in any order.
+            now = max(time for time in times if time <= now + CLOCK_RESOLUTION)
+        self._network.now = now
         for node in self._cluster.running.values():
             if node.wake_time < self._network.now + CLOCK_RESOLUTION:
                 node.wake_time = node.loop.wake_time()

@@ -256,7 +256,8 @@ def _was_discarded(error: BaseException) -> bool:
     if not source:
         return True
     may_be_expected = False
-    for clauses in _handlers_around(source, error.__traceback__.tb_lineno):
+    is_group = isinstance(error, BaseExceptionGroup)
+    for clauses in _handlers_around(source, error.__traceback__.tb_lineno, is_group=is_group):
         for names, raises_again in clauses:
             is_named = any(_denotes(name, error, frame) for name in names - _CATCH_ALL)
             if is_named or names & _CATCH_ALL:
@@ -300,8 +301,10 @@ def _reached_validator(traceback: TracebackType) -> bool:
 
 def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:
     """Return whether a name in a handler stands for the exception's class, or for the assertions in its group."""
-    if name in ("AssertionError", type(error).__name__):
+    if name == type(error).__name__:
         return True
+    if name == "AssertionError":  # That does not catch `pytest.fail`.
+        return isinstance(error, AssertionError | BaseExceptionGroup)
     if name == "fail" and not isinstance(error, AssertionError):  # as in `pytest.fail.Exception`
         return True
     value = frame.f_locals.get(name, frame.f_globals.get(name))
@@ -311,8 +314,11 @@ def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:
 
 
 @lru_cache(maxsize=256)
-def _handlers_around(source: str, line: int) -> list[list[_Clause]]:
-    """Return the clauses of each `try` statement and `with` item that covers a line, innermost first."""
+def _handlers_around(source: str, line: int, *, is_group: bool) -> list[list[_Clause]]:
+    """Return the clauses of each `try` statement and `with` item that covers a line, innermost first.
+
+    With `is_group`, omit `AssertionError` from the plain `except` clauses, which do not look into a group.
+    """
     try:
         tree = ast.parse(source)
     except SyntaxError:  # The file has changed since it was imported.
@@ -322,10 +328,21 @@ def _handlers_around(source: str, line: int) -> list[list[_Clause]]:
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and _covers(node.body, line):
             handlers = []
         elif isinstance(node, ast.Try | ast.TryStar) and _covers(node.body, line):
-            handlers.insert(0, [_clause(handler) for handler in node.handlers])
+            omitted = {"AssertionError"} if is_group and isinstance(node, ast.Try) else set()
+            handlers.insert(0, [(names - omitted, raises) for names, raises in map(_clause, node.handlers)])
         elif isinstance(node, ast.With | ast.AsyncWith) and _covers([node], line):
-            handlers[:0] = [[(_names(item.context_expr), "never")] for item in reversed(node.items)]
+            # What entering or leaving raises belongs to the header, and the last item cannot have caught it.
+            items = node.items if _covers(node.body, line) else node.items[:-1]
+            handlers[:0] = [[(_caught_by(item.context_expr), "never")] for item in reversed(items)]
     return handlers
+
+
+def _caught_by(item: ast.expr) -> frozenset[str]:
+    """Return the names that a `with` item may catch. Those that it calls, or gives a mock to raise, are not."""
+    if isinstance(item, ast.Call):
+        keywords = [keyword.value for keyword in item.keywords if keyword.arg != "side_effect"]
+        return frozenset().union(*map(_caught_by, (*item.args, *keywords)))
+    return _names(item)
 
 
 def _clause(handler: ast.ExceptHandler) -> _Clause:

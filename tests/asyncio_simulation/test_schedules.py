@@ -80,6 +80,22 @@ def test_every_order_of_steps_is_explored(steps):
     assert outcomes(system, bound=5) == set(permutations(steps))
 
 
+def test_a_job_races_with_a_timer_that_is_due_earlier_only_by_rounding():
+    def system(world, seen):
+        def job():
+            time.sleep(0.1)
+            time.sleep(0.2)
+            seen.append("j")
+
+        async def main(_node):
+            asyncio.get_running_loop().call_later(0.3, seen.append, "t")
+            await asyncio.to_thread(job)
+
+        world.node("a", main)
+
+    assert outcomes(system) == set(permutations("jt"))
+
+
 def test_a_delayed_job_does_not_hold_up_that_of_another_node():
     executor = ThreadPoolExecutor(1)
 

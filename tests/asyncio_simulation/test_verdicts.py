@@ -1,6 +1,7 @@
 """What makes a simulation fail, pass or stay unknown."""
 
 import asyncio
+import concurrent.futures
 import gc
 import itertools
 import logging
@@ -595,3 +596,58 @@ def test_a_pass_names_the_servers_that_no_connection_reached():
             world.node(name, main)
 
     assert "listened, but accepted no connection in any run: backup" in str(assert_explored(scenario, samples=0))
+
+
+def test_a_failing_sample_counts_if_its_condition_reads_the_monotonic_clock():
+    failures = []
+
+    def scenario(world):
+        seen = []
+
+        async def main(node):
+            for _ in range(3):
+                seen.append(node.name)
+                await asyncio.sleep(0)
+
+        def condition():
+            if "".join(seen) == "bababa":
+                failures.append(time.monotonic())
+            return "".join(seen) != "bababa"
+
+        world.node("a", main)
+        world.node("b", main)
+        world.at_end(condition)
+
+    with pytest.raises(SimulationFailure, match="final condition"):
+        assert_explored(scenario, bound=0, samples=200)
+
+
+def test_an_exception_that_reaches_the_handler_of_an_idle_loop_fails_the_run():
+    def scenario(world):
+        futures = []
+
+        async def produce(_node):
+            futures.append(asyncio.get_running_loop().create_future())
+            futures[0].set_exception(ValueError("unretrieved"))
+
+        async def discard(_node):
+            await asyncio.sleep(1)
+            futures.clear()
+
+        world.node("a", produce)
+        world.node("b", discard)
+
+    with pytest.raises(SimulationFailure, match="unretrieved"):
+        assert_explored(scenario, samples=0)
+
+
+def test_a_job_that_raises_the_cancellation_of_a_thread_cancels_its_caller():
+    def job():
+        raise concurrent.futures.CancelledError
+
+    async def main(_node):
+        with pytest.raises(asyncio.CancelledError):
+            await asyncio.to_thread(job)
+
+    asyncio.run(main(None))
+    explore_node(main)

@@ -5,7 +5,7 @@ import logging
 import sqlite3
 import threading
 import weakref
-from contextlib import closing, nullcontext, suppress
+from contextlib import closing, contextmanager, nullcontext, suppress
 from dataclasses import dataclass
 from types import SimpleNamespace
 from typing import Any
@@ -166,6 +166,40 @@ async def beside_misleading_names():
         fail()
 
 
+async def in_a_task_under_a_patch():
+    async def work():
+        with mock.patch.object(SimpleNamespace(send=None), "send", side_effect=AssertionError):
+            fail()
+
+    await asyncio.gather(work(), return_exceptions=True)
+
+
+async def in_a_group_beside_a_plain_handler():
+    try:
+        async with asyncio.TaskGroup():
+            fail()
+    except AssertionError:
+        return
+    except Exception:  # noqa: BLE001
+        return
+
+
+async def through_pytest_fail_past_a_handler():
+    with suppress(BaseException), suppress(AssertionError):
+        pytest.fail("wrong")
+
+
+async def by_an_expectation_that_is_not_met():
+    @contextmanager
+    def expect(kind):
+        with suppress(kind):
+            yield
+        fail()
+
+    with suppress(Exception), expect(AssertionError):
+        pass
+
+
 async def in_an_executor_job():
     await asyncio.gather(asyncio.to_thread(fail), return_exceptions=True)
 
@@ -228,7 +262,17 @@ async def expected_by_name():
         raise
 
 
+async def expected_in_a_group():
+    try:
+        async with asyncio.TaskGroup():
+            fail()
+    except* AssertionError:
+        pass
+
+
 async def expected_by_pytest():
+    with pytest.raises(expected_exception=AssertionError), closing(SimpleNamespace(close=fail)):
+        pass
     with suppress(Exception), pytest.raises(AssertionError):
         fail()
     with pytest.raises(pytest.fail.Exception):
@@ -285,6 +329,10 @@ DISCARDING = [
     raised_again_from_a_task_under_a_condition,
     by_a_catch_all_that_returns_before_it_raises,
     beside_misleading_names,
+    in_a_task_under_a_patch,
+    in_a_group_beside_a_plain_handler,
+    through_pytest_fail_past_a_handler,
+    by_an_expectation_that_is_not_met,
     in_an_executor_job,
     with_a_cleared_traceback,
     with_a_replaced_traceback,
@@ -298,6 +346,7 @@ EXPECTING = [
     expected_under_a_condition,
     expected_through_a_local_variable,
     expected_by_name,
+    expected_in_a_group,
     expected_by_pytest,
     expected_by_unittest,
     consumed_by_a_compiled_validator,
