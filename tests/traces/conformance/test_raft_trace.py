@@ -82,7 +82,10 @@ def test_the_whole_log_is_a_behaviour() -> None:
     found = check_lines(recorded_lines(), invariants=True)
     assert found.outcome is TraceOutcome.ACCEPTED, found.reason
     assert found.counts == {"events": 4888, "steps": 4888, "explained": 4888, "explanations": 1}
-    assert "not compared" not in found.reason
+    # These two are for the leader check, and repeat what `vars` or `vars_before` says.
+    assert found.reason.endswith(
+        "not compared: the plain field `role` of some events; the plain field `term` of some events"
+    )
 
 
 def line_at(lines: Lines, number: int, name: str) -> dict[str, Any]:

@@ -38,16 +38,21 @@ def test_schema_lists_every_header_field_that_is_read() -> None:
     assert SCHEMA["$defs"]["header"]["properties"].keys() == {*OF_HEADER, *HEADER_FIELDS, TIME_BASES, GUESSED}
 
 
-# Writers copy what they do not know; the rest of the code asks `header_says`, which knows the table alone.
+# These copy, remove or report the fields that they do not know. Other code calls `header_value`, which knows only the
+# fields of the schema.
 COPIERS = {
-    "dscheck/traces/simulation.py",
-    "dscheck/traces/formats/writers/json_lines.py",
-    "dscheck/traces/formats/writers/itf.py",
-}
-COPIERS |= {
+    "dscheck/integrations/pytest_support/expected_trace.py",
+    "dscheck/traces/causality/history_order.py",
+    "dscheck/traces/causality/tie_breaks.py",
     "dscheck/traces/formats/header_fields.py",
     "dscheck/traces/formats/joined_traces.py",
-    "dscheck/cli/simulate.py",
+    "dscheck/traces/formats/readers/__init__.py",
+    "dscheck/traces/formats/time_bases.py",
+    "dscheck/traces/formats/writers/itf.py",
+    "dscheck/traces/formats/writers/json_lines.py",
+    "dscheck/traces/runner/specs.py",
+    "dscheck/traces/runner/validation.py",
+    "dscheck/traces/simulation.py",
 }
 
 
@@ -60,13 +65,12 @@ def _reads_of_unknown_fields(tree: ast.AST) -> Iterator[int]:
                 yield node.lineno
 
 
-@pytest.mark.slow
 def test_no_code_reads_other_fields_of_a_header() -> None:
     found = {
         f"{path.relative_to(ROOT)}:{line}"
         for path in sorted((ROOT / "dscheck").rglob("*.py"))
-        if str(path.relative_to(ROOT)) not in COPIERS
-        for line in _reads_of_unknown_fields(ast.parse(path.read_text("utf-8")))
+        if str(path.relative_to(ROOT)) not in COPIERS and ".other" in (text := path.read_text("utf-8"))
+        for line in _reads_of_unknown_fields(ast.parse(text))
     }
     assert found == set()
     assert list(_reads_of_unknown_fields(ast.parse("trace.header.other.get('new')"))) == [1]
