@@ -256,8 +256,9 @@ def _was_discarded(error: BaseException) -> bool:
     if not source:
         return True
     may_be_expected = False
-    is_group = isinstance(error, BaseExceptionGroup)
-    for clauses in _handlers_around(source, error.__traceback__.tb_lineno, is_group=is_group):
+    origin = error.__traceback__.tb_next
+    kinds = {"is_group": isinstance(error, BaseExceptionGroup), "is_unmet": _is_exit_of_expectation(origin)}
+    for clauses in _handlers_around(source, error.__traceback__.tb_lineno, **kinds):
         for names, raises_again in clauses:
             is_named = any(_denotes(name, error, frame) for name in names - _CATCH_ALL)
             if is_named or names & _CATCH_ALL:
@@ -275,6 +276,13 @@ def _was_discarded(error: BaseException) -> bool:
         error.add_note(_MAYBE_RAISED_AGAIN)
         return True
     return False
+
+
+def _is_exit_of_expectation(traceback: TracebackType | None) -> bool:
+    """Return whether a traceback begins in the `__exit__` of `pytest.raises`, `assertRaises` or the like."""
+    if traceback is None or traceback.tb_frame.f_code.co_name != "__exit__":
+        return False
+    return str(traceback.tb_frame.f_globals.get("__name__")).startswith(("_pytest.", "unittest.case"))
 
 
 def _has_ended_task(frame: FrameType) -> bool:
@@ -314,10 +322,14 @@ def _denotes(name: str, error: BaseException, frame: FrameType) -> bool:
 
 
 @lru_cache(maxsize=256)
-def _handlers_around(source: str, line: int, *, is_group: bool) -> list[list[_Clause]]:
+def _handlers_around(source: str, line: int, *, is_group: bool, is_unmet: bool) -> list[list[_Clause]]:
     """Return the clauses of each `try` statement and `with` item that covers a line, innermost first.
 
-    With `is_group`, omit `AssertionError` from the plain `except` clauses, which do not look into a group.
+    Args:
+        source: the text of the file.
+        line: where the exception passed through it.
+        is_group: whether that is a group, into which neither a plain `except` clause nor an expectation looks.
+        is_unmet: whether an expectation such as `pytest.raises` raised it, and so did not catch it.
     """
     try:
         tree = ast.parse(source)
@@ -333,8 +345,15 @@ def _handlers_around(source: str, line: int, *, is_group: bool) -> list[list[_Cl
         elif isinstance(node, ast.With | ast.AsyncWith) and _covers([node], line):
             # What entering or leaving raises belongs to the header, and the last item cannot have caught it.
             items = node.items if _covers(node.body, line) else node.items[:-1]
+            if is_group or (is_unmet and line == node.lineno):
+                items = [item for item in items if not _is_expectation_of_assertion(item.context_expr)]
             handlers[:0] = [[(_caught_by(item.context_expr), "never")] for item in reversed(items)]
     return handlers
+
+
+def _is_expectation_of_assertion(item: ast.expr) -> bool:
+    names = _names(item)
+    return "AssertionError" in names and not names.isdisjoint({"raises", "assertRaises", "assertRaisesRegex"})
 
 
 def _caught_by(item: ast.expr) -> frozenset[str]:

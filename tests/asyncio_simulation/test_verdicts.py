@@ -651,3 +651,12 @@ def test_a_job_that_raises_the_cancellation_of_a_thread_cancels_its_caller():
 
     asyncio.run(main(None))
     explore_node(main)
+
+
+def test_an_expectation_does_not_catch_its_own_failure():
+    async def main(_node):
+        with suppress(Exception), pytest.raises(AssertionError, match="other"), nullcontext():
+            discarded_assertions.fail()
+
+    with pytest.raises(SimulationFailure, match="did not match"):
+        explore_node(main)

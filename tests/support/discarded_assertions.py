@@ -184,6 +184,12 @@ async def in_a_group_beside_a_plain_handler():
         return
 
 
+async def in_a_group_that_passes_an_expectation():
+    with suppress(Exception), pytest.raises(AssertionError):
+        async with asyncio.TaskGroup():
+            fail()
+
+
 async def through_pytest_fail_past_a_handler():
     with suppress(BaseException), suppress(AssertionError):
         pytest.fail("wrong")
@@ -331,6 +337,7 @@ DISCARDING = [
     beside_misleading_names,
     in_a_task_under_a_patch,
     in_a_group_beside_a_plain_handler,
+    in_a_group_that_passes_an_expectation,
     through_pytest_fail_past_a_handler,
     by_an_expectation_that_is_not_met,
     in_an_executor_job,
