@@ -106,7 +106,7 @@ def domain_size(domain: Domain) -> int | None:
         case domains.Bool():
             return 2
         case Int(low, high):
-            return high - low + 1
+            return max(high - low + 1, 0)  # Arithmetic on the IDs of an empty process set inverts the interval.
         case domains.Enum(literals):
             return len(literals)
         case domains.Id(_, size):

@@ -65,7 +65,7 @@ def _fixed_outcomes(weights: Expression) -> list[tuple[Literal, Expression]]:
 def with_key_checks(effects: Effects, checks: _KeyChecks | None = None) -> Effects:
     """Make a probabilistic choice fail if its weights were built with equal keys, since the map keeps only one.
 
-    The map may come from a literal or a comprehension, by way of `let`, functions, conditionals and tables.
+    The map may come from a literal or a comprehension, by way of bound names, functions, conditionals and tables.
     """
     if not has_probabilistic_choice(effects):
         return effects
@@ -76,9 +76,9 @@ def with_key_checks(effects: Effects, checks: _KeyChecks | None = None) -> Effec
             case Choose(weight=Apply("lookup", (Bound(name), _))) if checks.get(name, TRUE) != TRUE:
                 result.append(Assert(checks[name], Failure("choice", _EQUAL_KEYS, effect.failure.span)))
                 result.append(replace(effect, body=with_key_checks(effect.body, checks)))
-            case Choose(name, _, body) | ForEach(name, _, body):
-                result.append(replace(effect, body=with_key_checks(body, {**checks, name: TRUE})))
-            case LetIn(name, value, body) if has_probabilistic_choice(body):
+            case LetIn(name, value, body) | Choose(name, value, body) | ForEach(name, value, body) if (
+                has_probabilistic_choice(body)
+            ):
                 check = _has_distinct_keys(value, checks)
                 # The check is bound here, because the state may change before the choice.
                 flag = TRUE if check == TRUE else Bound(f"keys of {name}", BOOL)

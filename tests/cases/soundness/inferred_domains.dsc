@@ -23,3 +23,4 @@ invariant empty_key: by_list[{}] == 1 and get(by_list, {}, 0) == 1
 invariant empty_beside_none: len([y for x in ({none} if yes else {}) + (0..7) for y in [x]]) == 9
 invariant empty_beside_empty: len([y for x in ([[]] if yes else []) + [[1], [2]] for y in x]) == 2
 invariant no_divisor: forall p in Nobody: 6 / (p + 1) > 0
+invariant no_elements: forall p in Few: 0 in {n for n in 0..len({a - b for a in Nobody for b in Nobody})}
