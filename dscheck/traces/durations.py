@@ -3,6 +3,7 @@
 import re
 from datetime import timedelta
 from fractions import Fraction
+from math import isclose
 
 Duration = int | str | timedelta  # A plain integer is in the unit of the trace.
 
@@ -24,8 +25,8 @@ def in_unit(duration: Duration, unit: str) -> Fraction:
     """
     if isinstance(duration, timedelta):
         nanoseconds = Fraction(duration // timedelta(microseconds=1) * NANOSECONDS["us"])
-    elif not has_unit(duration):
-        return Fraction(duration)
+    elif not has_unit(duration) and _is_count(number := Fraction(duration)):
+        return Fraction(round(number))
     elif (match := _WITH_UNIT.fullmatch(str(duration).strip())) and match[2] in _SUFFIXES:
         nanoseconds = Fraction(match[1]) * _SUFFIXES[match[2]]
     else:
@@ -36,3 +37,8 @@ def in_unit(duration: Duration, unit: str) -> Fraction:
     if nanoseconds.denominator != 1 or not 0 <= nanoseconds < 1 << 63:
         raise ValueError(f"'{duration}' must be a whole number of nanoseconds between 0 and 292 years")
     return nanoseconds / NANOSECONDS[unit]
+
+
+def _is_count(number: Fraction) -> bool:
+    """Whether a number is a non-negative integer, up to the rounding error of a product such as `0.07 * 1e9`."""
+    return number >= 0 and (number.denominator == 1 or isclose(number, round(number), rel_tol=1e-15))
