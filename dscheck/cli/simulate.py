@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import click
+from click.core import ParameterSource
 
 from dscheck import pipeline
 from dscheck.cli.check_runner import (
@@ -104,7 +105,8 @@ def simulate(
         )
         flags = {"form": form, "output": output, "quiet": False, "verbose": True, "timeout": timeout}
         return run_and_report(lambda observer: pipeline.check_paths([file], options, observer=observer), flags)
-    if form != "text" or timeout is not None:
+    is_timeout_given = click.get_current_context().get_parameter_source("timeout") is ParameterSource.COMMANDLINE
+    if form != "text" or is_timeout_given:
         raise click.UsageError("--format and --timeout require --judge; to draw a trace, use `dscheck verify --format`")
     spec = file if output is None else path_relative_to(Path(output).parent, file)
     with OutputFile.open(output) as target, interrupts():
