@@ -11,12 +11,10 @@ from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import OutputFile, path_relative_to, write_output
 from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
-from dscheck.language.analysis import read_spec
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
 from dscheck.runs.covering import MAX_STATES, Covering, TooLarge, cover_actions, cover_transitions
 from dscheck.runs.labelled import SpecRuns
 from dscheck.runs.pytest_text import tests_as_text
-from dscheck.traces.runner.specs import sweep_notes
 from dscheck.wording import counted
 
 _SPONTANEOUS_KINDS = {"arrival", "quorum", "timeout", "discard", "fade"}
@@ -75,8 +73,8 @@ def generate(
     """
     with reading(file):
         runs = SpecRuns.of(file, check, constants)
-        for note in sweep_notes(read_spec(runs.system.source), check, constants) if check else ():
-            write_stderr(f"note: {note}")
+    for note in runs.notes:
+        write_stderr(f"note: {note}")
     names = list(dict.fromkeys(rule.name for rule in runs.system.rules))
     unknown = [name for name in left_out if name not in names]
     if unknown:

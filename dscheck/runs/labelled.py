@@ -26,7 +26,7 @@ from dscheck.traces.conformance.constraints import Mismatch, ObservedValue
 from dscheck.traces.conformance.name_matching import NETWORK, match_nodes
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, process_set
-from dscheck.traces.runner.specs import STEPPER, system_as_declared, system_of
+from dscheck.traces.runner.specs import STEPPER, sweep_notes, system_as_declared, system_of
 from dscheck.verdicts.scenarios import steps_before
 
 _HIDDEN_FIELDS = ("@", "·")
@@ -83,6 +83,7 @@ class SpecRuns:
         path: the spec file as given; empty if there is none.
         check: the check whose settings apply; None uses the declared defaults.
         constants: the `--set` overrides.
+        notes: remarks on the choice of settings, such as the member of a sweep that is used.
         steps: the transition enumerator, which conformance checking can share.
     """
 
@@ -94,6 +95,7 @@ class SpecRuns:
         self.path = path
         self.check = check
         self.constants = dict(constants or {})
+        self.notes: tuple[str, ...] = ()
         self.steps = Steps(system, STEPPER)
         self._known: dict[State, tuple[Label, ...]] = {}
         self._observer = StepMatcher(system, match_nodes(system, self.nodes), {})
@@ -112,7 +114,9 @@ class SpecRuns:
         checked = read_spec(SourceFile.read(Path(path)))
         texts = dict(constants or {})
         system = system_as_declared(checked, texts) if check is None else system_of(checked, check, texts)[1]
-        return cls(system, path, check, texts)
+        runs = cls(system, path, check, texts)
+        runs.notes = sweep_notes(checked, check, texts)
+        return runs
 
     @property
     def properties(self) -> tuple[str, ...]:

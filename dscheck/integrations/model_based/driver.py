@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from dscheck.host.terminal import dscheck_command
+from dscheck.integrations.assumption_log import log_assumptions
 from dscheck.integrations.model_based.awaiting import AdapterLoop
 from dscheck.integrations.model_based.roles import Roles, WrongAdapter, roles_of
 from dscheck.integrations.model_based.stale_runs import AnotherWay, is_spontaneous, require_run_of_spec
@@ -110,6 +111,7 @@ class Driver:
         Raises:
             Deviation: the observation matches no initial state.
         """
+        log_assumptions(runs.notes)
         self.runs = runs
         self.adapter = adapter
         self.loop = loop
