@@ -12,7 +12,7 @@ from dscheck.integrations.assumption_log import log_assumptions
 from dscheck.options import CheckOptions, Limits, SearchMode, names_in, setting_text, setting_texts
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import report_as_text, result_as_text
-from dscheck.report.text.assumptions import caveats, caveats_of_passes
+from dscheck.report.text.assumptions import caveats_in_file, caveats_of_passes
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import traces_as_text
@@ -48,7 +48,8 @@ def assert_holds(
     Args:
         spec: the spec file.
         properties: the names of the properties. The default is all properties, deadlock and runtime errors, and
-            the spec's schedules and timing blocks.
+            the spec's schedules and timing blocks. With `N="every"`, these are also checked at the declared size,
+            because a proof leaves some out.
         settings: overrides whose names contain a dot, such as `{"network.loss": 1}`.
         max_steps: check only runs of at most this many steps.
         engine: the search engine, as with `--engine`.
@@ -65,19 +66,36 @@ def assert_holds(
     """
     __tracebackhide__ = True
     overrides = {**constants, **(settings or {})}
-    only = {"only": "{" + ", ".join(properties) + "}"} if properties else {}
     limits = Limits(max_states=max_states, timeout=timeout)
-    within = "" if max_steps is None else f" within {max_steps} steps"
-    file, result = _run_check(spec, overrides | only, f"holds{within}", engine, search, limits)
+    expect = "holds" if max_steps is None else f"holds within {max_steps} steps"
+    result = _assert_properties_hold(spec, properties, overrides, expect, engine, search, limits)
+    if not properties:
+        fixed = {name: value for name, value in overrides.items() if result.settings.get(name) != "every"}
+        if fixed != overrides:  # A proof for every size leaves out deadlock and some kinds of properties.
+            _assert_properties_hold(spec, (), fixed, expect, engine, search, limits)
+        _assert_blocks_met(spec, overrides, limits)
+    return result
+
+
+def _assert_properties_hold(
+    spec: str | PathLike[str],
+    properties: tuple[str, ...],
+    overrides: Mapping[str, Setting],
+    expect: str,
+    engine: str,
+    search: str,
+    limits: Limits,
+) -> CheckResult:
+    __tracebackhide__ = True
+    only = {"only": "{" + ", ".join(properties) + "}"} if properties else {}
+    file, result = _run_check(spec, {**overrides, **only}, expect, engine, search, limits)
     if result.met is not True:
         _fail(file, result, f"{spec} does not hold: {result.reason}")
     outcomes = {prop.name: prop.outcome for prop in result.properties}
     for name in properties or outcomes:
         if outcomes.get(name) not in (Outcome.HOLDS, Outcome.HOLDS_WITHIN):
             _fail(file, result, f"{name} of {spec} is {outcomes.get(name, 'not checked')}")
-    if not properties:
-        _assert_blocks_met(spec, overrides, limits)
-    log_assumptions(caveats(result))
+    log_assumptions(caveats_in_file(file, result))
     return result
 
 
@@ -132,7 +150,7 @@ def assert_violates(
     if counterexample is None:
         remedy = f"declare a check with `expect violates {property}` instead"
         _fail(file, result, f"{property} of {spec} does not hold, but no single run is a counterexample; {remedy}")
-    log_assumptions(caveats(result))
+    log_assumptions(caveats_in_file(file, result))
     return counterexample
 
 

@@ -11,8 +11,10 @@ import pytest
 import dscheck
 import dscheck as api
 from dscheck.host.terminal import split_command
+from dscheck.integrations.assumption_log import collecting
 from dscheck.limits import OutOfTime
 from dscheck.report.exports.junit import report_as_junit
+from dscheck.traces.checks import WrongQuestion
 
 LAMP = """protocol Lamp
 process Lamp:
@@ -464,3 +466,70 @@ def test_a_command_that_uses_one_member_of_a_sweep_names_it(dscheck, write, comm
     spec = write("lamp.dsc", LAMP + "const K = 1\ncheck sweep: K in 1..2 expect holds\n")
     _, out, err = dscheck(*command.split(), spec, "--check", name)
     assert ("first member, sweep[K=1]" in " ".join((out + err).split())) == (name == "sweep")
+
+
+SWITCHES = """protocol Switches
+const N = 2
+process Switch[N]:
+    var lit: bool = false
+    action light when not lit:
+        lit = true
+invariant two_states: forall s in Switch: s.lit or not s.lit
+"""
+
+
+@pytest.mark.parametrize("failing", ["final: false", "reachable both: exists s in Switch: s.lit and not s.lit"])
+def test_assert_holds_checks_what_a_proof_for_every_size_leaves_out(write, failing):
+    spec = write("switches.dsc", f"{SWITCHES}{failing}\n")
+    assert api.assert_holds(spec, "two_states", N="every")
+    with pytest.raises(AssertionError, match="does not hold"):
+        api.assert_holds(spec, N="every")
+
+
+def test_a_pass_for_every_size_lists_the_properties_that_it_leaves_out(dscheck, write):
+    spec = write("switches.dsc", SWITCHES + "final: forall s in Switch: s.lit\n")
+    with collecting() as texts:
+        api.assert_holds(spec, N="every")
+    assert "note: not checked: deadlock" in texts
+    assert "not checked: deadlock" in dscheck("check", spec, "--set", "N=every", "--quiet")[1]
+
+
+def test_assertions_log_the_warnings_of_the_spec(write):
+    spec = write("lamp.dsc", VIOLATED + "const UNUSED = 1\ninvariant sane: Lamp.lit or not Lamp.lit\n")
+    for assertion, name in ((api.assert_holds, "sane"), (api.assert_violates, "dark")):
+        with collecting() as texts:
+            assertion(spec, name)
+        assert any("UNUSED" in text for text in texts)
+
+
+@pytest.mark.parametrize("name", ["sweep", "sweep[K=2]"])
+def test_a_driven_run_names_the_member_of_a_sweep(write, name):
+    class Adapter:
+        lit = False
+
+        def toggle(self, _node):
+            self.lit = not self.lit
+
+        def observe(self):
+            return {"Lamp.lit": self.lit}
+
+    spec = write("lamp.dsc", LAMP + "const K = 1\ncheck sweep: K in 1..2 expect holds\n")
+    with collecting() as texts:
+        api.drive(Adapter(), spec, ["Lamp toggle"], check=name)
+    assert any("first member, sweep[K=1]" in text for text in texts) == (name == "sweep")
+
+
+@pytest.mark.parametrize("bounds", [{"lease": 1, "skew": 0.9}, {"lease": 2.9}, {"lease": -1}, {"lease": 2, "skew": -1}])
+def test_a_duration_that_is_negative_or_would_be_rounded_is_refused(bounds):
+    header = {**HEADER, "clock": {"unit": "s", "skew": 0}}
+    events = [header, *({"node": node, "lock": "L", "hold": True, "ts": ts} for node, ts in (("a", 1), ("b", 3)))]
+    assert api.verify(events, lease=1.0)
+    with pytest.raises(WrongQuestion, match="not a duration"):
+        api.verify(events, **bounds)
+
+
+def test_the_timeout_of_a_project_does_not_keep_simulate_from_writing_traces(dscheck, write):
+    write("pyproject.toml", "[tool.dscheck]\ntimeout = 60\n")
+    spec = write("lamp.dsc", LAMP)
+    assert dscheck("simulate", spec)[0] == 0
+    assert dscheck("simulate", spec, "--timeout", "60")[0] == 2

@@ -15,7 +15,7 @@ from dscheck.integrations.pytest_support.options import CheckItem, NotMet, check
 from dscheck.integrations.pytest_support.settings import record_assumptions
 from dscheck.report.diagrams.run_as_diagram import diagram_of
 from dscheck.report.text.as_text import result_as_text
-from dscheck.report.text.assumptions import caveats
+from dscheck.report.text.assumptions import caveats_in_file
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import TextOptions, status
@@ -87,8 +87,7 @@ class SpecCheck(CheckItem):
         self.user_properties += numbers.items()
         if not report.ok or not file.questions:
             raise NotMet("\n\n".join(_failure_sections(file)))
-        record_assumptions(self, (text for result in file.questions for text in caveats(result)))
-        record_assumptions(self, (f"warning: {diagnostic.message}" for diagnostic in file.diagnostics))
+        record_assumptions(self, (text for result in file.questions for text in caveats_in_file(file, result)))
         return numbers
 
     def reportinfo(self) -> tuple[PathLike[str], int, str]:

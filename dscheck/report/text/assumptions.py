@@ -4,11 +4,12 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from dscheck.record import record
-from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, Report, check_exit_code
+from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report, check_exit_code
 
 if TYPE_CHECKING:
     from dscheck.traces.verdict import TraceReport
 
+NOT_CHECKED = "not checked"
 NOT_CROSS_CHECKED = "not cross-checked"
 
 
@@ -26,13 +27,19 @@ class Caveat:
 
 
 def caveats(result: CheckResult | BlockResult) -> Iterator[str]:
-    """Yield a result's assumptions, its warnings and remarks, and what a cross-check left out."""
+    """Yield a result's assumptions, its warnings and remarks, and what the check or a cross-check left out."""
     if isinstance(result, CheckResult):
         yield from (f"assumes: {text}" for text in result.assumptions)
     for warning in result.warnings:
         label = "warning" if warning.kind == "vacuity" else "remark"
         yield f"{label}: {warning.text}" + (f" (line {warning.line})" if warning.line else "")
-    yield from (f"note: {note}" for note in result.notes if note.startswith(NOT_CROSS_CHECKED))
+    yield from (f"note: {note}" for note in result.notes if note.startswith((NOT_CHECKED, NOT_CROSS_CHECKED)))
+
+
+def caveats_in_file(file: FileResult, result: CheckResult | BlockResult) -> Iterator[str]:
+    """Yield the caveats of a result, followed by the warnings about its valid file."""
+    yield from caveats(result)
+    yield from (f"warning: {diagnostic.message}" for diagnostic in file.diagnostics)
 
 
 def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
