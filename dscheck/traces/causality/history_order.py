@@ -29,7 +29,7 @@ OF_LINES = (
 
 
 def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
-    """Apply `order` and `sends_only`, put the events of a history in real-time order, and note all assumptions."""
+    """Apply the options that state facts, put the events of a history in real-time order, and note all assumptions."""
     header = trace.header
     if options.reading.order is not None and not trace.files:  # The option describes the lines of a single file.
         other = {name: value for name, value in header.other.items() if name != "sort"}
@@ -38,6 +38,8 @@ def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
         header = replace(header, order="per-node")
     if options.sends_only:
         header = header_with_field(header, "sends_only", value=True)
+    if "duplicates" in options.delivery:
+        header = header_with_field(header, "delivery", [*(header_value(header, "delivery") or ()), "duplicates"])
     trace = replace(trace, header=header)
     trace = replace(trace, notes=(*trace.notes, *_backwards(trace), *_against_total_order(trace)))
     if header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
@@ -148,9 +150,10 @@ def why_order_is_refuted(trace: Trace) -> str:
     """
     if trace.header.order == "total":
         if not _lines_contradict_causes(trace):
-            return ""
+            return _why_causes_are_unusable(trace)
         return "Sequence numbers, messages or vector clocks contradict the declared total order. Do not declare it."
-    if not marks_of(trace.events, "time").any() or (_is_timed(trace) and not _has_causes(trace)):
+    timed = marks_of(trace.events, "time")
+    if not timed.any() or ((timed == kinds_of(trace.events, _OF_HISTORIES)).all() and not _has_causes(trace)):
         return ""
     order = known_order(trace)
     if isinstance(order, NoOrder) or order.times is None:
@@ -239,8 +242,8 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
     """
     if trace.header.order == "total":
         return ""
-    if _has_causes(trace) and isinstance(order := happens_before(trace), NoOrder):
-        return f"The operations cannot be ordered: {order.reason}."
+    if reason := _why_causes_are_unusable(trace):
+        return reason
     if BY_CAUSES in trace.notes:
         return _why_causes_do_not_suffice(trace)
     if _is_spread_over_files(trace) and (not _has_causes(trace) or order_is_uncertain(trace)):
@@ -255,6 +258,11 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
             "clock, or pass --order total if one file has all lines in real-time order."
         )
     return ""
+
+
+def _why_causes_are_unusable(trace: Trace) -> str:
+    order = happens_before(trace) if _has_causes(trace) else None
+    return f"The operations cannot be ordered: {order.reason}." if isinstance(order, NoOrder) else ""
 
 
 def _why_causes_do_not_suffice(trace: Trace) -> str:

@@ -2,7 +2,7 @@
 
 If several nodes send its id, happens-before has no edge for it, so the rules pass over it. A rejection stands, because
 it holds for every sender. An acceptance is repeated with one sender for each delivery, and is unknown if it does not
-hold there. If its sender also has a send without an id, that may be another copy, and a rejection is repeated.
+hold there. If another copy may have been sent without an id or in a gap, a rejection is repeated.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -25,6 +25,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.formats.header_fields import header_value
 
 _UNKNOWN_SENDER = "unknown sender"
 _REMEDY = "Record the sender in `peer`."
@@ -58,24 +59,35 @@ def confirmed_for_some_senders(
     return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind=_UNKNOWN_SENDER, counts=finding.counts)
 
 
-def unless_a_copy_lacks_its_id(trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
+def may_have_unrecorded_copies(trace: Trace) -> bool:
+    """Return whether messages may be retransmitted, and some send may be missing or lacks its id."""
+    allows_copies = "duplicates" in (header_value(trace.header, "delivery") or ())
+    return allows_copies and (trace.header.gaps or has_anonymous_sends(trace))
+
+
+def unless_a_copy_is_unrecorded(trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
     """Run a check, and let it reject only if it also does so without the ids of deliveries that are in doubt.
 
-    A delivery is in doubt if its sender has a send without an id that may have gone to the same node.
+    A delivery is in doubt if its sender has a send without an id that may have gone to the same node, or if gaps
+    may hide a retransmission.
     """
     finding = check(trace)
-    if finding.outcome is not TraceOutcome.REJECTED or not has_anonymous_sends(trace):
+    in_gap = trace.header.gaps and may_have_unrecorded_copies(trace)
+    if finding.outcome is not TraceOutcome.REJECTED or not (in_gap or has_anonymous_sends(trace)):
         return finding
     ends = Ends.of(packed(trace.events))
     anonymous = np.flatnonzero(kinds_of(trace.events, ("send",)) & ~marks_of(trace.events, "msg"))
     channels = set(zip(ends.node[anonymous].tolist(), np.maximum(ends.peer[anonymous], -1).tolist(), strict=True))
     events = list(trace.events)
     for got, sent in matching_of(trace).edges().items():
-        if any((int(ends.node[sent]), peer) in channels for peer in (-1, int(ends.node[got]))):
+        if in_gap or any((int(ends.node[sent]), peer) in channels for peer in (-1, int(ends.node[got]))):
             events[got] = replace(events[got], msg=None)
     if check(replace(trace, events=packed(events))).outcome is TraceOutcome.REJECTED:
         return finding
-    reason = f"{finding.reason}\nHowever, a send without an id may be the copy that arrived. Record its `msg`."
+    doubt = "a send without an id may be the copy that arrived. Record its `msg`."
+    if in_gap:
+        doubt = "the trace has gaps, so the copy that arrived may be missing."
+    reason = f"{finding.reason}\nHowever, {doubt}"
     return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind=_UNKNOWN_SENDER)
 
 

@@ -22,10 +22,10 @@ from dscheck.traces.causality.versions import (
     supersedes,
 )
 from dscheck.traces.event_descriptions import entries, placed, witness
-from dscheck.traces.events.arrays import np
+from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import Fault
 
 WRITES = frozenset({"write", "put", "set", "append", "add", "cas", "update", "delete", "remove", "store"})
@@ -54,11 +54,16 @@ def version_fault(
     """
     marks = [marks_of(columns.events, field) for field in ("version", "dot", "context", "siblings")]
     marked = marks[0] | marks[1] | marks[2] | marks[3]
-    is_named_write = packed(columns.events).map_rows(lambda row: (row.function or "").casefold() in WRITES, bool)
-    failures = np.flatnonzero(kinds_of(columns.events, ("fail",))).tolist()
-    failed = [*failures, *(invocations[at] for at in failures if at in invocations)]
-    may_write = is_named_write | ~marks_of(columns.events, "function")
-    marked[[at for at in failed if may_write[at]]] = False
+    completions, calls = list(invocations), list(invocations.values())
+
+    def at_either_end(chosen: Marks) -> Marks:
+        both = chosen.copy()
+        both[calls] = both[completions] = chosen[calls] | chosen[completions]
+        return both
+
+    is_named_write = at_either_end(columns.events.map_rows(lambda row: (row.function or "").casefold() in WRITES, bool))
+    failed = at_either_end(kinds_of(columns.events, ("fail",)))
+    marked &= ~(failed & (is_named_write | ~at_either_end(marks_of(columns.events, "function"))))
     versioned = {index: columns.events[index] for index in columns.index[marked[columns.index]].tolist()}
     if not versioned:
         return None, 0
@@ -67,9 +72,9 @@ def version_fault(
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
         elif index in invocations:
             versioned[index] = _completed(event, columns.events[invocations[index]])
-    unversioned = np.flatnonzero(is_named_write & ~marks[0] & ~marks[1] & ~kinds_of(columns.events, ("invoke", "fail")))
+    unversioned = np.flatnonzero(is_named_write & ~failed & ~at_either_end(marks[0] | marks[1]))
     incomplete = {hashable(columns.events[index].key) for index in unversioned.tolist()}
-    tracker = _Versions(columns, versioned, send_of, incomplete, gaps=gaps)
+    tracker = _Versions(columns, versioned, send_of, invocations, incomplete, gaps=gaps)
     involved = [index for index in columns.index.tolist() if index in versioned or send_of.get(index) in versioned]
     for index in involved:
         if send_of.get(index) in versioned:
@@ -101,6 +106,7 @@ class _Versions:
         columns: Columns,
         versioned: Mapping[int, Event],
         send_of: Mapping[int, int],
+        invocations: Mapping[int, int],
         incomplete: set[_Key],
         *,
         gaps: bool,
@@ -110,6 +116,11 @@ class _Versions:
         self._incomplete = incomplete  # the keys that have a write without a version
         self._events = versioned
         self._send_of = send_of
+        self._operations = {  # the node and the two sequence numbers of those that have versions at both ends
+            (versioned[call].node, versioned[call].seq, versioned[end].seq)
+            for end, call in invocations.items()
+            if end in versioned and call in versioned
+        }
         self._gaps = gaps
         self._replicas = {
             node for event in versioned.values() for node in (*(event.version or ()), *(event.dot or ())[:1])
@@ -229,7 +240,7 @@ class _Versions:
             return Fault(CYCLE, reason, (witness(event, f"{format_dot(dot)} in its own context"),))
         first = self._by_dot.get((key, dot), index)
         other = self._events[first]
-        if first != index and write and not _one_operation(event, other):
+        if first != index and write and not self._one_operation(event, other):
             reason = f"{subject} and {placed(other)} are both {format_dot(dot)}{_of(event)}"
             return Fault(DUPLICATE, reason, (witness(event, format_dot(dot)), witness(other, format_dot(dot))))
         if first != index and event.context is not None and not write:
@@ -250,7 +261,9 @@ class _Versions:
             key = hashable(event.key)
             seen = (*self._seen.get((event.node, key), ()), *self._contexts.get((event.node, key), ()))
             for entry, cause in seen if event.context is None else ():
-                if not supersedes(version, entry) and not (_one_operation(event, cause) and at_most(entry, version)):
+                if not supersedes(version, entry) and not (
+                    self._one_operation(event, cause) and at_most(entry, version)
+                ):
                     kind = DUPLICATE if at_most(version, entry) else BACKWARDS
                     return _not_above(kind, event, version, cause, entry, write=True)
             if event.context is not None and not supersedes(version, Version(event.context)):
@@ -263,10 +276,18 @@ class _Versions:
                 return Fault(BACKWARDS, reason, (witness(event, f"{now}, had read {had}"),))
             first = self._by_vector.setdefault((key, _entries(version.vector)), index)
             other = self._events[first]
-            if first != index and not _one_operation(event, other):
+            if first != index and not self._one_operation(event, other):
                 reason = f"two writes{_of(event)} have the version {version}: {placed(event)} and {placed(other)}"
                 return Fault(DUPLICATE, reason, (witness(event, str(version)), witness(other, str(version))))
         return None
+
+    def _one_operation(self, event: Event, other: Event) -> bool:
+        """Return whether two events belong to one operation. Its id may be used again after its completion."""
+        if event.node != other.node:
+            return False
+        if event.kind in OPERATION_KINDS and other.kind in OPERATION_KINDS:
+            return (event.node, min(event.seq, other.seq), max(event.seq, other.seq)) in self._operations
+        return event.op is not None and event.op == other.op
 
     def _sibling(self, stored: Mapping[str, int] | Dot, key: _Key) -> Version:
         """Resolve a sibling. A dot gets the context of its write."""
@@ -315,7 +336,7 @@ class _Versions:
                 remedy = "Record each write with `vv` or `dot`, or set `gaps` in the header."
                 self.unrecorded = self.unrecorded or Fault(UNRECORDED, f"{reason}. {remedy}", (witness(event),))
             for included, written in self._last_writes[key, node][at] if at >= 0 else ():
-                if not before(index, written) or _one_operation(event, write := self._events[written]):
+                if not before(index, written) or self._one_operation(event, write := self._events[written]):
                     continue
                 lower = format_dot((node, included))
                 if writes[at][1] == index:
@@ -378,12 +399,6 @@ def _is_write(event: Event, seen: Mapping[str, int]) -> bool:
     if event.dot is not None:
         return event.kind != "send" or (event.dot[0] == event.node and event.dot[1] > seen.get(event.node, 0))
     return (event.version or {}).get(event.node, 0) > seen.get(event.node, 0)
-
-
-def _one_operation(event: Event, other: Event) -> bool:
-    """Return whether two events are the invocation and the completion of one operation."""
-    is_reused = event.kind == other.kind and event.kind in OPERATION_KINDS and event.seq != other.seq
-    return event.op is not None and (event.node, event.op) == (other.node, other.op) and not is_reused
 
 
 def _context_fault(event: Event) -> Fault | None:

@@ -26,7 +26,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_lacks_its_id
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_vectors import UNRECORDED, version_fault
@@ -34,7 +34,7 @@ from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
-from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
 from dscheck.wording import counted
@@ -53,7 +53,7 @@ _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
 def check(trace: Trace) -> TraceFinding:
     """Check all logical clocks of a trace. With `gaps` in the header, accept whatever missing events could explain."""
-    return unless_a_copy_lacks_its_id(trace, partial(confirmed_for_some_senders, check=_check, cycle_kind=CYCLE))
+    return unless_a_copy_is_unrecorded(trace, partial(confirmed_for_some_senders, check=_check, cycle_kind=CYCLE))
 
 
 def _check(trace: Trace) -> TraceFinding:
@@ -239,13 +239,16 @@ def _invocations(trace: Trace) -> dict[int, int]:
     """Return the invocation of each completion that has one, by their indices."""
     index = columns_of(trace).index
     invocations = {}
-    pending: dict[tuple[str, str | None], int] = {}
+    by_node: dict[str, dict[str | None, int]] = {}
     for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist():
         event = trace.events[at]
+        pending = by_node.setdefault(event.node, {})
         if event.kind == "invoke":
-            pending[event.node, event.op] = at
-        elif (event.node, event.op) in pending:
-            invocations[at] = pending.pop((event.node, event.op))
+            pending[event.op] = at
+        elif event.op in pending:
+            invocations[at] = pending.pop(event.op)
+        elif len(pending) == 1 and None in map(recorded_id, (event, trace.events[min(pending.values())])):
+            _, invocations[at] = pending.popitem()  # As in a history, the only open operation needs no id.
     return invocations
 
 

@@ -16,7 +16,7 @@ from typing import Any
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.causality.unknown_senders import unless_a_copy_lacks_its_id
+from dscheck.traces.causality.unknown_senders import unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds
 from dscheck.traces.durations import in_unit
 from dscheck.traces.event_descriptions import all_of, counted_with, placed
@@ -216,7 +216,7 @@ def _validate(options: VerifyOptions) -> None:
 DEFINITION = TraceCheck(
     CHECK,
     "The timestamps are consistent with the bounds on clocks and message delays.",
-    using_clock_bounds(CHECK, lambda trace, _: unless_a_copy_lacks_its_id(trace, check)),
+    using_clock_bounds(CHECK, lambda trace, _: unless_a_copy_is_unrecorded(trace, check)),
     options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
     header_fields=("lease",),
     validate=_validate,

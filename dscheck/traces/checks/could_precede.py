@@ -7,12 +7,13 @@ The maximum time between two events is a shortest path, whose edges are the proo
 import re
 from dataclasses import replace
 from fractions import Fraction
+from functools import partial
 from typing import Any
 
-from dscheck.traces.causality.happens_before import matching_of
+from dscheck.traces.causality.happens_before import NoOrder, matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Trace
@@ -32,7 +33,8 @@ CERTAIN = "certain"
 
 def check(trace: Trace, first: str, second: str) -> TraceFinding:
     """Accept if `first` can have happened strictly before `second`. Both are in the syntax of `event_named`."""
-    return confirmed_for_some_senders(trace, lambda checked: _check(checked, first, second))
+    run = partial(_check, first=first, second=second)
+    return unless_a_copy_is_unrecorded(trace, partial(confirmed_for_some_senders, check=run))
 
 
 def _check(trace: Trace, first: str, second: str) -> TraceFinding:
@@ -55,6 +57,9 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     earlier, later = (trace.events[at] for at in (one, two))
     way = (one, two)
     order = certain_order(trace)
+    if isinstance(order, NoOrder) and order.cycle:
+        reason = f"the trace has no causal order: {order.reason}"
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="contradiction")
     is_cause = isinstance(order, KnownOrder) and order.before(one, two)
     if is_cause and most == 0:
         kind = CERTAIN

@@ -28,7 +28,7 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_lacks_its_id
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -104,7 +104,7 @@ def check(
     confirmed = partial(confirmed_for_some_senders, check=run, cycle_kind=EARLY)
     finding = confirmed(trace)
     # Another copy can explain when a message arrived, but not how often.
-    return unless_a_copy_lacks_its_id(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
+    return unless_a_copy_is_unrecorded(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
 
 
 def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool) -> TraceFinding:

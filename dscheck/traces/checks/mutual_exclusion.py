@@ -6,15 +6,16 @@ With a lease, a lock also expires without a release, so the check uses the real-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
+from dscheck.traces.causality.unknown_senders import may_have_unrecorded_copies
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
-from dscheck.traces.exclusion.sections import LockUse, Section, leases_by_lock, lock_uses
+from dscheck.traces.exclusion.sections import LockUse, Section, acquires_and_releases, leases_by_lock, lock_uses
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
@@ -33,12 +34,13 @@ _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPT
 def check(trace: Trace) -> TraceFinding:
     """Check every lock of a trace. Events with `lock` and `holds` are its acquires and releases."""
     mentions = [trace.events[index] for index in marks_of(trace.events, "lock").nonzero()[0].tolist()]
-    used = [event for event in mentions if event.holds is not None]
+    used = [trace.events[index] for index in acquires_and_releases(trace)]
     if not used:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no acquire or release of a lock")
     lease = header_value(trace.header, "lease")
     locks = tuple(sorted({str(event.lock) for event in used}))
-    evidence = Evidence(len(used), locks, tuple(_omissions(mentions, used)))
+    examined = sum(event.holds is not None for event in mentions)
+    evidence = Evidence(examined, locks, tuple(_omissions(mentions, used)))
     if lease is not None and marks_of(trace.events, "time").any():
         finding = _by_lease(trace, lease, evidence)
         # The timestamps of other events may still show that a section outlasts its lease.
@@ -53,7 +55,7 @@ def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omi
         locks = listed_values(sorted({str(event.lock) for event in used}))
         yield Omission("no holder", f"No node ever acquires a lock: `hold` is always false (seen: {locks}).", remedy)
     # A node may also log that it waits for a lock. That is suspicious only if it never logs an acquire or a release.
-    users = {(event.node, event.lock) for event in used}
+    users = {(event.node, event.lock) for event in mentions if event.holds is not None}
     stray = next((event for event in mentions if (event.node, event.lock) not in users), None)
     if stray is not None:
         reason = f"{stray.node} mentions lock {stray.lock} ({stray.place}), but never with `hold`."
@@ -62,7 +64,7 @@ def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omi
 
 def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     """Check that each critical section ends before the next one begins."""
-    uses = lock_uses(trace, columns_of(trace))
+    uses = lock_uses(trace)
     results = {name: _first(trace, _misuse(trace, use), exclusion(trace, use.sections)) for name, use in uses.items()}
     sections = [section for use in uses.values() for section in use.sections]
     unfinished = sum(section.end is None for section in sections)
@@ -78,7 +80,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     if reported.outcome is TraceOutcome.ACCEPTED:
         reason += f"; {counted(unfinished, 'section')} not released in the trace" if unfinished else ""
         reason += f"; {counted(begun, 'section')} begun before the trace" if begun else ""
-        reason += _describe_unpaired(sections)
+        reason += _describe_unpaired(sections) + _describe_copies(trace)
         reason += "" if lease is None else "; the lease is not checked, because no acquire or release has a timestamp"
     return TraceFinding(
         CHECK,
@@ -132,6 +134,7 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         reason += f"\nThis holds {agree}." if "\n" in reason else f", {agree}"
     if result.outcome is TraceOutcome.ACCEPTED:
         reason += _describe_unpaired([section for of_lock in locks.values() for section in of_lock])
+        reason += _describe_copies(trace)
     return TraceFinding(
         CHECK,
         result.outcome,
@@ -152,9 +155,15 @@ def _describe_unpaired(sections: Sequence[Section]) -> str:
     return clause if unpaired else ""
 
 
+def _describe_copies(trace: Trace) -> str:
+    """Return a clause about retransmissions that would void the order of the messages, or an empty string."""
+    is_assumed = may_have_unrecorded_copies(trace) and matching_of(trace).edges()
+    return "; no unrecorded copy of a message is assumed to have arrived" if is_assumed else ""
+
+
 def _repeated_release(trace: Trace) -> Exclusion | None:
     """Find a release of a lease that its node has released before. A second acquire is only a renewal."""
-    for name, use in lock_uses(trace, columns_of(trace)).items():
+    for name, use in lock_uses(trace).items():
         if (misuse := _misuse(trace, replace(use, again=[]))) is not None:
             return replace(misuse, reason=f"lock {name}: {misuse.reason}")
     return None

@@ -266,7 +266,7 @@ def _pairs(events: Sequence[Event]) -> Iterator[tuple[_Invocation, int, Event | 
         if event.kind != "invoke":
             yield _take_invocation(pending, event), position, event
             continue
-        identity = _recorded_id(event)
+        identity = recorded_id(event)
         if identity in pending:
             _, earlier = pending[identity]
             if earlier.place.file == event.place.file:
@@ -306,14 +306,14 @@ def _alternating_pairs(events: PackedEvents) -> tuple[Numbers, Numbers] | None:
     return None if renamed.any() or (ids[invocations] != ids[completions]).any() else (calls, ends)
 
 
-def _recorded_id(event: Event) -> str | None:
+def recorded_id(event: Event) -> str | None:
     """Return the operation id, unless it has the form NODE#N that readers generate for logs without ids."""
     return None if event.op is None or event.op.startswith(f"{event.node}#") else event.op
 
 
 def _take_invocation(pending: dict[str | None, _Invocation], completion: Event) -> _Invocation:
     """Remove and return the open invocation that a completion belongs to."""
-    identity = _recorded_id(completion)
+    identity = recorded_id(completion)
     if len(pending) == 1 and (identity is None or None in pending):
         [identity] = pending
     if identity in pending and (completion.function is None or _name(completion) == _name(pending[identity][1])):

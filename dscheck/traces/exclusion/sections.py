@@ -16,12 +16,12 @@ from operator import attrgetter
 from typing import Literal, NamedTuple
 
 from dscheck.record import record
-from dscheck.traces.causality.columns import Columns, columns_of
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import Witness
 
 OverlapKind = Literal["overlap seen", "overlap possible"]
@@ -148,6 +148,17 @@ class LockUse:
     not_held: list[int]
 
 
+def acquires_and_releases(trace: Trace) -> list[int]:
+    """Return the indices of these events, by node and in program order. An operation that fails releases nothing."""
+    events = trace.events
+    taken = marks_of(events, "lock") & marks_of(events, "holds")
+    for index in (taken & kinds_of(events, ("fail",))).nonzero()[0].tolist():
+        taken[index] = events[index].holds
+    order = columns_of(trace).index
+    indices: list[int] = order[taken[order]].tolist()
+    return indices
+
+
 def leases_by_lock(trace: Trace) -> dict[str, tuple[Section, ...]]:
     """Return the sections of each lock, for locks that expire.
 
@@ -155,12 +166,10 @@ def leases_by_lock(trace: Trace) -> dict[str, tuple[Section, ...]]:
     neither, its end is None and only expiry ends it. In a trace with gaps, an unmatched release only shows that the
     lock was held at that event.
     """
-    taken = marks_of(trace.events, "lock") & marks_of(trace.events, "holds")
     by_lock: dict[str, list[Section]] = {}
     since: dict[tuple[str, str], int] = {}
     used: set[tuple[str, str]] = set()
-    order = columns_of(trace).index
-    for index in order[taken[order]].tolist():
+    for index in acquires_and_releases(trace):
         event = trace.events[index]
         name = event.lock or ""
         holder = (name, event.node)
@@ -177,16 +186,15 @@ def leases_by_lock(trace: Trace) -> dict[str, tuple[Section, ...]]:
     return {name: tuple(sections) for name, sections in by_lock.items()}
 
 
-def lock_uses(trace: Trace, columns: Columns) -> dict[str, LockUse]:
+def lock_uses(trace: Trace) -> dict[str, LockUse]:
     """Return the uses of each lock.
 
     In a trace with gaps, an unmatched acquire or release means that its partner is missing. The lock is then only
     known to be held at that one event.
     """
-    taken = marks_of(trace.events, "lock") & marks_of(trace.events, "holds")
     uses: dict[str, LockUse] = {}
     since: dict[tuple[str, str], int | None] = {}  # the open acquire of each lock and node; None after a release
-    for index in columns.index[taken[columns.index]].tolist():
+    for index in acquires_and_releases(trace):
         event = trace.events[index]
         assert event.lock is not None
         use = uses.get(event.lock) or uses.setdefault(event.lock, LockUse([], [], []))

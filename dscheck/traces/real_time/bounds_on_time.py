@@ -276,7 +276,8 @@ def _causes(order: HappensBefore, edges: SendOf) -> _Part:
 def _simultaneous(trace: Trace) -> _Part:
     """Make the deliveries that share a node and an operation id simultaneous."""
     first: dict[tuple[str, str | None], int] = {}
-    receipts = np.flatnonzero(kinds_of(trace.events, ("recv",)) & marks_of(trace.events, "op")).tolist()
+    index = columns_of(trace).index
+    receipts = index[(kinds_of(trace.events, ("recv",)) & marks_of(trace.events, "op"))[index]].tolist()
     together = [(first.setdefault((trace.events[at].node, trace.events[at].op), at), at) for at in receipts]
     pairs = np.array([pair for pair in together if pair[0] != pair[1]], np.int64).reshape(-1, 2)
     number = np.arange(len(pairs))

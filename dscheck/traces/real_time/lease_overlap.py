@@ -10,7 +10,7 @@ from functools import cached_property
 from math import inf
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.happens_before import has_unrecorded_causes
+from dscheck.traces.causality.happens_before import NoOrder, happens_before, has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
 from dscheck.traces.events.event import Trace
@@ -70,6 +70,8 @@ def find_lease_overlap(
     """
     leases = _Leases(trace, system, times, locks)
     unknown: Exclusion | None = None
+    if isinstance(order := happens_before(trace), NoOrder):  # It decides between events at the same time.
+        unknown = Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {order.reason}")
     for lock, sections in locks.items():
         for first, second in leases.unordered_pairs(sections):
             kind, doubt = leases.doubt(first, second)
