@@ -306,7 +306,7 @@ def _headers_in(file: str, form: str | None, reading: ReadOptions) -> Iterator[T
             return
         records: Iterable[tuple[int, dict[str, Any] | None]]
         if starts_array_of_objects(source.head):
-            records = objects_in_array(source.text(), file)
+            records = ((number, fields) for number, fields, _ in objects_in_array(source.text(), file))
         else:
             lines = source.lines("replace")
             records = ((number, object_or_none(line)) for number, line in lines if "format" in line or number == 1)

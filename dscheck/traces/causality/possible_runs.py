@@ -46,7 +46,9 @@ def outline_of(trace: Trace) -> RunOutline | None:
     events = packed(trace.events)
     is_versioned = marks_of(events, "key") & (marks_of(events, "version") | marks_of(events, "dot"))
     codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS) | is_versioned]).tolist()
-    subjects: set[_Subject] = {("key", frozen(events.decoded(code))) for code in codes}
+    keys = (frozen(events.decoded(code)) for code in codes)
+    # A text log has the number 1 where JSON has "1".
+    subjects: set[_Subject] = {("key", str(key) if isinstance(key, int | float) else key) for key in keys}
     if (roles := marks_of(events, "role")).any():  # A role without a term belongs to that of an earlier event.
         subjects.update(
             ("term", term) for term in compress(column_of(events, "term"), roles | marks_of(events, "term"))

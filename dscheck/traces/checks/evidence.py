@@ -260,15 +260,19 @@ def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
         )
 
 
-def _split_keys(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
-    """Report a key that is both a string and a number, in a run with a log or a table, whose types are guessed."""
-    is_untyped = trace.is_guessed or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
-    if not is_untyped or finding.check not in _HISTORY_CHECKS or finding.outcome is not TraceOutcome.ACCEPTED:
-        return
+def key_of_two_types(trace: Trace) -> str | None:
+    """Return a key that is both a string and a number, in a run with a log or a table, whose types are guessed."""
+    if not trace.is_guessed and _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and ")):
+        return None
     events = packed(trace.events)
     keys = [events.decoded(code) for code in np.unique(events.codes("key")[_operation_events(events)]).tolist()]
     numbers = {str(key) for key in keys if isinstance(key, int | float)}
-    if (twice := next((key for key in keys if isinstance(key, str) and key in numbers), None)) is not None:
+    return next((key for key in keys if isinstance(key, str) and key in numbers), None)
+
+
+def _split_keys(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
+    is_accepted = finding.check in _HISTORY_CHECKS and finding.outcome is TraceOutcome.ACCEPTED
+    if is_accepted and (twice := key_of_two_types(trace)) is not None:
         yield Omission(
             MISSING_FIELD,
             f"The key {twice} is read both as a number and as a string, which were checked as two objects.",

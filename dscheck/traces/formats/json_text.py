@@ -68,16 +68,26 @@ def object_or_none(text: str) -> dict[str, Any] | None:
 
 
 def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any]]:
-    """Return two of the values of each key that a JSON object gives several. `parsed` is the object."""
+    """Return two of the values of each key that a JSON object gives several. `parsed` is the object.
+
+    The keys of nested objects are joined by dots.
+    """
     surplus = text.count('":') + text.count('" :') - len(parsed)
     if surplus <= 0 or surplus <= sum([len(value) for value in parsed.values() if value.__class__ is dict]):
         return {}
-    first: dict[str, Any] = {}
     try:
-        members = _MEMBERS_DECODER.decode(text.strip("\0"))
+        return dict(_repetitions(_MEMBERS_DECODER.decode(text.strip("\0")), ""))
     except (ValueError, RecursionError):  # only msgspec can parse it
         return {}
-    return {key: (first[key], value) for key, value in members if first.setdefault(key, value) != value}
+
+
+def _repetitions(members: tuple[tuple[str, Any], ...], prefix: str) -> Iterator[tuple[str, tuple[Any, Any]]]:
+    first: dict[str, Any] = {}
+    for key, value in members:
+        if first.setdefault(key, value) != value:
+            yield prefix + key, (first[key], value)
+        elif isinstance(value, tuple):
+            yield from _repetitions(value, f"{prefix}{key}.")
 
 
 def starts_array_of_objects(head: str) -> bool:
@@ -85,13 +95,13 @@ def starts_array_of_objects(head: str) -> bool:
     return _ARRAY_START.match(head) is not None
 
 
-def objects_in_array(text: str, file: str) -> Iterator[tuple[int, dict[str, Any]]]:
-    """Yield the line and value of each element of an array of objects."""
+def objects_in_array(text: str, file: str) -> Iterator[tuple[int, dict[str, Any], str]]:
+    """Yield the line, value and text of each element of an array of objects."""
     cursor = JsonCursor(text, file)
     for line, value in cursor.elements():
         if not isinstance(value, dict):
             raise TraceError(Place(file, line), f"expected a JSON object, found {shortened(str(value))}")
-        yield line, value
+        yield line, value, text[cursor.start_of_value : cursor.position]
     cursor.end("array")
 
 
@@ -123,7 +133,7 @@ class JsonCursor:
         self.file = file
         self._counted = 0
         self._line = first_line
-        self.position = 0
+        self.position = self.start_of_value = 0
         self._skip_space()
 
     @property
@@ -148,6 +158,7 @@ class JsonCursor:
 
     def value(self) -> Any:
         """Parse the next value."""
+        self.start_of_value = self.position
         try:
             value, self.position = RECORD_DECODER.raw_decode(self.text, self.position)
         except json.JSONDecodeError as error:

@@ -85,6 +85,10 @@ class SpanStates:
         self._span_count = len(spans)
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
         self._read_locks([record for record in records if "lock" in record.fields], spans)
+        lockless = (record.span for record in records if "hold" in record.fields and "lock" not in record.fields)
+        if self.fields and (span := next(lockless, None)):
+            note = f"The span {shortened(span.name)} ({span.place}) names no lock, so its `hold` is not read."
+            self._assumptions[note] = None
         if any("role" in record.fields for record in records):
             self._read_roles(records)
         if self.fields and (doubt := next(filter(None, map(_unread_part, spans)), None)):

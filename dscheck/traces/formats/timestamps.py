@@ -266,6 +266,7 @@ class TimestampParser:
         self.defaults = defaults
         self.spellings: dict[tuple[str | None, str, int], int] = {}
         self.first_wrap = ""
+        self._first_leap = ""
         self._point = point
         self._style: str | None = None
         self._is_unix_time = True
@@ -343,6 +344,11 @@ class TimestampParser:
             notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
+        if self._first_leap:
+            notes.append(
+                f"The timestamp {self._first_leap} is assumed to be later than the one before it, and not to precede "
+                "midnight or New Year."
+            )
         return tuple(notes)
 
     def _parsed(self, value: Any) -> Timestamp | int:
@@ -409,6 +415,8 @@ class TimestampParser:
             found = parse_date(text, self.defaults.zone, self._year) or found
         elif periods > 0:
             found = found._replace(time=found.time + periods * found.period)
+        elif periods < 0:  # as likely a long pause as a step back
+            self._first_leap = self._first_leap or text
         if periods > 0:
             self.first_wrap = self.first_wrap or text
         self._last_dates[found.period] = found.time

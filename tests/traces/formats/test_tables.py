@@ -178,7 +178,7 @@ def test_a_row_may_be_a_whole_operation(names: str) -> None:
     trace = one(written([names.split(","), *OPERATIONS]))
     assert summary_of(trace) == AS_EVENTS
     assert trace.header.order == "total"
-    assert trace.notes == (DECIDED,)
+    assert DECIDED in trace.notes
 
 
 def test_a_line_of_any_log_may_be_a_whole_operation() -> None:
@@ -211,8 +211,8 @@ def test_touching_operations_overlap_unless_in_one_process() -> None:
     assert [(event.node, event.kind) for event in trace.events][1:3] == [("b", "invoke"), ("a", "ok")]
     trace = one(names + "a,x,1,2\na,y,2,3\nc,z,2,2\n")
     assert [(event.node, event.kind) for event in trace.events][1:4] == [("c", "invoke"), ("a", "ok"), ("a", "invoke")]
-    assert len(trace.notes) == 1
-    assert "the file's order decides" in one(names + "a,x,1,2\na,y,2,3\nb,x,1,2\nb,y,2,3\n").notes[1]
+    assert trace.notes[1:] == (DECIDED,)
+    assert "the file's order decides" in one(names + "a,x,1,2\na,y,2,3\nb,x,1,2\nb,y,2,3\n").notes[2]
 
 
 def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
@@ -220,14 +220,14 @@ def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
     minute = "2024-03-05 10:00"
     rows = [("a", "write", minute, minute), ("b", "write", minute, minute), ("c", "read", minute, "2024-03-05 10:01")]
     table = written([("client", "op", "start", "end"), *rows])
-    assert one(table).notes[2].startswith("2 of 3 operations end at the time at which they begin")
-    assert one(table.replace("10:00\n", "10:02\n")).notes[1:] == (DECIDED,)
+    assert one(table).notes[3].startswith("2 of 3 operations end at the time at which they begin")
+    assert one(table.replace("10:00\n", "10:02\n")).notes[2:] == (DECIDED,)
 
 
 def test_overlapping_operations_of_one_process_become_threads() -> None:
     trace = one("client,op,start,end\na,x,1,9\na,y,2,3\na,z,3,4\n")
     assert [event.node for event in trace.events] == ["a", "a (2)", "a (2)", "a (2)", "a (2)", "a"]
-    assert trace.notes[1].startswith("t:3: its process has another operation open")
+    assert trace.notes[2].startswith("t:3: its process has another operation open")
 
 
 @pytest.mark.parametrize(

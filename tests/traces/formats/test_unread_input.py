@@ -124,3 +124,116 @@ def test_rows_above_the_header_of_a_table_prevent_acceptance(verified):
 def test_complete_mapping_names_the_unread_columns_of_a_table(verified):
     table = "Who,State,Round,Won\na,leader,1,\nb,follower,1,yes\n"
     assert "Fields not read: `Won`." in assumptions(verified(table, mapping="node = Who\nrole = State\nterm = Round\n"))
+
+
+def json_lines(*records):
+    return "".join(json.dumps(record) + "\n" for record in records)
+
+
+HOSTS = "a,h1,leader,2\nb,h1,leader,2\nc,h2,follower,2\n"
+ELECTION = "node=a role=leader term=2\nnode=b role=follower term=2\n"
+SECTION = "{} node=a lock=j hold=true\n{} node=a lock=j hold=false\n{} node=b lock=j hold=true"
+HISTORY = [(0, "invoke", "write"), (0, "ok", "write"), (1, "invoke", "read"), (1, "ok", "read")]
+
+
+@pytest.mark.parametrize(
+    ("text", "options"),
+    [
+        (f"node,host,role,term\n{HOSTS}", {}),
+        (HOSTS, {"pattern": r"(?<node>\w+),(?<host>\w+),(?<role>\w+),(?<term>\d)"}),
+        ("node,ts,lock,hold,timestamp\na,10,j,true,100\na,30,j,false,101\nb,20,j,true,102\nb,40,j,false,103\n", {}),
+    ],
+    ids=["host column", "host group", "timestamp column"],
+)
+def test_alias_does_not_replace_the_field_itself(verified, text, options):
+    assert verified(text, **options).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("text", "mapping"),
+    [
+        ("node=a raft.mode=leader term=2\nnode=b raft.mode=boss raft.mode=follower term=2\n", "role = raft.mode\n"),
+        ('[{"node":"a","role":"leader","term":1},{"node":"b","role":"leader","term":1,"role":"follower"}]', None),
+        ('[{"myid":"a","role":"leader","term":1},{"myid":"b","role":"leader","term":1,"role":"follower"}]', None),
+        (ELECTION + '{"level":"INFO","fields":{"node":"b","role":"leader","term":2,"role":"follower"}}\n', None),
+        (SECTION.format("time=10:00:01.1", "time=10:00:05.1", "time=10:00:02.1") + " until time=10:00:09.1\n", None),
+    ],
+    ids=["dotted key", "native array", "logged array", "nested object", "time"],
+)
+def test_field_with_two_values_prevents_acceptance(verified, text, mapping):
+    result = verified(text, mapping=mapping)
+    assert result.outcome == "unknown"
+    assert "two values" in result.findings[-1].reason
+
+
+STATED = {
+    "alias of a column": ("host,role,term\nx,leader,1\ny,follower,1\n", None, "Read `host` as `node`."),
+    "replaced column": (f"node,host,role,term\n{HOSTS}", "node = host\n", "take the place of `node`."),
+    "unnamed column": ("node,role,term,\nx,leader,1,\ny,follower,1,won\n", None, "such as column 4"),
+    "result without an end": (
+        "client,op,arg,result,start,end\n1,put,7,,1,2\n2,get,,7,3,4\n3,get,,9,5,\n",
+        None,
+        "run.log:4: the operation is indeterminate or has no end",
+    ),
+    "step across midnight": (SECTION.format("00:00:01.1", "00:00:03.1", "23:59:58.1"), None, "precede midnight"),
+    "time of the line": (
+        SECTION.format("10:00:01 ts=1", "10:00:05 ts=2", "10:00:02 ts=3"),
+        None,
+        "outside the fields",
+    ),
+    "first word": (ELECTION + "INFO [LEADER] node=b term=2\n", None, "outside the fields"),
+    "text called extra": (ELECTION + "node=b term=2 extra=won\n", None, "not read: `extra`"),
+    "replaced field": (
+        "node=a role=leader gen=2\nnode=b role=leader gen=1\nnode=b role=leader term=2\n",
+        "term = gen\n",
+        "not read: `term`",
+    ),
+    "replaced node": (
+        "myid=1 node=a role=leader term=2\nmyid=1 node=b role=leader term=2\nmyid=2 role=follower term=2\n",
+        None,
+        "not read: `node`",
+    ),
+    "sibling of a mapped key": (
+        json_lines(*({"node": role, "term": 1, "raft": {"mode": role, "won": 1}} for role in ("leader", "follower"))),
+        "role = raft.mode\n",
+        "not read: `raft.won`",
+    ),
+    "record without a mapped field": (
+        json_lines({"n": "a", "r": "leader"}, {"n": "b", "r": "follower"}, {"n": "b", "won": True}),
+        "node = n\nrole = r\n",
+        "not read: `won`",
+    ),
+    "group": (
+        "a leader 1\nb follower 1\n",
+        "pattern = (?<n>\\w) (?<r>\\w+) (?<round>\\d)\nnode = n\nrole = r\n",
+        "not read: `round`",
+    ),
+    "untranslated hold": (
+        json_lines(*({"n": n, "m": m, "t": t} for t, (n, m) in enumerate(zip("abab", "+?-+", strict=True)))),
+        'node = n\nts = t\nlock = m\n  + -> "j"\n  - -> "j"\nhold = m\n  + -> true\n  - -> false\n',
+        "'?' match no translation of `hold`",
+    ),
+    "field of a timed Jepsen history": (
+        json_lines(*({"process": p, "type": t, "f": f, "value": 1, "time": 1, "object": p} for p, t, f in HISTORY)),
+        None,
+        "not read: `object`",
+    ),
+}
+
+
+@pytest.mark.parametrize(("text", "mapping", "words"), STATED.values(), ids=STATED)
+def test_acceptance_states_what_was_guessed_or_not_read(verified, text, mapping, words):
+    assert words in assumptions(verified(text, mapping=mapping))
+
+
+def test_key_of_two_types_links_files_and_survives_conversion(tmp_path):
+    table, records, output = (tmp_path / name for name in ("a.csv", "b.jsonl", "both.jsonl"))
+    rows = list(enumerate(HISTORY))
+    table.write_text("node,kind,f,key,value,ts\n" + "".join(f"{p},{k},{f},1,5,{t}\n" for t, (p, k, f) in rows))
+    records.write_text(
+        json_lines(*({"node": p + 2, "kind": k, "f": f, "key": "1", "value": 6, "ts": t} for t, (p, k, f) in rows))
+    )
+    assert dscheck.verify([table, records]).outcome == "unknown"
+    arguments = [str(table), str(records), "--merge", "--to", "native", "-o", str(output)]
+    assert CliRunner().invoke(convert, arguments).exit_code == 0
+    assert dscheck.verify(output).outcome == "unknown"

@@ -146,6 +146,12 @@ class Rule:
         """The line number in the mapping file."""
         return self.lines[0].number
 
+    @property
+    def paths(self) -> list[str]:
+        """The paths in the terms of its source, without quotes."""
+        terms = self.lines[0].text.partition("=")[2].split(" + ")
+        return [_FUNCTION.sub(r"\2", term.strip()).replace('"', "") for term in terms]
+
     def value(self, of: Mapping[str, Any], node: str) -> Any:
         """Return the value of the field for a record, or ABSENT."""
         value = self.source(of, node)
@@ -210,10 +216,8 @@ class FieldMapping:
 
     @property
     def source_paths(self) -> frozenset[str]:
-        """The paths in all terms of the rules, without quotes."""
-        sources = (rule.lines[0].text.partition("=")[2] for rule in (*self.rules, *self.keep))
-        terms = (term.strip() for source in sources for term in source.split(" + "))
-        return frozenset(_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms)
+        """The paths of all rules."""
+        return frozenset(path for rule in (*self.rules, *self.keep) for path in rule.paths)
 
     @property
     def is_partial(self) -> bool:
@@ -292,12 +296,13 @@ class FieldMapping:
             return ()
         rules = (*self.rules, *self.header_rules, *self.keep)
         notes = unused_line_notes(self.file, [rule.lines for rule in rules], names)
-        for first, *translations in (rule.lines for rule in self.rules if rule.name == "role"):
+        for rule in (rule for rule in self.rules if rule.name in ("role", "hold", "f")):
+            first, *translations = rule.lines
             if first.untranslated is not None and all(line.fits for line in translations):  # otherwise quoted above
                 example = shortened(first.untranslated)
                 notes = (
                     *notes,
-                    f"{self.file}:{first.number}: values such as {example} match no translation of `role`.",
+                    f"{self.file}:{first.number}: values such as {example} match no translation of `{rule.name}`.",
                 )
         for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
             key = next((key for key in keys if key in names), None)

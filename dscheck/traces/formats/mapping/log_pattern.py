@@ -40,14 +40,16 @@ def compiled(pattern: str, place: Place, needed: tuple[str, ...], *, several_lin
 def text_fields(groups: Mapping[str, str | None]) -> dict[str, Any]:
     """Convert named groups or table cells to a native record, omitting those that did not match.
 
-    `host`, `event` and an integer `timestamp` are aliases of `node`, `action` and `ts`. `vars.x` is the variable
-    `x`.
+    `host`, `event` and an integer `timestamp` are aliases of `node`, `action` and `ts`, unless those are given.
+    `vars.x` is the variable `x`.
     """
     record: dict[str, Any] = {}
     for name, text in groups.items():
         if text is None or name.startswith("@"):
             continue
         field = _SYNONYMS.get(name, name)
+        if groups.get(field) is not None:
+            field = name
         value = typed(field, text)
         if name == "timestamp" and type(value) is not int:
             record[name] = text

@@ -93,6 +93,10 @@ def in_real_time(operations: Iterable[tuple[Endpoint, Endpoint]]) -> tuple[list[
     every = sorted(
         (end for sequence in threads.values() for thread in sequence for end in thread), key=lambda end: end.time
     )
+    if unended := next(
+        (end for end in every if end.record["kind"] == "info" and end.record["value"] is not None), None
+    ):
+        notes.append(f"{unended.place}: the operation is indeterminate or has no end, so its result is not read.")
     for _, simultaneous in groupby(every, key=lambda end: end.time):
         later: dict[Any, list[Endpoint]] = {}
         for end in simultaneous:

@@ -184,9 +184,21 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
     reader = MappedReader(source.name, options, table.native_record, point="." if table.separator == "," else None)
     _skip_title(source.head, table, reader.skipped)
-    notes: list[str] = []
+    notes: dict[str, str] = {}
     trace = reader.trace(_rows(source, table, notes, named=not reader.mapping.rules), NAME, why)
-    return (replace(trace, notes=(*trace.notes, *notes)),)
+    guesses = _column_notes(table, reader.mapping) if reader.mapping.is_partial else ()
+    return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
+
+
+def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
+    """Name the columns that are taken for a field of another name, and those that a rule or a later column replaces."""
+    columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
+    sources = {field: name for name, field in columns if field not in mapping.fields}
+    if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if field != _field(name)]:
+        yield f"Read {', '.join(aliases)}."
+    read = mapping.source_paths.union(sources.values())
+    if replaced := [f"`{name}`" for name, _ in columns if name not in read]:
+        yield f"Other columns take the place of {', '.join(replaced)}."
 
 
 def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
@@ -199,7 +211,8 @@ def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
             skipped.add(number)
 
 
-def _rows(source: Source, table: Table, unclear: list[str], *, named: bool) -> Iterator[tuple[int, TextRecord]]:
+def _rows(source: Source, table: Table, notes: dict[str, str], *, named: bool) -> Iterator[tuple[int, TextRecord]]:
+    """Yield the rows, and add the first note on each topic to `notes`."""
     columns = table.fields if named else table.names
     place = Place(source.name, table.line)
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
@@ -208,6 +221,7 @@ def _rows(source: Source, table: Table, unclear: list[str], *, named: bool) -> I
     of_times = (name for name, field in zip(table.names, table.fields, strict=True) if field in ("call", "return"))
     if len({unit[1] for name in of_times if (unit := _TIME_UNIT.search(name))}) > 1:
         raise TraceError(place, "the columns of start and end have different units", "convert one of them")
+    unnamed = [at for at, name in enumerate(table.names) if not name]
     lines = islice(source.lines(), table.above, None)
     reader = csv.reader(
         (line + "\n" for _, line in lines), delimiter=table.separator, skipinitialspace=True, strict=True
@@ -234,10 +248,10 @@ def _rows(source: Source, table: Table, unclear: list[str], *, named: bool) -> I
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
         if named and not _ERRORS.isdisjoint(cells):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
-        if not unclear and table.separator != ",":
-            unclear += [
-                _read_as_fraction(cell, Place(source.name, start)) for cell in cells if _GROUPED.fullmatch(cell)
-            ][:1]
+        if table.separator != "," and "point" not in notes and (cell := next(filter(_GROUPED.fullmatch, cells), "")):
+            notes["point"] = _read_as_fraction(cell, Place(source.name, start))
+        if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
+            notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
 
 

@@ -259,13 +259,11 @@ class _History:
             raise no_event(self._file, "no operation was found")
         events, key_notes = with_independent_keys(self.events.events())
         notes = (*self._pairing.notes(), *self._times.notes(), *key_notes)
-        unread = [f"`{name}`" for name in self._other_fields if name not in _STANDARD]
-        if unread and not marks_of(events, "time").any():
-            fields = listed(unread, _MAX_LISTED)
-            notes = (
-                *notes,
-                f"Without `time`, the lines are taken to be in real-time order. Fields not read: {fields}.",
-            )
+        is_timed = marks_of(events, "time").any()
+        harmless = _STANDARD | {"index"} if is_timed else _STANDARD
+        if unread := [f"`{name}`" for name in self._other_fields if name not in harmless]:
+            order = "" if is_timed else "Without `time`, the lines are taken to be in real-time order. "
+            notes = (*notes, f"{order}Fields not read: {listed(unread, _MAX_LISTED)}.")
         return Trace(self._file, name, why, header_of(events, "total", self._options), events, notes)
 
 

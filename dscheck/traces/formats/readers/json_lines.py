@@ -82,7 +82,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the executions in a native file. Every header starts one."""
     reader = _NativeReader(source.name, options, why)
     if starts_array_of_objects(source.head):
-        for number, record in objects_in_array(source.text(), source.name):
+        for number, record, text in objects_in_array(source.text(), source.name):
+            reader.watch_for_repetition(text, record, number)
             reader.add(decoded(record, Place(source.name, number)), number)
     else:
         reader.add_lines(irregular_lines(source.line_blocks(), source.name, Dialect.JSON, reader))
@@ -121,8 +122,7 @@ class _NativeReader:
                 self._skip_damaged(*damaged)
                 damaged = None
             if record is not None:
-                for key in repeated_keys(line, record).keys() & FIELDS:
-                    self._skipped.doubt(number, f"gives `{key}` two values")
+                self.watch_for_repetition(line, record, number)
                 self.add(decoded(record, Place(self._file, number)) if '"#' in line else record, number)
             elif line.lstrip().startswith(("{", "[{", "[[", "[]")):
                 damaged = (number, line)
@@ -136,6 +136,11 @@ class _NativeReader:
             self._skipped.add_truncated(*damaged)
         elif damaged is not None:
             self._skip_damaged(*damaged)
+
+    def watch_for_repetition(self, text: str, record: dict[str, Any], number: int) -> None:
+        """Report each field to which the text of a record gives two values."""
+        for key in repeated_keys(text, record).keys() & FIELDS:
+            self._skipped.doubt(number, f"gives `{key}` two values")
 
     def _skip_damaged(self, number: int, line: str) -> None:
         try:

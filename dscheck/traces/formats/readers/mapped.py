@@ -54,6 +54,7 @@ class MappedReader:
         default_fields: interprets a record where there is no mapping file, or only a partial one.
         has_chatter: the file is a service log, most of whose records are not events.
         point: the decimal separator of timestamps, if it is known.
+        groups: the named groups of a pattern.
 
     Attributes:
         mapping: the parsed mapping file.
@@ -68,8 +69,9 @@ class MappedReader:
         *,
         has_chatter: bool = False,
         point: str | None = None,
+        groups: Iterable[str] = (),
     ) -> None:
-        self.mapping = mapping_of(options)
+        self.mapping = mapping_of(options).with_groups(groups)
         self.skipped = SkippedLines(file, permitted=(options.unmatched or self.mapping.unmatched) == "skip")
         self._times = TimestampParser(point, options.times.over(self.mapping.times))
         self._ambiguities = Ambiguities(self.mapping)
@@ -178,7 +180,6 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
-        is_mapped_table = not (uses_defaults or mapping.pattern or self._options.pattern)
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
             if logged.pop(UNKNOWN_OFFSET, False) and _SHORT_DELAY not in self._notes:
@@ -197,16 +198,14 @@ class MappedReader:
             place = Place(self._file, line)
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
             entry = Entry(place, logged, native)
-            is_checked = not native.keys().isdisjoint(("role", "term", "hold", "f"))
             if not self._has_chatter:
-                if is_checked and is_mapped_table:
+                if not uses_defaults:
                     self._reading.add(logged, native)
                 yield entry
             elif self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native):
                     self.skipped.doubt(line, problem)
-                if uses_defaults or is_checked:
-                    self._reading.add(logged, native)
+                self._reading.add(logged, native)
                 yield entry
 
     def _screen(self, entry: Entry) -> bool:

@@ -6,7 +6,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
+from dscheck.traces.formats.json_text import object_or_none, objects_in_array, repeated_keys, starts_array_of_objects
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -19,7 +19,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     lift_nested_fields,
     native_record,
 )
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, parse_line
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, LogRecord, StackTraces, parse_line
 from dscheck.traces.formats.skipped_lines import is_truncated, resembles_event
 from dscheck.traces.formats.sources import Source
 
@@ -65,7 +65,9 @@ def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ..
 
 
 def _records_in_array(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
-    for number, record in objects_in_array(source.text(), source.name):
+    for number, members, text in objects_in_array(source.text(), source.name):
+        record = LogRecord(members)
+        record.conflicts = repeated_keys(text, members)
         _watch_for_header(record, number, reader)
         yield number, record
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.readers.mapped import MappedReader
@@ -25,16 +26,16 @@ def read(
     source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader | None = None
 ) -> tuple[Trace, ...]:
     """Read the single execution in a text log. By default, each group is the field of the same name."""
-    reader = MappedReader(source.name, options, text_fields)
-    pattern = options.pattern or reader.mapping.pattern
+    mapping = mapping_of(options)
+    pattern = options.pattern or mapping.pattern
     if pattern is None:
         raise TraceError(
             Place(source.name, 0),
             "the text format needs a regular expression with named groups",
             r"pass --pattern '(?<ts>\d+) (?<node>\w+) (?<action>.*)', or set `pattern` in a mapping file",
         )
-    expression = compiled(pattern, Place(source.name if options.pattern else reader.mapping.file, 0), ())
-    reader.mapping = reader.mapping.with_groups(expression.groupindex)
+    expression = compiled(pattern, Place(source.name if options.pattern else mapping.file, 0), ())
+    reader = MappedReader(source.name, options, text_fields, groups=expression.groupindex)
     lines = lines or (_whole_lines if reader.mapping.detect is None else system_lines)
     trace = reader.trace(_records(source, lines, expression, reader), format_name, why)
     operations = kinds_of(trace.events, OPERATION_KINDS)

@@ -13,6 +13,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     is_term,
     message_text,
     normalized,
+    resembles_time,
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
@@ -36,9 +37,9 @@ class Ambiguities:
 
     def __init__(self, mapping: FieldMapping) -> None:
         self._is_partial = mapping.is_partial
-        self._mapped_keys = mapping.source_keys
+        self._mapped_keys = mapping.source_keys | mapping.source_paths
         self._value_keys = {"value", "result"} | {
-            rule.lines[0].path for rule in mapping.rules if rule.name in ("value", "result")
+            path for rule in mapping.rules if rule.name in ("value", "result") for path in rule.paths
         }
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
         self.notes: tuple[str, ...] = ()
@@ -50,7 +51,8 @@ class Ambiguities:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
         if isinstance(logged, LogRecord):
             for key, (one, other) in logged.conflicts.items():
-                if self._is_read(key):
+                is_time = self._is_partial and key == aliases_in(logged).get("timestamp")
+                if self._is_read(key) or (is_time and resembles_time(one) and resembles_time(other)):
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
             if problem := self._cut_value(logged):
                 return problem

@@ -65,6 +65,11 @@ def is_term(value: Any) -> bool:
     return digits.isdecimal() and len(digits) < len(str(_MAX_TERM))
 
 
+def resembles_time(value: Any) -> bool:
+    """Return whether a value looks like a date or a Unix time, rather than a duration."""
+    return not isinstance(value, dict) and _DATE_OR_UNIX_TIME.search(str(value)) is not None
+
+
 def message_text(record: Mapping[str, Any]) -> str:
     """Return the human-readable message of a record, or an empty string."""
     return next((text for key in TEXT_KEYS if isinstance(text := record.get(key), str)), "")
@@ -94,6 +99,8 @@ def lift_nested_fields(record: LogRecord) -> bool:
         if isinstance(nested := record.get(key), dict):
             for name, value in nested.items():
                 record.add_default(name, value)
+                if record.conflicts and (values := record.conflicts.get(f"{key}.{name}")):
+                    record.conflicts[name] = values
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -163,7 +170,7 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "timestamp":  # next to the timestamp of the line, `time=12` is a duration
             if key == TIME or (TIME not in record and key.lower() != "t"):
                 return True
-            return not isinstance(record[key], dict) and _DATE_OR_UNIX_TIME.search(str(record[key])) is not None
+            return resembles_time(record[key])
         case "msg":
             return record.get("kind") in ("send", "recv")
         case "value":
