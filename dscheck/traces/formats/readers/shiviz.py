@@ -13,6 +13,7 @@ fields and the header in a group called `dscheck`.
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
@@ -233,7 +234,7 @@ class _Execution:
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
         if self.mapping.rules:
-            known = {name: record[name] for name in ("node", "kind") if name in record}
+            known: dict[str, Any] = {name: record[name] for name in ("node", "kind") if name in record}
             record.update(self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults=known))
         return self.builder.event(record, place)
 
