@@ -194,8 +194,9 @@ def incomplete_event_notes(trace: Trace) -> tuple[str, ...]:
 
 
 def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note if only their lines order operations of different nodes, because their dates are too coarse."""
+    """Return a note if only their lines order operations of different nodes, because their times are too coarse."""
     resolutions = [base.resolution for base in trace.time_bases.values() if base.scale]
+    resolutions += [1] if trace.header.unit == "s" else []
     if not resolutions or trace.header.order == "total" or OF_LINES in trace.notes or rests_on_timestamps(trace):
         return ()
     chosen = _operation_events(trace.events) & marks_of(trace.events, "time")

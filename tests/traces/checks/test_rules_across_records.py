@@ -145,3 +145,10 @@ def test_mutual_exclusion_states_that_it_rests_on_the_recorded_copies(header, is
     (finding,) = verify("mutual-exclusion", header, [*events, lock("b", True), lock("b", False)]).findings
     assert finding.outcome == "accepted"
     assert ("no unrecorded copy" in finding.reason) == is_assumed
+
+
+def test_acceptance_states_that_lines_order_ties_in_whole_seconds():
+    events = [*operation("c", "write", 0, 1, 1), *operation("b", "read", 0, 5, 5), *operation("a", "write", 1, 5, 5)]
+    result = verify("linearizability", {"clock": {"unit": "s"}}, events)
+    assert result.outcome == "accepted"
+    assert any("equal timestamps" in note for note in result.assumptions)
