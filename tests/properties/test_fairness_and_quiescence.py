@@ -62,21 +62,30 @@ def assert_same_verdicts(seeds, variant_of, applies=lambda _: True):
     assert compared > len(seeds) / 2
 
 
-@pytest.mark.parametrize(
-    "seeds", [pytest.param(DISTINGUISHING_SEEDS, id="distinguishing"), *seed_blocks(fast=1, slow=400)]
-)
-def test_verdicts_agree_with_the_translation(seeds):
+def assert_verdicts_of_the_translation(seeds, max_oracle_states, **features):
     compared = 0
     for seed in seeds:
-        text = random_voting_spec(seed)
+        text = random_voting_spec(seed, **features)
         try:
-            expected = oracle.verdicts(text, MAX_ORACLE_STATES)
+            expected = oracle.verdicts(text, max_oracle_states)
         except oracle.Undecided:
             continue
         compared += 1
         actual = verdicts(text, "reference" if seed % 5 == 0 else "auto")
         assert {name: actual[name] for name in expected} == expected, text
     assert compared > len(seeds) / 2
+
+
+@pytest.mark.parametrize(
+    "seeds", [pytest.param(DISTINGUISHING_SEEDS, id="distinguishing"), *seed_blocks(fast=1, slow=400)]
+)
+def test_verdicts_agree_with_the_translation(seeds):
+    assert_verdicts_of_the_translation(seeds, MAX_ORACLE_STATES)
+
+
+@pytest.mark.parametrize("seeds", [pytest.param((70,), id="distinguishing"), *seed_blocks(fast=1, slow=75)])
+def test_a_restart_with_another_fault_agrees_with_the_translation(seeds):
+    assert_verdicts_of_the_translation(seeds, 4 * MAX_ORACLE_STATES, restarts=True)
 
 
 @pytest.mark.parametrize("seeds", seed_blocks(fast=3, slow=100))

@@ -18,6 +18,7 @@ HOOKS = "test_metamorphic.py::test_a_hook_counts_and_tears_like_an_action"
 BOUNDED = "test_search_options.py::test_bounded_checks_agree"
 LIMITED = "test_search_options.py::test_limits_change_no_verdict"
 TRANSLATION = "test_fairness_and_quiescence.py::test_verdicts_agree_with_the_translation"
+RECOVERIES = "test_fairness_and_quiescence.py::test_a_restart_with_another_fault_agrees_with_the_translation"
 GHOSTS = "test_fairness_and_quiescence.py::test_a_ghost_variable_changes_no_verdict"
 DEAD_SENDS = "test_fairness_and_quiescence.py::test_a_dead_send_changes_no_verdict"
 POLLING = "test_fairness_and_quiescence.py::test_a_process_that_polls_in_vain_changes_no_verdict"
@@ -103,6 +104,12 @@ BUGS = {
         "effects.extend(after_cutting(lowering, x, y))",
         "",
         TRANSLATION,
+    ),
+    "a recovery keeps the votes behind a cut": (
+        "lowering/persistent_messages",
+        "if has_votes and cut_variable(",
+        "if False and cut_variable(",
+        RECOVERIES,
     ),
     "Byzantine signatures are fair": ("lowering/signatures", "lambda _: FALSE", "lambda _: TRUE", TRANSLATION),
     "a stopped timer must fire": ("lowering/fairness", "if lowering.checks_liveness", "if False", TRANSLATION),

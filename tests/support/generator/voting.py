@@ -18,16 +18,27 @@ _ASSIGNMENTS = ["x = min(x + 1, 2)", "x = (x + 1) % 3", "x = 0", "x = 2", "x = 1
 _CERTIFICATES = ["count(q in Voter if signed(Vote(1), q)) >= 2", "all(signed(Vote(v), q) for q in Voter)"]
 _TIMER_STATEMENTS = [["start alarm"], ["stop alarm", "start alarm"], ["if x == 0:", "    stop alarm", "start alarm"]]
 _BYZANTINE = "byzantine up to 1 of Voter"
+_RESTART = ["crash up to 1 of Chair", "recover up to 1 of Chair"]
 _FAULTS = [
     ([], []),
     ([], []),
     (["loss up to 1"], []),
     (["cut up to 1"], []),
     (["cut up to 1", "heal up to 1"], []),
-    ([], ["crash up to 1 of Chair", "recover up to 1 of Chair"]),
+    ([], _RESTART),
     ([], [_BYZANTINE]),
     ([], [_BYZANTINE]),
 ]
+_FAULTS_WITH_RESTART = [
+    (["cut up to 1"], _RESTART),
+    (["cut up to 1", "heal up to 1"], _RESTART),
+    (["loss up to 1"], _RESTART),
+    ([], [*_RESTART, "torn"]),
+    ([], [*_RESTART, _BYZANTINE]),
+]
+# Only `linked` shows whether a link failed before or after a recovery.
+_RECOVERY = ["on recover:", "isolated = not linked(self, Voter.first)"]
+_ISOLATION = "invariant never_isolated_at_{n}: not (Chair.isolated and Chair.x == {n})"
 _PROPERTIES = """
 invariant never_{n}: Chair.x != {n}
 invariant never_quiet_at_{n}: not (quiet and Chair.x == {n})
@@ -56,16 +67,18 @@ def _handler(random, *, certificates):
     return [f"on {threshold}Vote({fields}) when {guard}:", *body]
 
 
-def random_voting_spec(seed, *, members=(), statement=None):
+def random_voting_spec(seed, *, members=(), statement=None, restarts=False):
     """Return a spec in which two voters send persistent votes to a chair.
 
     Args:
         seed: Determines the protocol.
         members: Additional declarations for both process sets.
         statement: Lines to append to the body of every step.
+        restarts: Whether to combine a restart of the chair with a second kind of fault.
     """
     random = Random(seed)
-    network, faults = _FAULTS[seed % len(_FAULTS)]
+    models = _FAULTS_WITH_RESTART if restarts else _FAULTS
+    network, faults = models[seed % len(models)]
     voter = random.choice(_VOTERS)
     chair = [
         _handler(random, certificates=_BYZANTINE in faults and random.random() < 0.6)
@@ -79,18 +92,20 @@ def random_voting_spec(seed, *, members=(), statement=None):
         chair[0] += random.choice(_TIMER_STATEMENTS)
         chair += [["on start:", "start alarm"], ["on timeout alarm:", "x = 2"]]
     network = [*network, *["order fifo"] * (random.random() < 0.3)]
+    detector = ["var isolated: bool = false", *_block(_RECOVERY)] * (restarts and "cut up to 1" in network)
     extra = statement or []
     lines = [
         "protocol Voting",
         "message Vote(v: 0..1) kept",
         *_block(["process Voter[2] ordered:", "var round: 0..2 = 0", *members, *_block([*voter, *extra])]),
         *_block(
-            ["process Chair:", "var x: 0..2 = 0", *timers, *members]
+            ["process Chair:", "var x: 0..2 = 0", *timers, *members, *detector]
             + [line for step in chair for line in _block([*step, *extra])]
         ),
         *_block(["network:", *network]),
         *_block(["faults:", *faults]),
         *(_PROPERTIES.format(n=n) for n in range(3)),
+        *(_ISOLATION.format(n=n) for n in range(3) if detector),
         f"final: Chair.x {random.choice(['==', '!='])} {random.randrange(3)}",
     ]
     return "\n".join(lines) + "\n"
