@@ -261,11 +261,6 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
     broadcasting = {name for name, group in steps.items() if any(step.sends > 1 for step in group)}
     if any(map(configuration.may_crash, broadcasting | lowering.broadcasting_hooks)) and not configuration.torn:
         result.append("broadcasts are all-or-nothing")
-    result += [
-        f"every {name} completes `on start` before it can crash"
-        for name, info in lowering.checked.processes.items()
-        if "start" in info.hooks and configuration.may_crash(name) and not configuration.torn
-    ]
     clocked = filter(lowering.held_clocks, lowering.checked.processes)
     if any(configuration.may_crash(name) and configuration.may_recover(name) for name in clocked):
         result.append("logical clocks survive crashes")

@@ -311,3 +311,43 @@ check c: only = {only} expect holds
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert result.assumptions == ("a crash inside a step of Player does not depend on its later draws",) * is_listed
+
+
+@pytest.mark.parametrize(
+    ("hook", "claim"),
+    [
+        ("start", "eventually runs: up(Node)"),
+        ("recover", "step runs: Node.ready and not old(Node.ready) implies up(Node)"),
+    ],
+)
+@pytest.mark.parametrize("kind", ["var", "durable var"])
+def test_a_torn_hook_is_interrupted_or_the_result_says_that_it_is_not(hook, claim, kind):
+    text = f"""protocol Boot
+process Node:
+    {kind} ready: bool = false
+    on {hook}:
+        ready = true
+faults:
+    down up to 1
+    torn
+{claim}
+check c: expect holds
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    listed = (f"every Node completes `on {hook}` before it can crash",)
+    assert (result.met, result.assumptions) == ((True, listed) if kind == "var" else (False, ()))
+
+
+@pytest.mark.parametrize("largest", [1, 20])
+def test_a_threshold_of_0_violates_range_before_any_vote_is_sent(largest):
+    text = f"""protocol Empty
+message Vote(v: 0..{largest}) kept
+process Node:
+    var needed: 0..1 = 0
+    action vote when needed == 1:
+        send Vote(1) to Node
+    on needed Vote(v):
+        pass
+check c: expect violates range in 1 step
+"""
+    assert [check.met for check in dscheck.check_text(text, engine="definition").checks] == [True]

@@ -215,7 +215,8 @@ def _maybe_undo(restore: Effects) -> Effects:
 def _hook_bodies(lowering: Lowering, info: ProcessInfo, kind: OneOf["start", "recover"]) -> tuple[Effects, Effects]:
     """Lower a hook and its torn variant, which ends with the crash.
 
-    The variant is empty if it cannot occur, or if it would equal the complete hook followed by a crash.
+    The variant is empty if it cannot occur, or if it would equal the complete hook followed by a crash. The result
+    lists that, because other start hooks, step properties and liveness properties can see the state in between.
     """
     if kind not in info.hooks:
         return (), ()
@@ -226,10 +227,13 @@ def _hook_bodies(lowering: Lowering, info: ProcessInfo, kind: OneOf["start", "re
     prelude = tick(lowering, info.name, own) if ticks_clock(info.hooks[kind].body, scope.tables) else ()
     if scope.notes.sends > 1:
         lowering.broadcasting_hooks.add(info.name)
-    if lowering.configuration.may_crash(info.name):
-        _list_torn_assumptions(lowering, info, torn)
+    if not lowering.configuration.may_crash(info.name):
+        return (*prelude, *plain), ()
+    _list_torn_assumptions(lowering, info, torn)
     saved = _undoable_variables(lowering, info, torn)
-    if not (torn and lowering.configuration.may_crash(info.name) and (scope.notes.sends or saved)):
+    if not (torn and (scope.notes.sends or saved)):
+        if kind == "start" or lowering.configuration.torn:
+            lowering.approximate(f"every {info.name} completes `on {kind}` before it can crash")
         return (*prelude, *plain), ()
     # Lost writes return to the values just before the hook, which are not those before the step.
     snapshots = {read: internal(f"saved {read.variable}", read.domain) for read in saved}

@@ -12,7 +12,7 @@ or it is due over an intact link.
 
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import combinations
+from itertools import combinations, islice
 
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
@@ -104,14 +104,15 @@ class _Quorum:
         wanted = lower_expression(lowering, handler.threshold, self.scope)
         max_threshold = max(1, len(self.everybody), as_interval(wanted.domain).high)
         self.threshold = fit(wanted, Int(1, max_threshold), "the size of the quorum", handler.threshold.span)
-        self._list_ignored_sets(as_interval(wanted.domain).low)
+        least = as_interval(wanted.domain).low
+        self._list_ignored_sets(least)
         self.parameters = [self_parameter(lowering, info.name)]
         self.shared = {
-            at: self._parameter(name.name, self._values(at))
+            at: self._parameter(name.name, self._values(at, least))
             for at, name in enumerate(handler.parameters)
             if name not in handler.varying
         }
-        self.named = self._senders(as_interval(wanted.domain).low)
+        self.named = self._senders(least)
         self.vote = self._vote() if handler.varying else message_of(lowering, self.kind, (*self.shared.values(),), None)
 
     def _list_ignored_sets(self, least: int) -> None:
@@ -127,15 +128,16 @@ class _Quorum:
         self.parameters.append(Parameter(bound, over, over.domain.element, shown))
         return self.scope.local[name]
 
-    def _values(self, at: int) -> Expression:
-        """Return the values of a field for which a quorum may exist."""
+    def _values(self, at: int, least: int) -> Expression:
+        """Return the values of a field for which a quorum of at least `least` votes may exist."""
         of = Set(self.fields[at])
         if self.may_be_byzantine:
             return Literal(frozenset(message[1 + at] for message in every_message(self.lowering, self.kind).value), of)
         if cardinality(of.element) <= _MAX_ENUMERATED_VALUES:
             return Literal(frozenset(members(of.element)), of)
         one = Bound("one·", self.of)
-        result: Expression = Literal(frozenset(), of)
+        # A threshold below 1 needs no vote, so its failure must not wait for one.
+        result: Expression = Literal(frozenset(islice(members(of.element), 1 if least < 1 else 0)), of)
         for sender in self.everybody:
             sent = self.mail.tally.at((sender, self.own))
             result = Apply(
