@@ -10,6 +10,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from dscheck.host.cache_folder import cache_folder as find_cache_folder
+from dscheck.integrations.pytest_support.settings import ASSUMPTION
 from tests.support.browser import browser, tab  # noqa: F401 - fixtures
 from tests.support.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
 from tests.support.sweeps import is_sampled
@@ -38,8 +39,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     items[:] = [item for item in items if is_sampled(item.nodeid, config.getoption("--one-in"))]
 
 
+@pytest.hookimpl(tryfirst=True)
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """List each reason for skipping once. `-rs` lists the tests."""
+    """List each reason for skipping once (`-rs` lists the tests), and omit what the toy inputs of tests assume."""
+    for report in (*terminalreporter.getreports("passed"), *terminalreporter.getreports("")):
+        if report.nodeid.startswith("tests/"):
+            report.user_properties = [entry for entry in report.user_properties if entry[0] != ASSUMPTION]
     reasons = Counter(report.longrepr[2] for report in terminalreporter.stats.get("skipped", ()))
     for reason, count in reasons.most_common():
         terminalreporter.line(f"{count} skipped: {reason.removeprefix('Skipped: ')}")

@@ -98,7 +98,8 @@ class Position:
         model = _cached_model(source, address.check, address.settings)
         if address.start >= len(model.initial):
             raise UserError(f"there are only {len(model.initial)} initial states")
-        if address.spec == spec_checksum(source) != model.formats.checksum:
+        has_format_1 = bool(address.steps or address.start) and not address.spec.endswith(FORMAT_2)
+        if has_format_1 and model.formats.checksum.endswith(FORMAT_2):
             start, moves = model.formats.migrated(address.start, address.steps)
             address = replace(address, start=start, steps=moves)
         state: State | None = model.initial[address.start]

@@ -34,6 +34,11 @@ def test_a_link_of_format_1_shows_its_run_and_is_migrated_once(saved):
     assert opened(saved, parse_link(str(position.address))).run == position.run
 
 
+def test_a_link_without_a_checksum_has_format_1():
+    link = replace(parse_link(SAVED[0]["run"]), spec="")
+    assert list(labels(opened(SAVED[0], link))) == SAVED[0]["steps"]
+
+
 @pytest.mark.parametrize("move", [(999, 0), (0, 999)])
 def test_an_impossible_move_of_format_1_is_refused(move):
     with pytest.raises(UserError, match="step 1 of this run cannot be taken"):
