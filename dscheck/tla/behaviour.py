@@ -76,7 +76,7 @@ def _define_progress(context: Context, catalogue: Catalogue) -> None:
     """Define `Progresses`: the step does more than send persistent messages again whose delivery changes nothing."""
     define = context.document.define
     features = context.features
-    ignored = {"pendingMsgs", "pendingVotes", "countedMsgs", "losses", "signatures"}
+    ignored = {"pendingMsgs", "pendingVotes", "countedMsgs", "waitingMsgs", "losses", "signatures"}
     ignored |= {"network", "freshMsgs"} if features.is_fifo else set()
     ignored |= {variable.name for variable in (*_ghosts(context), *context.epochs.values())}
     lasting = context.tuple_without(ignored)

@@ -192,6 +192,7 @@ def count_votes(scope: ExportScope, messages: str) -> ExportScope:
             "heldMsgs",
             tla.subset("evt", messages, rf"~Linked(evt) /\ evt \notin {tla.group(scope.read('heardMsgs'))}"),
         )
+        scope = add_to(scope, "waitingMsgs", tla.subset("evt", messages, "~Linked(evt)"))
         messages = tla.subset("evt", messages, "Linked(evt)")
     return add_to(scope, "heardMsgs", messages)
 
@@ -206,7 +207,7 @@ def purge(scope: ExportScope, prime: str = "'") -> ExportScope:
     for variable in ("keptMsgs", "pendingMsgs", "freshMsgs"):
         scope = retain(scope, variable, f"~(Undeliverable(msg2){prime})")
     scope = retain(scope, "pendingVotes", f"~(Gone(msg2.vote.to){prime})")
-    for variable in ("heldMsgs", "countedMsgs"):
+    for variable in ("heldMsgs", "waitingMsgs", "countedMsgs"):
         scope = retain(scope, variable, f"~(Gone(msg2.to){prime})")
     return retain(scope, "heardMsgs", f"~(Gone(msg2.to){prime})")
 

@@ -109,5 +109,9 @@ def _define_heal(context: Context) -> str:
     if context.has("heldMsgs"):
         released = tla.subset("msg", "heldMsgs", "{msg.from, msg.to} = lnk")
         scope = effects.remove_from(effects.add_to(scope, "heardMsgs", released), "heldMsgs", released)
+    if context.has("waitingMsgs"):
+        arriving = tla.subset("evt", "waitingMsgs", "{evt.from, evt.to} = lnk")
+        scope = effects.add_to(scope, "pendingVotes", f"PerHandler({arriving})")
+        scope = effects.remove_from(scope, "waitingMsgs", arriving)
     effects.define_action(context, "Heal(lnk)", guarded(scope, network.may_heal(context)))
     return r"\E lnk \in cutLinks : Heal(lnk)"

@@ -75,6 +75,7 @@ def variables(context: Context) -> Iterator[Variable]:
     keeps = handles_kept and not features.is_fifo
     has_votes = bool(features.votes)
     may_cut = bool(settings.cut and link_roles(context))
+    holds_votes = has_votes and may_cut and settings.heal != 0 and not features.is_fifo
     may_miss = may_cut or any(map(settings.may_recover, features.crashing))
     for is_needed, name, remark in (
         (keeps, "keptMsgs", "persistent messages, which may be delivered any number of times"),
@@ -85,7 +86,8 @@ def variables(context: Context) -> Iterator[Variable]:
             "persistent messages not handled since they were last sent",
         ),
         (has_votes, "heardMsgs", "messages that count towards a quorum"),
-        (has_votes and may_cut and settings.heal != 0 and not features.is_fifo, "heldMsgs", "will count after a heal"),
+        (holds_votes, "heldMsgs", "will count after a heal"),
+        (holds_votes and features.tracks_pending, "waitingMsgs", "sent over a failed link, and new after its heal"),
         (
             has_votes and features.tracks_pending,
             "pendingVotes",

@@ -113,6 +113,7 @@ class _EffectAnalysis:
         receipts = [status for mail in mails for status in mail.receipts]
         self._due = {status.due.variable.name for status in receipts}
         self._marks = {box.variable.name for status in receipts for box in (status.repeated, status.spent)}
+        self._marks |= {mail.waiting.variable.name for mail in mails}
         self._queues = {(channel_name(*mail.pair), mail.kind): mail.single.due.variable.name for mail in mails}
         self._ghosts = {name for name, variable in lowering.variables.items() if variable.ghost}
         self._unread = self._ghosts | ghost_signatures(lowering)

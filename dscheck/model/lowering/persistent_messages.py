@@ -81,6 +81,8 @@ class Mailbox:
         counted: The messages that a quorum step has used since the last crash. They have certainly been delivered.
             It is stored only if a crash or link failure can prevent that for the other messages in `kept`.
         held: The messages whose link has been cut ever since they were sent, or since their receiver recovered.
+        waiting: The votes with a copy that was sent over a link that has been cut ever since. That copy is new after
+            the repair, even if a recovery or a quorum step has cleared its due mark.
         single: The delivery status for single-message handlers.
         quorums: The delivery status for each quorum handler, by node identity.
     """
@@ -91,6 +93,7 @@ class Mailbox:
     tally: MessageSet
     counted: MessageSet
     held: MessageSet
+    waiting: MessageSet
     single: DeliveryStatus
     quorums: dict[int, DeliveryStatus]
 
@@ -103,7 +106,7 @@ class Mailbox:
     def boxes(self) -> tuple[MessageSet, ...]:
         """The message sets that are part of the state."""
         status_sets = (box for status in self.receipts for box in (status.due, status.repeated, status.spent))
-        return tuple(box for box in (self.tally, self.counted, self.held, *status_sets) if box.stored)
+        return tuple(box for box in (self.tally, self.counted, self.held, self.waiting, *status_sets) if box.stored)
 
 
 def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
@@ -130,13 +133,16 @@ def mailbox_of(lowering: Lowering, kind: str, pair: tuple[str, str]) -> Mailbox:
     is_counted = any(handler.threshold is not None for handler in handlers)
     may_forget = configuration.may_crash(pair[1]) and configuration.may_recover(pair[1])
     may_miss = (may_forget or cut_variable(lowering, *pair) is not None) and not lowering.link_format_1
+    counted = box("counted", stored=in_sets and is_counted and may_miss and lowering.tracks_due_messages)
+    held = box("held", stored=in_sets and cut_variable(lowering, *pair) is not None and configuration.heal != 0)
     return Mailbox(
         kind,
         pair,
         kept,
         kept if in_sets else box("counted", stored=is_counted),
-        box("counted", stored=in_sets and is_counted and may_miss and lowering.tracks_due_messages),
-        box("held", stored=in_sets and cut_variable(lowering, *pair) is not None and configuration.heal != 0),
+        counted,
+        held,
+        box("waiting", stored=counted.stored and held.stored),
         receipts(
             "",
             handled=any(handler.threshold is None and (in_sets or _may_defer(handler)) for handler in handlers),
@@ -200,7 +206,10 @@ def keep(lowering: Lowering, mail: Mailbox, ends: Ends, message: Expression) -> 
     """Return the effects of sending a persistent message."""
     effects = mail.kept.put(ends, message)
     if mail.held.stored:
-        behind_the_cut = (If(mail.kept.has(ends, message), (), mail.held.put(ends, message)),)
+        behind_the_cut = (
+            If(mail.kept.has(ends, message), (), mail.held.put(ends, message)),
+            *mail.waiting.put(ends, message),
+        )
         effects = (If(is_linked(lowering, *ends), effects, behind_the_cut),)
     return (*effects, *_mark_due(mail.receipts if mail.kept.stored else (mail.single,), ends, message))
 
@@ -262,6 +271,10 @@ def after_healing(lowering: Lowering, one: Expression, other: Expression) -> Ite
         for ends in ((one, other), (other, one)):
             if mail.held.stored and (ends[0].domain, ends[1].domain) == mail.held.variable.indices:
                 yield from (*mail.kept.change("union", ends, mail.held.at(ends)), *mail.held.clear(ends))
+                if mail.waiting.stored:
+                    vote = Bound("vote!", lowering.kind_domain(mail.kind))
+                    yield ForEach(vote.name, mail.waiting.at(ends), tuple(_mark_due(mail.quorums.values(), ends, vote)))
+                    yield from mail.waiting.clear(ends)
 
 
 def clear_mailboxes(lowering: Lowering, receiver: Expression, *, for_ever: bool) -> Iterator[Effect]:
