@@ -37,11 +37,13 @@ class ValueReader:
     Attributes:
         position: the index of the next token.
         out_of_range: a sentence for each integer so far that is outside its domain.
+        impossible: a sentence for each list so far that is too long, and each map with two values for one key.
     """
 
     def __init__(self, system: System, tokens: Tokens) -> None:
         self.position = 0
         self.out_of_range: list[str] = []
+        self.impossible: list[str] = []
         self._system = system
         self._tokens = tokens
 
@@ -145,9 +147,15 @@ class ValueReader:
             case domains.Set(element):
                 return frozenset(listed("{}", lambda: self.value(element)))
             case domains.Map():
-                return frozenset(listed("{}", lambda: self._entry(domain)))
+                entries = frozenset(self._entry(domain) for _ in self.items("{", "}"))
+                if len(dict(entries)) < len(entries):
+                    self.impossible.append("a map has only one value for each key")
+                return entries
             case domains.List(element) | domains.Bag(element):
-                return tuple(listed("[]", lambda: self.value(element)))
+                items = tuple(listed("[]", lambda: self.value(element)))
+                if isinstance(domain, domains.List) and domain.capacity is not None and len(items) > domain.capacity:
+                    self.impossible.append(f"a list is longer than its capacity of {domain.capacity}")
+                return items
             case _:
                 assert isinstance(domain, domains.Vector)
                 vector = self._vector()
@@ -155,7 +163,7 @@ class ValueReader:
                     raise Unreadable(f"a vector of {domain.process} has {domain.size} entries")
                 return vector
 
-    def _entry(self, domain: domains.Map) -> Hashable:
+    def _entry(self, domain: domains.Map) -> tuple[Hashable, Hashable]:
         key = self.value(domain.key)
         self.expect(":")
         return key, self.value(domain.value)

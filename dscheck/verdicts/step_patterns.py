@@ -76,7 +76,7 @@ class StepPattern:
         subject: the action, timer or handled message; empty if it is omitted.
         choices: the successive values of each named parameter or choice, in each domain that this name has.
         variants: the suffixes, such as `again`.
-        out_of_range: why a choice can never have its value, if that is so.
+        out_of_range: why a choice or field can never have its value, if that is so.
     """
 
     kinds: set[str] = field(default_factory=set)
@@ -325,6 +325,8 @@ class _Parser(ValueReader):
         message = _Message(*self.message(kinds))
         if self.out_of_range:
             raise Unreadable(f"no {message.kind} has this value: {self.out_of_range[0]}", "use a value of its type")
+        if self.impossible:
+            self._pattern.out_of_range = self.impossible[0]
         self._pattern.messages.append(message)
         while self._route(message):
             pass
@@ -402,17 +404,17 @@ class _Parser(ValueReader):
         errors = []
         outside = []
         for domain in dict.fromkeys(candidates):
-            self.position, self.out_of_range = start, []
+            self.position, self.out_of_range, self.impossible = start, [], []
             try:
                 values[domain] = self.value(domain)
             except Unreadable as error:
                 errors.append(error)
             else:
                 end = self.position
-                outside.append(self.out_of_range)
+                outside.append(self.out_of_range + self.impossible)
         if not values:
             raise errors[0]
         if all(outside):
             self._pattern.out_of_range = outside[0][0]
-        self.position, self.out_of_range = end, []
+        self.position, self.out_of_range, self.impossible = end, [], []
         return values

@@ -291,3 +291,23 @@ scenario example: network.order = fifo
     refused S on Vote from C[0], again
 """
     assert [check.met for check in dscheck.check_text(spec, checks="example").checks] == [met]
+
+
+@pytest.mark.parametrize("step", ["on M({})", "go (k = {})"])
+@pytest.mark.parametrize(
+    ("value", "warnings"), [("[{0: 1}]", 0), ("[{0: 1, 0: 1}]", 0), ("[{}, {}]", 1), ("[{0: 0, 0: 1}]", 1)]
+)
+def test_a_refused_collection_that_no_step_can_have_gets_a_warning(step, value, warnings):
+    spec = f"""protocol Shapes
+message M(l: list[map[0..1, 0..1], 1])
+process P:
+    var options: set[list[map[0..1, 0..1], 1]] = {{}}
+    action go(k in options):
+        send M(k) to P
+    on M(l):
+        pass
+scenario example:
+    refused P {step.format(value)}
+"""
+    (result,) = dscheck.check_text(spec, checks="example").checks
+    assert (result.met, len(result.warnings)) == (True, warnings)
