@@ -60,17 +60,18 @@ class CandidateRules:
         self._sent = kinds_sent(system)
         self._received = received
 
-    def of(self, item: RecordedStep) -> frozenset[int]:
-        """Return the indices of the candidate rules."""
+    def of(self, item: RecordedStep, *, may_be_torn: bool = False) -> frozenset[int]:
+        """Return the indices of the candidate rules. With `may_be_torn`, a later event may record a crash in it."""
         if item.observes and item.first.event.kind == "internal":
             return frozenset()
         named = range(len(self._rules)) if item.first.rules is None else item.first.rules
-        return frozenset(index for index in named if self._may_match(item, index))
+        torn = {item.is_torn, item.is_torn or may_be_torn}
+        return frozenset(index for index in named if self._rules[index].torn in torn and self._may_match(item, index))
 
     def _may_match(self, item: RecordedStep, index: int) -> bool:
         rule = self._rules[index]
         kind = item.first.event.kind
-        if rule.torn != item.is_torn or not (item.of_anyone or rule.process == (item.actor and item.actor[0])):
+        if not (item.of_anyone or rule.process == (item.actor and item.actor[0])):
             return False
         if kind == "recv":
             return True

@@ -171,6 +171,10 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
     finding = _with_coverage(finding, grouped, moves, properties)
     notes = [*validation.notes, *_guessed_peers(problem, matcher)]
+    notes += [f"assumed that {text}" for text in matcher.names.assumed]
+    if grouped.late and finding.outcome is TraceOutcome.ACCEPTED:
+        place = grouped.events[grouped.late[0]].place
+        notes.append(f"assumed that sends took place in their steps, though some follow a later step, as at {place}")
     if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         notes.append(f"not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}")

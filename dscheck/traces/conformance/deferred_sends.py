@@ -1,8 +1,8 @@
 """Message accounting for validation by sends and actions alone.
 
 An asynchronous handler may decide now and send later. The messages of a spec step therefore stay pending until send
-events match them, whatever the process does in between. A pending message cannot be delivered, since hidden handlers
-could otherwise justify a step with a message that the implementation never sent.
+events match them, unless the process crashes in between. A pending message cannot be delivered, since hidden
+handlers could otherwise justify a step with a message that the implementation never sent.
 """
 
 from collections.abc import Iterable, Iterator
@@ -24,15 +24,17 @@ _Item = TypeVar("_Item")
 
 @record
 class SendLedger:
-    """Two sorted multisets of the messages that the spec has sent.
+    """Sorted multisets of the messages that the spec has sent.
 
     Attributes:
         pending: those that no send event has matched yet, each with its sender.
         released: those that were matched and are still in flight.
+        lost: those that were pending when their sender crashed.
     """
 
     pending: tuple[tuple[Process, SentMessage], ...] = ()
     released: tuple[Message, ...] = ()
+    lost: tuple[tuple[Process, SentMessage], ...] = ()
 
     def after_step(self, steps: Steps, matcher: StepMatcher, state: State, step: Transition) -> "SendLedger | None":
         """Return the ledger after a transition from `state`, or None if the transition needs a pending message."""
@@ -50,7 +52,12 @@ class SendLedger:
                 released.append(message)
             elif message in released and not rule.handles_persistent and rule.fault_variant != "repeat":
                 released.remove(message)
-        return SendLedger(_sorted((*self.pending, *_sent(matcher, step))), _sorted(released))
+        pending, lost = self.pending, self.lost
+        if rule.kind == "crash" or rule.torn:
+            crashed = (rule.process, step.bindings[0].value)
+            lost = _sorted((*lost, *(entry for entry in pending if entry[0] == crashed)))
+            pending = tuple(entry for entry in pending if entry[0] != crashed)
+        return SendLedger(_sorted((*pending, *_sent(matcher, step))), _sorted(released), lost)
 
     def after_send(self, matcher: StepMatcher, item: RecordedStep) -> Iterator["SendLedger"]:
         """Yield the ledger after a send event, once for each pending message or multicast that the event matches."""
@@ -73,14 +80,14 @@ class SendLedger:
         for sent in messages:
             pending.remove((sender, sent))
         released = ((sender, sent.receiver, sent.message) for sent in messages)
-        return SendLedger(tuple(pending), _sorted((*self.released, *released)))
+        return SendLedger(tuple(pending), _sorted((*self.released, *released)), self.lost)
 
     def _is_withheld(self, message: Message) -> bool:
         sender, receiver, _ = message
         # Implementations usually bypass the network for a message to the sender itself.
         if sender == receiver or message in self.released:
             return False
-        return any(message == (by, sent.receiver, sent.message) for by, sent in self.pending)
+        return any(message == (by, sent.receiver, sent.message) for by, sent in (*self.pending, *self.lost))
 
     def _has_quorum(self, steps: Steps, state: State, step: Transition) -> bool:
         """Return whether enough of the persistent messages that a step reads have really been sent."""

@@ -62,8 +62,10 @@ class EventClasses:
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
         reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}
+        reserved |= names & {"seq", "src"}  # An event has these whether or not they are recorded.
         self.reserved_names = tuple(sorted((reserved | (names & self._other_names)) - own))
         columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own)), *native.values()]
+        columns += [[name in other for other in self._others] for name in own]  # A null differs from a missing field.
         # Readers share the values of equal lines, so most events need no fingerprint of their own.
         shared: dict[tuple[int, ...], int] = {}
         identities = zip(*(map(id, column) for column in columns), strict=True)

@@ -26,6 +26,7 @@ class GroupedSteps:
         groups: the indices of the events of each step.
         detached: the sends without `step` whose `step_of` names no earlier delivery of their node.
         unread: descriptions of the fields that would tie events to steps or messages, but have no effect.
+        late: the sends that are recorded after a later step of their node has begun.
     """
 
     events: Sequence[Event]
@@ -34,6 +35,7 @@ class GroupedSteps:
     links: MessageLinks
     detached: Sequence[int]
     unread: Sequence[str]
+    late: Sequence[int]
 
 
 def group_steps(
@@ -47,13 +49,14 @@ def group_steps(
     """
     class_of = classes.class_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
-    groups, undelivered = ({index: [index] for index in chosen}, []) if ungrouped else _groups(classes, chosen, labels)
+    groups, undelivered, late = ({at: [at] for at in chosen}, [], []) if ungrouped else _groups(classes, chosen, labels)
     keys: list[_EventKey] = [(event_class, None) for event_class in class_of]
     for delivery, send in zip(send_of.deliveries.tolist(), send_of.sends.tolist(), strict=True):
         keys[delivery] = (class_of[delivery], class_of[send])
+    maybe_torn = _before_torn_sends(classes, groups, labels)
     first_equal: dict[Hashable, int] = {}
     originals = [
-        first_equal.setdefault((labels[index] is None, *map(keys.__getitem__, group)), index)
+        first_equal.setdefault((labels[index] is None, index in maybe_torn, *map(keys.__getitem__, group)), index)
         for index, group in groups.items()
     ]
     constraints: dict[_EventKey, EventConstraint] = {}
@@ -66,10 +69,15 @@ def group_steps(
                 send_event = None if send_class is None else classes.representatives[send_class]
                 constraints[key] = matcher.constraint(classes.representatives[event_class], send_event)
         group = [constraints[key] for key in group_keys]
+        if index in maybe_torn or any(event.torn for event in group):  # Events before the crash may still say `false`.
+            group = [replace(event, torn=event.torn or None) for event in group]
         distinct[index] = _recorded_step(matcher, index, group, is_labelled=labels[index] is not None)
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
-    distinct = {index: replace(step, rules=candidates.of(step)) for index, step in distinct.items()}
+    distinct = {
+        index: replace(step, rules=candidates.of(step, may_be_torn=index in maybe_torn))
+        for index, step in distinct.items()
+    }
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
     links = MessageLinks(classes, chosen, matcher.names.actors, send_of)
     kinds = classes.column("kind")
@@ -84,13 +92,13 @@ def group_steps(
             for step in distinct.values()
         ),
     }
-    return GroupedSteps(classes.events, steps, groups, links, detached, [text for text in unread if unread[text]])
+    return GroupedSteps(classes.events, steps, groups, links, detached, [text for text in unread if unread[text]], late)
 
 
 def _groups(
     classes: EventClasses, chosen: Sequence[int], labels: Sequence[object]
-) -> tuple[dict[int, list[int]], list[int]]:
-    """Return the events of each step by its first event, and the events whose `step_of` has no effect.
+) -> tuple[dict[int, list[int]], list[int], list[int]]:
+    """Return the events of each step by its first event, those whose `step_of` has no effect, and the late ones.
 
     Args:
         labels: the field `step` of each event.
@@ -99,7 +107,9 @@ def _groups(
     causes = classes.other_field("step_of")
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message
+    latest: dict[str, Hashable] = {}  # the group of each node that began last
     undelivered = []
+    late = []
     delivered = {str(cause) for cause in causes if cause is not None}
     for index in chosen:
         label = labels[index]
@@ -111,8 +121,34 @@ def _groups(
                 key = deliveries[cause]
             else:
                 undelivered.append(index)
-        groups.setdefault(key, []).append(index)
-    return {group[0]: group for group in groups.values()}, undelivered
+        if key in groups:
+            groups[key].append(index)
+            if latest[nodes[index]] != key:
+                late.append(index)
+        else:
+            groups[key] = [index]
+            latest[nodes[index]] = key
+    return {group[0]: group for group in groups.values()}, undelivered, late
+
+
+def _before_torn_sends(
+    classes: EventClasses, groups: Mapping[int, Sequence[int]], labels: Sequence[object]
+) -> set[int]:
+    """Return the steps that a later lone send with `torn` may belong to."""
+    torn = classes.other_field("torn")
+    if not any(torn):
+        return set()
+    nodes, kinds = map(classes.column, ("node", "kind"))
+    found = set()
+    waiting: set[str] = set()  # the nodes whose next events are lone sends, of which one is torn
+    for index in reversed(list(groups)):
+        if nodes[index] in waiting:
+            found.add(index)
+        if kinds[index] != "send" or labels[index] is not None or len(groups[index]) > 1:
+            waiting.discard(nodes[index])
+        elif torn[index] and switch_of(classes.events[index], "torn"):
+            waiting.add(nodes[index])
+    return found
 
 
 def _splits_a_step(classes: EventClasses, groups: Mapping[int, Sequence[int]], labels: Sequence[object]) -> bool:
@@ -128,8 +164,6 @@ def _splits_a_step(classes: EventClasses, groups: Mapping[int, Sequence[int]], l
 def _recorded_step(
     matcher: StepMatcher, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
 ) -> RecordedStep:
-    if any(event.torn for event in group):  # The events before the crash may still say `false`.
-        group = [replace(event, torn=event.torn or None) for event in group]
     first, *sends = group
     observation = switch_of(first.event, "observes", "quiet")
     observes = not sends and bool(observation)

@@ -60,6 +60,8 @@ class Moves:
         self.matcher = matcher
         self.hidden = hidden
         self.tags = MessageTags(steps.system, flags_ids=grouped.links.has_unsent)
+        rules = steps.system.rules
+        self._hides_recoveries = any(rules[at].kind == "recover" and not rules[at].torn for at in hidden)
         self._follows_ids = grouped.links.constrain
         self._keeps_origins = any(step.is_lone_send and step.first.before for step in grouped.steps.values())
         self.deliveries = RecordedDeliveries(steps.system, grouped.steps.values(), hidden)
@@ -230,7 +232,10 @@ class Moves:
             return
         rules = self.steps.system.rules
         quorums = item.rules & self.steps.queued_quorums if item.first.event.kind == "recv" else frozenset()
-        for step in self._of_rules(item, item.rules - quorums, state):
+        named = item.rules - quorums
+        if self._hides_recoveries and not item.is_torn:  # The torn send that follows could be that of a second crash.
+            named = frozenset(at for at in named if not rules[at].torn)
+        for step in self._of_rules(item, named, state):
             yield None, step
             # One event may record both a delivery and the quorum handler that it enables.
             is_arrival = quorums and rules[step.rule].kind == "arrival"

@@ -36,16 +36,30 @@ class Naming:
         actors: the process of each node; None for the network.
         ids: for each process, all recorded values that may denote it.
         by_position: the name of the process of each node that no other rule matched.
+        from_one: for each process set whose nodes are numbered from 1, such as `n1`, the node with the index 0.
+        may_lack_zero: the process sets that are assumed to begin with the node `1`, though `0` may just be silent.
+        assumed: collects what the comparisons of recorded values have assumed.
     """
 
     actors: Mapping[str, Actor]
-    ids: Mapping[tuple[str, int], frozenset[Any]]
+    ids: Mapping[tuple[str, int], frozenset[str]]
     by_position: Mapping[str, str] = field(default_factory=dict)
+    from_one: Mapping[str, str] = field(default_factory=dict)
+    may_lack_zero: frozenset[str] = frozenset()
+    assumed: dict[str, None] = field(default_factory=dict)
 
     def is_process(self, recorded: Any, process: str, index: int) -> bool:
-        """Return whether a recorded value may denote a process."""
+        """Return whether a recorded value may denote a process.
+
+        Raises:
+            UnknownName: the value casts doubt on the numbering of the nodes.
+        """
+        if process in self.may_lack_zero and str(recorded) == "0":
+            raise UnknownName(f"a value refers to the node `0`, but the nodes are numbered from 1. {_ASSIGNMENT_HINT}")
         names = self.ids[process, index]
-        return (recorded in names or str(recorded) in names) if isinstance(recorded, str | int) else False
+        if process in self.from_one and str(recorded).isdecimal():
+            self.assumed[f"a number denotes a process by its index, so 0 is `{self.from_one[process]}`"] = None
+        return isinstance(recorded, str | int) and str(recorded) in names
 
 
 def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] | None = None) -> Naming:
@@ -93,24 +107,44 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
         problem = f"the matching process is ambiguous; the spec has {listed(written, _MAX_NAMES)}"
         raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
     actors.update(zip(open_nodes, free, strict=False))
-    ids = {actor: {name, name.lower(), actor[1], str(actor[1])} for name, actor in written.items()}
-    named: dict[tuple[str, int], set[Any]] = {actor: set() for actor in ids}
+    named: dict[tuple[str, int], set[str]] = {actor: set() for actor in written.values()}
     for node, actor in actors.items():
         if actor is not None:
             named[actor].add(node)
     for node, actor in others.items():
         if not named[actor] and node not in actors:
             named[actor].add(node)
+    by_position = {node: system.process_name(*actor) for node, actor in zip(open_nodes, free, strict=False)}
+    return _naming(system, actors, named, by_position)
+
+
+def _naming(
+    system: System,
+    actors: Mapping[str, Actor],
+    named: Mapping[tuple[str, int], set[str]],
+    by_position: Mapping[str, str],
+) -> Naming:
+    """Add the names and indices of the processes to the nodes that are `named` for each."""
     claimed = {(process, node) for (process, _), own in named.items() for node in own}
-    # A number that names a node denotes that node, and not the process with that index.
-    return Naming(
-        actors,
-        {
-            actor: frozenset(named[actor] | {text for text in texts if (actor[0], str(text)) not in claimed})
-            for actor, texts in ids.items()
-        },
-        {node: system.process_name(*actor) for node, actor in zip(open_nodes, free, strict=False)},
-    )
+    # Where the nodes are called 1, 2 and 3, a number denotes a node and never an index.
+    renumbered = {
+        process
+        for (process, index), own in named.items()
+        if any(str(number) in own for number in range(system.processes[process] + 1) if number != index)
+    }
+    ids = {}
+    from_one = {}
+    for (process, index), own in named.items():
+        name = system.process_name(process, index)
+        texts = {name, name.lower()}
+        if process not in renumbered:
+            texts.add(str(index))
+            for node in sorted(own) if index == 0 and process not in system.singletons else ():
+                if (match := _NUMBERED.fullmatch(node)) and int(match[2]) == 1:
+                    from_one[process] = node
+        ids[process, index] = frozenset(own | {text for text in texts if (process, text) not in claimed})
+    silent = {actor[0] for actor in named.keys() - actors.values()}
+    return Naming(actors, ids, by_position, from_one, frozenset(() if "0" in actors else renumbered & silent))
 
 
 def require_distinct(system: System, names: Naming, nodes: Iterable[str], given: Mapping[str, str]) -> None:
@@ -172,14 +206,14 @@ def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> di
             actors.update({node: (fitting[0], number - first) for number, node in numbered})
             number, node = numbered[0]
             before, digits, after = node.rpartition(str(number))
-            if word and digits:
+            if digits:
                 others.update({f"{before}{index + first}{after}": (fitting[0], index) for index in range(size)})
     return others
 
 
 def without_module(name: str) -> str:
     """Strip the module from a qualified Quint name such as `bank::balance`."""
-    return name.rpartition("::")[2]
+    return name.rpartition("::")[2] or name
 
 
 def rules_named(system: System, name: str) -> frozenset[int]:

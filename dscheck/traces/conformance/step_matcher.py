@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Any
 
-from dscheck.model.domains import Domain, Value
+from dscheck.model.domains import Domain, Optional, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
@@ -167,7 +167,7 @@ class StepMatcher:
         variables = dict(event.variables)
         for name in self._flat_names:
             value = flat_value(event, name)
-            if value is None:
+            if value is None and name not in event.other:
                 continue
             slot = self._slot(self.names.actors[event.node], name)
             is_state = slot is not None and name in ("role", "term")  # These describe the node, not its message.
@@ -175,6 +175,8 @@ class StepMatcher:
             if name in variables or (is_argument and name in arguments):
                 if value not in (variables.get(name), arguments.get(name)):
                     self._ignore(f"the plain field `{name}` of some events")
+            elif value is None and (is_argument or slot is None or not self._may_be_none(slot)):
+                self._ignore(f"the plain field `{name}` where it is null")
             elif is_argument:
                 arguments[name] = value
                 self.flat_fields[f"args.{name}"] = None
@@ -185,6 +187,9 @@ class StepMatcher:
                 variables[name] = str(value).lower() if is_word else value  # Roles are not case-sensitive.
                 self.flat_fields[f"vars.{name}"] = None
         return replace(event, arguments=arguments, variables=variables)
+
+    def _may_be_none(self, slot: int) -> bool:
+        return isinstance(self.layout.slots[slot][0].domain, Optional)
 
     def ignore_all_but_variables(self, event: Event) -> None:
         """Report the fields of an observation that describe a step."""
@@ -526,6 +531,8 @@ class StepMatcher:
             # in ITF, the acting process may be one of the picks
             if key not in bound and constraint.event.node == EVERYWHERE:
                 key = "self"
+                if str(recorded).isdecimal():
+                    self.names.assumed[f"the argument `{name}` is the index of the process that acts"] = None
             if key not in bound:
                 yield Mismatch(f"argument {name}", _text(recorded), "not declared")
             elif mismatch := self._argument_mismatch(name, recorded, bound[key]):

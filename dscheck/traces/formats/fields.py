@@ -386,7 +386,8 @@ class EventBuilder:
                 near = _LIKELY_MEANT[name] if name in _LIKELY_MEANT else closest(name, FIELDS, 0.7)
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
-        return (f"No check reads {', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}.",) if descriptions else ()
+        fields = f"{', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}"
+        return (f"No check reads {fields}, except conformance where the spec has the name.",) if descriptions else ()
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)

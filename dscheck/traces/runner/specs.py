@@ -30,7 +30,7 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.conformance.validation import undecided
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
-from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
+from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
@@ -169,6 +169,9 @@ class TraceSpecs:
         for name, value in (header_value(header, "set") or {}).items():
             if name not in constants and setting_text(value) != system.settings.get(name):
                 yield f"`{name}` of the header's `set`, which is for {header.spec} (pass --set)"
+        for name in ("processes", "words", "hidden") if self._overrides_header(trace, file) else ():
+            if header_value(header, name):
+                yield f"the header's `{name}`, which is for {header.spec}"
         different = {name: text for name, text in constants.items() if text != system.settings.get(name)}
         if check is not None and different:
             fixed = [one.name for one in plan_of(checked, check, constants).overrides if one.span is not None]
@@ -212,11 +215,14 @@ class TraceSpecs:
             return ()
         system = objects.system
         unused = list(self._unapplied_settings(path, trace, file, system))
-        known = {"value", *system.settings, *objects.variables}
+        has_value = trace.header.initial.get("value") is not None  # It replaces the variables.
+        known = {"value", *system.settings, *(() if has_value else objects.variables)}
         unused += [f"`{name}` of the header's `init`" for name in trace.header.initial if name not in known]
-        if (kinds_of(trace.events, ("internal", "send", "recv")) & marks_of(trace.events, "action")).any():
-            unused.append("the `action` of events that are not operations")
-        if any(any(column_of(trace.events, field)) for field in ("variables", "before")):
+        if kinds_of(trace.events, ("internal", "send", "recv")).any():
+            unused.append("events that are not operations")
+        if (events := packed(trace.events).restored()) is None:
+            unused.append("any recorded variables")
+        elif any(any(column_of(events, field)) for field in ("variables", "before")):
             unused.append("recorded variables")
         notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
         if names := [f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored]:

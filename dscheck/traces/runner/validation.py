@@ -11,6 +11,8 @@ from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, Place, Trace
+from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, OF_TRACE, UNITS, expected
 from dscheck.traces.formats.readers import itf, json_lines
@@ -98,6 +100,15 @@ def unknown_key_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note on the keys of the header that mean nothing to dscheck."""
     keys = [f"`{key}`" for key in _unknown_keys(trace) if not _correction(key)]
     return (f"No check reads {listed(keys, _MAX_LISTED)} of the header.",) if keys else ()
+
+
+def unread_argument_notes(trace: Trace) -> tuple[str, ...]:
+    """Return a note if an operation event has `args`, which only the steps of a spec have."""
+    marked = kinds_of(trace.events, OPERATION_KINDS) & marks_of(trace.events, "arguments")
+    for event in map(trace.events.__getitem__, marked.nonzero()[0].tolist()):
+        if event.arguments:
+            return (f"No check reads `args` of an operation ({event.place}); its argument is `value`.",)
+    return ()
 
 
 def misspelled_key_findings(trace: Trace) -> tuple[TraceFinding, ...]:

@@ -63,6 +63,7 @@ from dscheck.traces.runner.validation import (
     require_valid_header,
     require_valid_options,
     unknown_key_notes,
+    unread_argument_notes,
 )
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.version import version
@@ -304,6 +305,7 @@ class _Verification:
             notes = (
                 *node_notes(trace),
                 *unknown_key_notes(trace),
+                *(unread_argument_notes(trace) if spec in (None, model) else ()),
                 *incomplete_event_notes(trace),
                 *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),

@@ -25,7 +25,7 @@ def test_nodes_are_matched_to_processes(nodes: list[str], processes: list[str]) 
 
 @pytest.mark.parametrize(
     ("nodes", "recorded", "meant"),
-    [(["n1"], "n2", 1), (["n0", "n1"], "n2", 2), (["node-3"], "node-1", 0), (["1"], "2", 2), (["x", "n1"], "n2", None)],
+    [(["n1"], "n2", 1), (["n0", "n1"], "n2", 2), (["node-3"], "node-1", 0), (["1"], "2", 1), (["x", "n1"], "n2", None)],
 )
 def test_peer_names_follow_the_naming_of_the_logging_node(nodes: list[str], recorded: str, meant: int | None) -> None:
     names = match_nodes(system_of("ricart_agrawala", "three"), nodes)

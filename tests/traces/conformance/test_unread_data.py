@@ -11,7 +11,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
 from tests.support.recorded import systems_of
-from tests.traces.conformance.test_conformance_cases import PUTS, SPECS, TOTAL, act, recv, send, verdict
+from tests.traces.conformance.test_conformance_cases import CRASH, PUTS, SPECS, TOTAL, act, recv, send, verdict
 
 # A valid run for each role that an event can have. The last event gets the wrong field.
 RUNS = {
@@ -170,3 +170,93 @@ def test_model_of_a_history_applies_or_reports_recorded_data(tmp_path, header, f
     report = dscheck.verify(tmp_path / "run.jsonl", tmp_path / "cell.dsc")
     assert report.outcome == outcome
     assert text in " ".join(str(report).split())
+
+
+BALLOT = """
+protocol Ballot
+
+process Node[3]:
+    var vote: Node? = none
+    var seq: 0..1 = 0
+
+    action stand:
+        vote = self
+
+    action pick(p in Node):
+        vote = p
+
+check all: expect holds
+"""
+LOOKUP = """
+protocol Lookup
+
+enum Answer = found | missing
+
+process Table:
+    action put(v in 1..2):
+        pass
+
+    action look(result in {found}):
+        pass
+
+    action get(result in {0}):
+        pass
+
+    action Get(result in {2}):
+        pass
+
+check all: expect holds
+"""
+FRAGILE = SPECS["fragile pipe"]
+TORN_PUT = send("m1", message="Put", torn=True)
+ALONE = {"sends_only": True}
+
+
+def call(function, argument, result, **fields):
+    event = {"node": "a", "f": function}
+    return [event | {"kind": "invoke", "value": argument, **fields}, event | {"kind": "ok", "value": result}]
+
+
+@pytest.mark.parametrize(
+    ("spec", "header", "events", "outcome", "text"),
+    [
+        (BALLOT, {"nodes": ["1", "2", "3"]}, [act("stand", "1", vars={"vote": 0})], "rejected", ""),
+        (BALLOT, {}, [act("stand", "1", vars={"vote": 0})], "unknown", "numbered from 1"),
+        (BALLOT, {}, [act("pick", "1", args={"p": 3})], "accepted", ""),
+        (BALLOT, {}, [act("stand", "n2", vars={"vote": 1})], "accepted", "by its index, so 0 is `n1`"),
+        (BALLOT, {}, [act("stand", "system", args={"amount": 1})], "accepted", "`amount` is the index"),
+        (BALLOT, {}, [act("stand", "n1"), act("stand", "n1", vote=None)], "unknown", "`vote` as `vars.vote`"),
+        (BALLOT, {}, [act("pick", "n1", p=None)], "accepted", "`p` where it is null"),
+        (BALLOT, {}, [act("stand", "n1", seq=1)], "accepted", "the spec's `seq`"),
+        (BALLOT, {}, [act("stand", "n1"), act("explode::", "n1")], "rejected", ""),
+        (BALLOT, {"spec": "old.dsc", "processes": {"a": "Node[1]"}}, [act("stand", "a")], "accepted", "`processes`"),
+        (FRAGILE, {}, [act("put", step=1), act("crash"), send("m1", step=1)], "accepted", "follow a later step"),
+        (FRAGILE, ALONE, [act("put"), act("crash"), send("m1")], "rejected", ""),
+        (FRAGILE, ALONE, [act("put"), CRASH, send("m1")], "accepted", ""),
+        (FRAGILE, {}, [act("twice"), TORN_PUT], "accepted", ""),
+        (FRAGILE, ALONE, [act("twice"), TORN_PUT], "accepted", ""),
+        (FRAGILE, {}, [act("twice", torn=False), send("m0", torn=False), TORN_PUT], "accepted", ""),
+        (FRAGILE, {}, [act("twice"), TORN_PUT, act("stop")], "rejected", ""),
+        (LOOKUP, {}, call("put", 1, None, args={"v": 2}), "accepted", "`args` of an operation"),
+        (LOOKUP, {}, call("look", None, {"found": 7}), "unknown", "payload of `found`"),
+        (LOOKUP, {}, call("get", None, 2), "unknown", "only in case"),
+        (CELL, {}, [*call("get", None, 0), send("m", "a")], "accepted", "events that are not operations"),
+        (CELL, {"init": {"value": 0, "held": 1}}, call("get", None, 0), "accepted", "`held` of the header's `init`"),
+    ],
+    ids=lambda value: value.split()[1] if isinstance(value, str) and "\n" in value else None,
+)
+def test_recorded_data_decides_the_verdict_or_is_reported(tmp_path, spec, header, events, outcome, text):
+    (tmp_path / "spec.dsc").write_text(spec)
+    (tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in (TOTAL | header, *events)))
+    report = dscheck.verify(tmp_path / "run.jsonl", tmp_path / "spec.dsc")
+    assert report.outcome == outcome
+    assert text in " ".join(str(report).split())
+
+
+@pytest.mark.parametrize("in_header", [False, True])
+def test_variables_of_a_history_are_noted_wherever_its_model_is_named(tmp_path, in_header):
+    model = {"model": str(tmp_path / "cell.dsc")}
+    (tmp_path / "cell.dsc").write_text(CELL)
+    records = [TOTAL | (model if in_header else {}), *call("get", None, 0, vars={"held": 2})]
+    (tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
+    assert "recorded variables" in str(dscheck.verify(tmp_path / "run.jsonl", **({} if in_header else model)))

@@ -40,7 +40,8 @@ class _Numbered:
     """Matches the clients of one history to processes by the number at the end of their names."""
 
     def __init__(self) -> None:
-        self.typed = TypedValues(self)
+        self.unread: list[str] = []  # the parts of matching values that the spec lacks
+        self.typed = TypedValues(self, report_unread=self.unread.append)
         self._callers: dict[tuple[Domain, Value], str] = {}
         self._names: dict[int, tuple[str, str]] = {}  # the first name with each number, and the rest of that name
 
@@ -166,14 +167,20 @@ class _SpecObject(ObjectType):
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call:
         action = self._named[operation.function.lower()]
+        if sum(name.lower() == action.name.lower() for name in self._actions) > 1:
+            raise ValueError(f"{operation.invoked}: {action.name} differs from another action only in case. Rename one")
         _require_no_surplus_argument(action, operation)
         if self._is_keyed and operation.key is not None and all(one.name != KEY for one in action.parameters):
             raise ValueError(
                 f"{operation.invoked}: {action.name} has no parameter `key`, although other actions have one. "
                 "Add it, or do not record the key"
             )
+        self._clients.unread.clear()
         arguments = tuple(_argument(action, parameter, operation, self._clients) for parameter in action.parameters)
-        return Call(action.name, arguments, _result(action, operation, self._clients))
+        result = _result(action, operation, self._clients)
+        if unread := self._clients.unread:
+            raise ValueError(f"{operation.invoked}: the spec lacks {unread[0]}. Use a record, or do not record it")
+        return Call(action.name, arguments, result)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         """Return False for a null result where the action must return a value."""
