@@ -24,9 +24,9 @@ jobs:
         run: pytest -q tests/platforms
       - name: Example specs
         run: dscheck check specs --engine native --quiet
-      - name: Default suite
+      - name: Default suite and second tier
         if: runner.os == 'Linux'  # Parts of it use /proc, gcc and shell scripts.
-        run: pytest -q -n auto
+        run: pytest -q -n auto -m "not slow"
   action:
     strategy:
       fail-fast: false

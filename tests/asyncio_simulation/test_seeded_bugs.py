@@ -15,7 +15,7 @@ import pytest
 import dscheck
 from tests.support.asyncio_systems import EXAMPLES, SYSTEMS
 
-pytestmark = pytest.mark.filterwarnings("ignore:the main function of")
+pytestmark = [pytest.mark.second_tier, pytest.mark.filterwarnings("ignore:the main function of")]
 RELEASED_SCHEDULES = Path(__file__).with_name("schedules")  # saved by commit 2d2093d on Python 3.11
 
 

@@ -515,6 +515,7 @@ def tickets(variant, world):
         world.frame = lambda data: data.find(b"\n") + 1
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("variant", "error", "phrase"),
     [

@@ -10,6 +10,8 @@ import pytest
 
 from dscheck.cli.commands import COMMANDS
 
+pytestmark = pytest.mark.second_tier
+
 ROOT = Path(__file__).resolve().parents[2]
 SPEC = """\
 protocol Two "two checks and a block"

@@ -87,6 +87,7 @@ def test_agreement_is_shown_per_property(dscheck):
     assert not list(Path().glob("dscheck-*"))
 
 
+@pytest.mark.second_tier
 @needs_tlc
 def test_a_disagreement_keeps_both_outputs(dscheck, monkeypatch):
     monkeypatch.setattr("dscheck.tla.expressions._ordered", lambda _sign, left, right, _type: f"{left} > {right}")

@@ -88,6 +88,7 @@ def test_a_passing_check_has_no_diagram_and_no_error(capsys):
     assert "nothing to draw" in output.err
 
 
+@pytest.mark.second_tier
 def test_oversized_graph_is_refused(capsys):
     assert run(["check", SPEC, "--check", "three", "--format", "dot"]) == 2
     assert "three has more than 1,000 states" in capsys.readouterr().err

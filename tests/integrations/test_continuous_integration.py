@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.second_tier
+
 yaml = pytest.importorskip(
     "yaml", reason="the files of the hooks and of the action are YAML: dscheck[docs] brings a reader"
 )

@@ -54,6 +54,7 @@ def test_vector_clocks_alone_give_arrows(tmp_path, capsys):
     assert arrows == ["p0-)p1", "p1-)p2", "p2-)p0"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("read", "message"),
     [(9998, "10,000 operations on the object"), pytest.param(5, "could have returned 9998", marks=pytest.mark.slow)],

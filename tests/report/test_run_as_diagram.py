@@ -87,6 +87,7 @@ def test_a_crash_is_an_event_and_a_fault_of_the_network_is_none():
     ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("spec", ["centralized_lock", "lamport_mutex", "two_phase_commit", "primary_backup"])
 def test_runs_of_specs(spec):
     """Every received message has an arrow, and every cause precedes its effect."""

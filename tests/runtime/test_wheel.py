@@ -10,6 +10,8 @@ from zipfile import ZipFile
 
 import pytest
 
+pytestmark = pytest.mark.second_tier
+
 pytest.importorskip("hatchling")
 
 WITHOUT_ZIG = pytest.mark.skipif(bool(find_spec("ziglang")), reason="ziglang replaces a broken compiler")

@@ -74,6 +74,7 @@ def graph_of_sheet(sheet):
     return graph_of(lanes, arrows, [message.start for message in sheet.messages if not message.ends])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("lost", [False, True])
 @pytest.mark.parametrize(
     ("processes", "count"),

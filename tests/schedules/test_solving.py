@@ -249,6 +249,7 @@ def equal(terms, values):
     return [term == value for term, value in zip(entries(terms), entries(values), strict=True)]
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=40)
 @given(sheets(), st.sampled_from(sorted(KINDS)))
 def test_inferred_messages_reproduce_the_given_clock_values(case, clock):
@@ -297,6 +298,7 @@ FORMULAS = [
 ]
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=60)
 @given(sheets(), st.sampled_from(FORMULAS))
 def test_solver_terms_agree_with_formula_evaluation(case, formula):

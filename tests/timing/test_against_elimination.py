@@ -9,11 +9,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 from itertools import pairwise, permutations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.results.verdict import BlockResult
 from tests.support.timing_blocks import claim, solve_block
+
+pytestmark = pytest.mark.second_tier
 
 Delay = tuple[int, int, int, int | None]
 """From an event to another, at least and at most."""

@@ -32,6 +32,7 @@ def is_in(text: str, value: Fraction) -> bool:
     return any(holds(part) for part in text.split(" or "))
 
 
+@pytest.mark.second_tier
 @given(
     kind=st.sampled_from(["possible", "always"]),
     drift=st.sampled_from(["r", "[0 - r, r]", "[0, r]", "0.1"]),

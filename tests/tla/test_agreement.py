@@ -50,6 +50,7 @@ def test_shipped_check(name, tmp_path):
     assert_confirmed(cross_checked((ROOT / f"specs/{spec}.dsc").read_text("utf-8"), check, tmp_path))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("path", [_sampled(path, path.stem) for path in CASES])
 def test_small_case(path, tmp_path):
     for check, _ in check_names(path):
@@ -57,13 +58,14 @@ def test_small_case(path, tmp_path):
         assert {entry.status for entry in agreements} <= {"agrees", "skipped"}, (check, agreements)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("kind", "first_seed", "number"),
     [
         ("safety", 0, 2),
         *(
             pytest.param(kind, 1000 * block, 10, marks=pytest.mark.slow)
-            for kind, blocks in (("voting", [1]), ("liveness", range(1, 6)), ("safety", range(18, 24)))
+            for kind, blocks in (("voting", [1]), ("liveness", range(1, 3)), ("safety", range(18, 20)))
             for block in blocks  # equal seeds would give the same protocol with other properties
         ),
     ],

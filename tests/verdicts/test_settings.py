@@ -97,6 +97,7 @@ def test_a_scenario_lists_the_assumptions_of_its_settings():
     assert "broadcasts are all-or-nothing" in dscheck.check_text(text, engine="definition").checks[-1].assumptions
 
 
+@pytest.mark.second_tier
 def test_a_proof_finds_the_process_set_of_a_budget_as_a_search_does():
     text = f"""{BROADCAST}process Spare:
     var idle: bool = true

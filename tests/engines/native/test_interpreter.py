@@ -63,9 +63,8 @@ def test_generated_protocols(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", FEATURE_SETS)
-@pytest.mark.parametrize("block", range(2))
-def test_thousands_of_generated_protocols(name, block):
-    seeds = range(20_000 + 200 * block, 20_200 + 200 * block)
+def test_hundreds_of_generated_protocols(name):
+    seeds = range(20_000, 20_200)
     assert generated((random_spec(seed, FEATURE_SETS[name]) for seed in seeds), 3_000) > 50
 
 

@@ -81,6 +81,7 @@ def test_semantics_cases(path: Path) -> None:
             confirmed(system, found)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", FEATURE_SETS)
 @pytest.mark.parametrize("seeds", [range(5), pytest.param(range(5_000, 5_200), marks=pytest.mark.slow)])
 def test_generated_specs(name: str, seeds: range) -> None:
@@ -239,6 +240,7 @@ def checks(process: subprocess.CompletedProcess[str]) -> list[object]:
     ]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "store", ["plain", *(pytest.param(name, marks=pytest.mark.slow) for name in ("compact", "fingerprint"))]
 )

@@ -65,6 +65,7 @@ def test_a_protocol_is_proved_as_written(name, run_check):
     assert (result["outcome"], result["reason"][:16]) == ("holds", "proved for every")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("bug", slow_unless(BUGS, {"three arrivals are enough"}))
 def test_a_bug_that_needs_many_processes_is_not_proved(bug, run_check, tmp_path, monkeypatch):
     name, edits, smallest = BUGS[bug]

@@ -27,6 +27,8 @@ from dscheck.semantics.step import initial_states, transitions
 from dscheck.source import SourceFile
 from tests.support.generator import Features, random_spec
 
+pytestmark = pytest.mark.second_tier
+
 HERE = Path(__file__).parent
 SPECS = HERE.parents[2] / "specs"
 CASES = HERE.parents[1] / "cases" / "every_size"

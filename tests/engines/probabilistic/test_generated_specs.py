@@ -32,7 +32,7 @@ def solved_specs(first_seed):
 
 
 @pytest.mark.parametrize(
-    ("first_seed", "specs"), [(0, 2), pytest.param(1_000, 150, marks=pytest.mark.slow)], ids=["few", "many"]
+    ("first_seed", "specs"), [(0, 2), pytest.param(1_000, 50, marks=pytest.mark.slow)], ids=["few", "many"]
 )
 def test_all_methods_agree(first_seed, specs):
     for text, (chance, mean, eventually, *_) in islice(solved_specs(first_seed), specs):

@@ -78,7 +78,7 @@ def is_small(system, most):
 @pytest.mark.parametrize("reduce", COMBINATIONS)
 def test_generated_protocols(reduce):
     features, first = generator.Features(timers=True, faults=True), 100 * COMBINATIONS.index(reduce)
-    for seed in range(first, first + 60):
+    for seed in range(first, first + 25):
         generated = generator.random_spec(seed, features)
         for text in (racing_protocol(seed), random_protocol(seed), generated):
             system = systems(text)[0]

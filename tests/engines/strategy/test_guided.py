@@ -129,6 +129,7 @@ def test_invalid_options_are_rejected(options):
         run("expect holds", **options)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("reduce", ["none", "values,symmetry"])
 @pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 100), marks=pytest.mark.slow)])
 def test_guided_search_alone_agrees_with_breadth_first_search(seeds, reduce):

@@ -139,6 +139,7 @@ def mutations(trace: Trace, random: Random) -> Iterator[tuple[str, Trace]]:
             yield "peer", with_events(trace, [*events[:at], replace(events[at], peer=peers[0]), *events[at + 1 :]])
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_mutations_are_rejected_whenever_no_behaviour_records_them(spec: str, check: str) -> None:
     of = system(spec, check)

@@ -4,6 +4,8 @@ from dataclasses import replace
 from random import Random
 from typing import Any
 
+import pytest
+
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -11,7 +13,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from tests.support.recorded import EWD998_IGNORED, EWD998_WORDS, ewd998_trace, needs_corpus, system_of
 
-pytestmark = needs_corpus
+pytestmark = [pytest.mark.second_tier, needs_corpus]
 SYSTEM = system_of("ewd998", "three", N="5", WORK="200")
 STEPS = Steps(SYSTEM, GeneratedStepper)
 

@@ -14,9 +14,13 @@ from dscheck.traces.formats.writers import WRITERS
 from tests.support.log_mappings import CCF, ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
-pytestmark = pytest.mark.skipif(
-    "DSCHECK_TRACE_CORPUS" not in os.environ, reason="DSCHECK_TRACE_CORPUS names no folder with logs of other projects"
-)
+pytestmark = [
+    pytest.mark.second_tier,
+    pytest.mark.skipif(
+        "DSCHECK_TRACE_CORPUS" not in os.environ,
+        reason="DSCHECK_TRACE_CORPUS names no folder with logs of other projects",
+    ),
+]
 
 
 def read(path: str, **options: str | None) -> tuple[Trace, ...]:

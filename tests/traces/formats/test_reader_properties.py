@@ -23,6 +23,8 @@ from dscheck.traces.formats.tagged_values import decode, encode
 from dscheck.traces.formats.writers import WRITERS
 from tests.support.log_samples import SAMPLES
 
+pytestmark = pytest.mark.second_tier
+
 FORMATS = [reader.name for reader in READERS]
 
 

@@ -136,6 +136,7 @@ def finding_for(calls, model):
     return finding
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)], ids=["few", "many"])
 @pytest.mark.parametrize("model", MODELS)
 def test_one_corrupted_result_is_never_accepted(model, seeds):

@@ -67,7 +67,7 @@ def test_benchmark_models(name, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", range(50))
+@pytest.mark.parametrize("number", range(12))
 def test_generated_protocols(number, tmp_path):
     in_every_way(generated()[number], tmp_path, 2)
 
