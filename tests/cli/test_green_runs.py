@@ -533,3 +533,11 @@ def test_the_timeout_of_a_project_does_not_keep_simulate_from_writing_traces(dsc
     spec = write("lamp.dsc", LAMP)
     assert dscheck("simulate", spec)[0] == 0
     assert dscheck("simulate", spec, "--timeout", "60")[0] == 2
+
+
+def test_a_misspelled_header_key_is_still_noticed_after_conversion_to_itf(dscheck, write):
+    header = {**HEADER, "sepc": write("lamp.dsc", VIOLATED)}
+    dscheck(
+        "convert", write("run.log", json_lines(header, {**TOGGLE, "vc": {"Lamp": 1}})), "--to", "itf", "-o", "a.json"
+    )
+    assert api.verify("a.json").outcome == "unknown"

@@ -125,7 +125,8 @@ def misspelled_key_findings(trace: Trace) -> tuple[TraceFinding, ...]:
 
 
 def _unknown_keys(trace: Trace) -> Iterator[str]:
-    if itf.NAME not in trace.format:  # The header of an ITF trace keeps that format's own metadata.
+    # The header of an ITF trace keeps that format's own metadata, unless it is restored from a converted trace.
+    if itf.NAME not in trace.format or itf.FIRST not in trace.header.other:
         yield from (str(key) for key in trace.header.other if key not in _SETTINGS and key not in _DESCRIPTIVE)
 
 
