@@ -169,11 +169,9 @@ def _kinds_at(parent: object, span: Span) -> tuple[str, ...]:
 
 
 def _belongs_to_other_spec(parent: object, span: Span) -> bool:
-    """Return whether `span` names an abstract process or variable, a sequential object or one of its operations."""
+    """Return whether `span` names an abstract variable, a sequential object or one of its operations."""
     match parent:
-        case syntax.VariableMapping(process=process, variable=variable):
-            return any(part is not None and part.span == span for part in (process, variable))
-        case syntax.InvokeOperation(name) | syntax.Respond(name):
+        case syntax.VariableMapping(variable=name) | syntax.InvokeOperation(name) | syntax.Respond(name):
             return name.span == span
         case _:
             return isinstance(parent, syntax.Linearizable) and parent.target.span == span

@@ -88,8 +88,12 @@ def test_completion_in_an_incomplete_line(client, line, typed, offered, not_offe
 def test_every_declared_name_can_be_renamed(path):
     document = analyse_document(SourceFile.read(path))
     for symbol in (symbol for outer in document.parsed.outline for symbol in (outer, *outer.inner)):
-        if symbol.name.isidentifier() and symbol.name != "final":
-            assert symbol.named in rename_spans(document, name_at(document.parsed, symbol.named.start), "other_name")
+        named = name_at(document.parsed, symbol.named.start)
+        if (path.stem, symbol.name) == ("commit_refinement", "RM"):  # A refinement pairs process sets by name.
+            with pytest.raises(UserError, match="would cause an error"):
+                rename_spans(document, named, "other_name")
+        elif symbol.name.isidentifier() and symbol.name != "final":
+            assert symbol.named in rename_spans(document, named, "other_name")
 
 
 def test_a_rename_of_a_name_that_a_scenario_binds_is_refused():
