@@ -16,7 +16,7 @@ from dscheck.traces.events.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
-from dscheck.traces.input_files import trace_files
+from dscheck.traces.input_files import skipped_files_notes, trace_files
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
@@ -58,13 +58,13 @@ def read_trace(
     """
     times = TimeDefaults(time_zone, year, time_unit)
     options = _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge)
-    names = _names(path)
-    traces, apart = _read(names, format, options)
+    paths = _names(path)
+    traces, apart = _read(paths, format, options)
     if len(traces) == 1:
         return traces[0]
     if apart:
         raise ValueError(f"each file is a separate run, since {apart}: merge=True reads them as one")
-    raise ValueError(f"{names[0]} holds {len(traces)} executions: read_traces reads them")
+    raise ValueError(f"{trace_files(paths)[0]} holds {len(traces)} executions: read_traces reads them")
 
 
 def read_traces(
@@ -95,17 +95,22 @@ def _names(path: FileName | Iterable[FileName]) -> list[str]:
     paths = [path] if isinstance(path, str | PathLike) else list(path)
     if not paths:
         raise ValueError("no trace was given: the list of files is empty")
-    return trace_files(fspath(name) for name in paths)
+    return [fspath(name) for name in paths]
 
 
-def _read(names: list[str], form: str | None, options: ReadOptions) -> tuple[tuple[Trace, ...], str]:
+def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tuple[Trace, ...], str]:
     """Return the executions, and the reason why the files were not merged, if they were not."""
+    skipped: list[str] = []
+    names = trace_files(paths, skipped)
     runs = Runs(options, len(names), raised)
     parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
     executions = Counter(part.file for part in parts)
     traces = (
         replace(
-            part.trace, events=tuple(part.trace.events), execution_of=part.file if executions[part.file] > 1 else ""
+            part.trace,
+            events=tuple(part.trace.events),
+            notes=(*part.trace.notes, *skipped_files_notes(skipped)),
+            execution_of=part.file if executions[part.file] > 1 else "",
         )
         for part in parts
     )

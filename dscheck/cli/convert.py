@@ -23,7 +23,7 @@ from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, shiviz
-from dscheck.traces.input_files import trace_files
+from dscheck.traces.input_files import skipped_files_notes, trace_files
 from dscheck.traces.runner.verification import unreadable
 
 
@@ -43,7 +43,8 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
     with OutputFile.open(output) as target:
         try:
             folder = Path(output).parent if output is not None else Path()
-            files = trace_files(traces)
+            skipped: list[str] = []
+            files = trace_files(traces, skipped)
             runs = Runs(reading_from(given), len(files), raised)
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(run.trace, run.file, folder) for run in parts]
@@ -55,6 +56,8 @@ def convert(traces: tuple[str, ...], form: str, output: str | None, **given: Any
             write = partial(shiviz.write, clocks=with_vector_clocks) if form == shiviz.NAME else WRITERS[form]
             text = "".join(write(read))
             for note in dict.fromkeys(note for trace in read for note in (*trace.notes, *node_notes(trace))):
+                write_stderr(f"note: {note}")
+            for note in skipped_files_notes(skipped):
                 write_stderr(f"note: {note}")
             if runs.apart:
                 write_stderr(f"note: each file is a separate run, since {runs.apart}; --merge writes them as one")

@@ -6,11 +6,13 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from dscheck.host.files import files_below
+from dscheck.wording import counted, listed
 
 # Files that are often kept beside logs. Any other file must be readable as a trace, so that none is silently missed.
 _NOT_TRACES = frozenset(
     {".dsc", ".map", ".md", ".rst", ".toml", ".yaml", ".yml", ".py", ".pyc", ".sh", ".pid", ".html", ".svg", ".png"}
 )
+_MAX_NAMED_FILES = 3
 _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
 _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app.log-20250314
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-03-14T10-00-00.000.log
@@ -28,6 +30,11 @@ def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[
         if skipped is not None:
             skipped += sorted(map(str, others))
     return files
+
+
+def skipped_files_notes(skipped: Sequence[str]) -> tuple[str, ...]:
+    """Return a note on the files that `trace_files` skipped, if there are any."""
+    return (f"{counted(len(skipped), 'other file')} skipped: {listed(skipped, _MAX_NAMED_FILES)}",) if skipped else ()
 
 
 def _contents(directory: Path) -> tuple[set[Path], set[Path]]:

@@ -65,7 +65,7 @@ def with_vacuous_step_properties(system: System, exploration: Exploration, searc
                 exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, text)))
             elif result.outcomes[prop.name] is Outcome.UNKNOWN:
                 goal = "changes the mapped state" if text == MAPPING_CHANGES else f"satisfies the left side `{text}`"
-                note = f"a limit stopped the search for a step that {goal} of {prop.name}"
+                note = f"not checked: vacuity, as a limit stopped the search for a step that {goal} of {prop.name}"
                 exploration = replace(exploration, notes=(*exploration.notes, note))
     return exploration
 

@@ -4,6 +4,7 @@ import json
 import re
 import sys
 from contextlib import nullcontext
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -13,6 +14,7 @@ import dscheck as api
 from dscheck.host.terminal import split_command
 from dscheck.integrations.assumption_log import collecting
 from dscheck.limits import OutOfTime
+from dscheck.pipeline import _RunningCheck
 from dscheck.report.exports.junit import report_as_junit
 from dscheck.traces.checks import WrongQuestion
 
@@ -541,3 +543,30 @@ def test_a_misspelled_header_key_is_still_noticed_after_conversion_to_itf(dschec
         "convert", write("run.log", json_lines(header, {**TOGGLE, "vc": {"Lamp": 1}})), "--to", "itf", "-o", "a.json"
     )
     assert api.verify("a.json").outcome == "unknown"
+
+
+def test_every_reader_of_a_directory_counts_the_files_that_it_skips(dscheck, write):
+    write("logs/a.jsonl", json_lines(HEADER, {**TOGGLE, "vc": {"Lamp": 1}}))
+    write("logs/.b.jsonl", "")
+    with collecting() as texts:
+        api.assert_causal("logs")
+    outputs = [
+        " ".join(texts),
+        str(api.verify(api.read_trace("logs"))),
+        dscheck("convert", "logs", "--to", "native")[2],
+        dscheck("verify", "logs", "--format", "github")[1],
+        dscheck("verify", "logs", "--format", "junit")[1],
+    ]
+    assert ["1 other file skipped" in text for text in outputs] == [True] * len(outputs)
+
+
+def test_a_quiet_run_says_that_a_limit_stopped_the_search_for_vacuity(dscheck, write, monkeypatch):
+    follow_up = _RunningCheck.follow_up
+    monkeypatch.setattr(
+        _RunningCheck,
+        "follow_up",
+        lambda check, *goal: follow_up(replace(check, limits=replace(check.limits, max_states=1)), *goal),
+    )
+    spec = "protocol P\nprocess A:\n    var x: 0..3 = 0\n    action up when x < 2:\n        x = x + 1\n"
+    spec += "step grows: old(A.x) == 3 implies A.x == 0\n"
+    assert "a limit stopped the search" in dscheck("check", write("a.dsc", spec), "--quiet")[1]

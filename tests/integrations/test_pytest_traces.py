@@ -359,6 +359,31 @@ def test_a_setting_below_a_table_of_the_sidecar_is_an_error(run, pytester, setti
     run().stdout.fnmatch_lines(["error: a.trace.toml: * move it above the first table"])
 
 
+@pytest.mark.parametrize(
+    "below",
+    ['check = "once"', 'time_unit = "ms"', 'mapping = "etcd"', '[set]\nexpect = "rejected"', '[set]\nspec = "a.dsc"'],
+)
+@pytest.mark.parametrize("named_by", ["sidecar", "header"])
+def test_a_setting_below_a_table_is_an_error_although_its_value_is_a_name(run, pytester, below, named_by):
+    spec = "protocol P\nprocess A:\n    var on_off: bool = false\n    action up:\n        on_off = true\n"
+    (pytester.path / "a.dsc").write_text(spec + "check once: expect holds\n")
+    header = '{"format": "dscheck-trace/1", "spec": "a.dsc"}\n' * (named_by == "header")
+    (pytester.path / "a.trace.jsonl").write_text(header + '{"node": "A", "action": "inc"}\n')
+    (pytester.path / "a.trace.toml").write_text(
+        'spec = "a.dsc"\n' * (named_by == "sidecar") + f'[words]\ninc = "up"\n{below}\n'
+    )
+    run().stdout.fnmatch_lines(["error: a.trace.*: * move it above the first table"])
+
+
+def test_the_summary_names_a_renaming_that_may_be_a_misplaced_setting(run, pytester):
+    (pytester.path / "a.trace.jsonl").write_text(UNTIMED_HISTORY)
+    (pytester.path / "a.trace.toml").write_text('[words]\nset = "write"\ninitial = "a"\n')
+    result = run()
+    result.assert_outcomes(passed=1)
+    result.stdout.fnmatch_lines(["dscheck: *`initial` is a renaming, not a setting*"])
+    result.stdout.no_fnmatch_line("*`set` is a renaming*")
+
+
 def test_a_broken_link_among_the_files_of_a_run_is_an_error(run, pytester):
     (pytester.path / "n1.jsonl").write_text(UNTIMED_HISTORY)
     (pytester.path / "n2.jsonl").symlink_to("gone")

@@ -18,8 +18,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from dscheck.diagnostics import SpecError
 from dscheck.host.terminal import dscheck_command
-from dscheck.integrations.pytest_support.selection import SIDECAR, sidecar_of
+from dscheck.integrations.pytest_support.selection import SIDECAR, SPEC_SUFFIX, sidecar_of
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
 from dscheck.spelling import closest
@@ -36,7 +37,7 @@ from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import choose, itf, json_lines, read_source, shiviz
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
-from dscheck.traces.formats.timestamps import TimeDefaults
+from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 
@@ -47,7 +48,13 @@ _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
 _TABLES = ("set", "nodes", "words")
 KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
-_SETTING_VALUES = {"expect": _OUTCOMES, "by": NAMES, "model": MODELS}
+_SETTING_VALUES = {
+    "expect": _OUTCOMES,
+    "by": NAMES,
+    "model": MODELS,
+    "time_unit": TIME_UNITS,
+    "mapping": tuple(mapping_names()),
+}
 _EXPECTATION = ("expect", "by", "line")
 _SIMILARITY = 0.75  # A key that is this close to one of ours counts as misspelled.
 
@@ -83,6 +90,14 @@ class ExpectedTrace:
         together = ["--merge"] if is_one_run and len(self.traces) > 1 else []
         return dscheck_command("verify", self.traces, *together, *self.arguments)
 
+    def notes(self) -> list[str]:
+        """Name the renamings that may have been meant as settings."""
+        return [
+            f"`{name}` is a renaming, not a setting, because it is below the heading of a table."
+            for name in (*self.question.words, *self.question.processes)
+            if name in (*_TEXTS, "initial")
+        ]
+
 
 def expected_of(path: Path, shown: Path, timeout: float | None = None) -> ExpectedTrace:
     """Read the expectation for a trace.
@@ -113,7 +128,9 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
     reading = _read_options(table, shown, has_several_files=len(traces) > 1)
-    headers = [header.other for trace in traces for header in _headers_in(str(trace), table.get("format"), reading)]
+    found = [(file, header) for file in map(str, traces) for header in _headers_in(file, table.get("format"), reading)]
+    _refuse_renamed_check(table, {resolve_spec_path(file, header.spec) for file, header in found if header.spec}, shown)
+    headers = [header.other for _, header in found]
     table = {**_expectation_in(headers, table, shown), **({} if is_sidecar else _ignored_in(headers, shown)), **table}
     return _expected(traces, sidecar, shown, table, reading, timeout)
 
@@ -258,6 +275,10 @@ def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
             raise WrongSidecar(f"{shown}: `{name}` is {value!r}, which is not {kind}")
         if name in ("words", "nodes"):
             _check_renamings(name, value, shown)
+        if name == "set" and value.get("expect") in _OUTCOMES:
+            raise _below_table("expect", name, shown)
+        if name == "set" and str(value.get("spec")).endswith(SPEC_SUFFIX):
+            raise _below_table("spec", name, shown)
     return table
 
 
@@ -266,7 +287,23 @@ def _check_renamings(table: str, renamings: Mapping[str, Any], shown: Path) -> N
     for name, value in renamings.items():
         is_name = isinstance(value, str) and re.fullmatch(r"[^\W\d][\w\[\]]*", value)
         if name in KEYS and (not is_name or value in _SETTING_VALUES.get(name, ())):
-            raise WrongSidecar(f"{shown}: `{name}` is an entry of [{table}]; move it above the first table")
+            raise _below_table(name, table, shown)
+
+
+def _refuse_renamed_check(table: Mapping[str, Any], specs_of_headers: set[str], shown: Path) -> None:
+    """Refuse a `check` below `[words]` whose value is a check of the spec. Any other value may be an action."""
+    if "check" in table or "check" not in table.get("words", {}):
+        return
+    from dscheck.pipeline import check_names
+
+    for spec in [shown.parent / table["spec"]] if "spec" in table else specs_of_headers:
+        with suppress(OSError, UnicodeDecodeError, SpecError):  # The check reports these.
+            if any(table["words"]["check"] in (name, name.partition("[")[0]) for name, _ in check_names(spec)):
+                raise _below_table("check", "words", shown)
+
+
+def _below_table(name: str, table: str, shown: Path) -> WrongSidecar:
+    return WrongSidecar(f"{shown}: `{name}` is an entry of [{table}]; move it above the first table")
 
 
 def _check_duration(name: str, text: str, shown: Path) -> None:

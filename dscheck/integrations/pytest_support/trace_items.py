@@ -79,6 +79,7 @@ class TraceItem(CheckItem):
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
         record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
+        record_assumptions(self, self.expected.notes())
         record_assumptions(self, [separate_runs_note(report)] if report.apart else [])
         return {"events": events}
 

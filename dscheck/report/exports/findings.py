@@ -6,7 +6,7 @@ from typing import Literal
 from dscheck.diagnostics import Severity
 from dscheck.record import record
 from dscheck.report.text.as_text import result_as_text
-from dscheck.report.text.assumptions import caveats, separate_runs_note
+from dscheck.report.text.assumptions import caveats, notes_on_files
 from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.status import status
 from dscheck.results.counterexample import Counterexample
@@ -97,7 +97,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
         TraceOutcome.ACCEPTED: "met", TraceOutcome.REJECTED: "not met", TraceOutcome.UNKNOWN: "unknown",
         TraceOutcome.NOT_ASKED: "unknown",
     }  # fmt: skip
-    apart = [separate_runs_note(report)] if report.apart else []
+    notes = notes_on_files(report)
     for error in report.errors:
         yield Finding(
             error.file, "", "error", "file", error.message, error.line, help=error.help, details=error.message
@@ -109,7 +109,7 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
             yield Finding(
                 file, finding.check, kinds[finding.outcome], finding.check, finding.reason.split("\n")[0],
                 0 if first is None else first.place.line, details=finding.reason, seconds=finding.seconds,
-                assumptions=(*trace.assumptions, *apart),
+                assumptions=(*trace.assumptions, *notes),
             )  # fmt: skip
         if not trace.answered:
             reasons = "".join(f"\n{finding.check}: {finding.reason}" for finding in trace.findings)

@@ -52,12 +52,12 @@ def caveats_of_passes(report: "Report | TraceReport") -> list[Caveat]:
             if check_exit_code(result) == EXIT_MET
             for text in caveats(result)
         )
-    apart = [separate_runs_note(report)] if report.apart else []
+    notes = notes_on_files(report)
     return merge_equal(
         Caveat(trace.name, text, trace.file)
         for trace in report.traces
         if trace.outcome == "accepted"
-        for text in (*trace.assumptions, *apart)
+        for text in (*trace.assumptions, *notes)
     )
 
 
@@ -70,6 +70,14 @@ def merge_equal(entries: Iterable[Caveat]) -> list[Caveat]:
         Caveat(first.name + (f" and {len(others):,} more" if others else ""), text, first.file, first.line)
         for text, (first, *others) in groups.items()
     ]
+
+
+def notes_on_files(report: "TraceReport") -> tuple[str, ...]:
+    """Say why the files of a report were not merged, and which ones were skipped."""
+    from dscheck.traces.input_files import skipped_files_notes
+
+    apart = [separate_runs_note(report)] if report.apart else []
+    return (*apart, *skipped_files_notes(report.skipped))
 
 
 def separate_runs_note(report: "TraceReport") -> str:

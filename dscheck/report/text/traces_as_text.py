@@ -71,7 +71,7 @@ def traces_as_text(
 
 def _assumptions(report: TraceReport, style: Style) -> Iterator[str]:
     """Render what the accepted traces rest on, for a report that omits their details. Each text appears once."""
-    for caveat in caveats_of_passes(replace(report, apart="")):  # Separate runs have a note of their own.
+    for caveat in caveats_of_passes(replace(report, apart="", skipped=())):  # These are stated elsewhere.
         note = caveat.text if len(report.traces) == 1 else str(caveat)
         yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
 
