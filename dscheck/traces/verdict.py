@@ -1,5 +1,6 @@
 """The report that `verify` returns. It holds only plain data, from which every output format is rendered."""
 
+import re
 from dataclasses import field
 
 from dscheck.record import record
@@ -21,7 +22,15 @@ _EXIT_CODES = {
 }
 _ASSUMED = ("by_timestamps", "by_groups", "by_crashes", "by_last_terms", "by_role_names", "by_tie_breaks")
 _UNCHECKED_COUNTS = ("wildcard reads", "ignored results")
+_QUALIFIED = r"\b(assumed|assuming|unchecked|not checked|not compared|cannot be checked|without a recorded send)\b"
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
+
+
+def _conditions(finding: TraceFinding) -> list[str]:
+    """Return the lines of a reason that qualify it: all of them, if it trusts clocks or groups, or skips results."""
+    if any(map(finding.data.get, _ASSUMED)) or any(map(finding.counts.get, _UNCHECKED_COUNTS)):
+        return [finding.reason]
+    return [line.removeprefix("note: ") for line in finding.reason.split("\n") if re.search(_QUALIFIED, line)]
 
 
 @record
@@ -69,12 +78,12 @@ class TraceResult:
 
     @property
     def assumptions(self) -> tuple[str, ...]:
-        """The notes, and the reasons of the acceptances that trust the clocks or groups, or leave results unchecked."""
+        """The notes on the trace, and what its accepting checks assumed or left unchecked."""
         conditional = [
-            f"{finding.check}: {finding.reason}"
+            f"{finding.check}: {text}"
             for finding in self.findings
             if finding.outcome is TraceOutcome.ACCEPTED
-            and (any(map(finding.data.get, _ASSUMED)) or any(map(finding.counts.get, _UNCHECKED_COUNTS)))
+            for text in _conditions(finding)
         ]
         return (*self.notes, *conditional)
 

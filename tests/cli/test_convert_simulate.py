@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 from pathlib import Path
 
 import pytest
@@ -46,7 +47,7 @@ def test_simulated_runs_are_accepted(spec, check, folder, dscheck):
     assert err.endswith("; written to runs.jsonl\n")
     code, out, _ = dscheck("verify", "runs.jsonl")
     assert code == 0 or "REJECTED  conformance  invariant" in out, out
-    assert out.count("conformance") == 2
+    assert len(re.findall(r"(?m)^(accepted|REJECTED) .*conformance", out)) == 2
 
 
 @pytest.mark.parametrize("seed", range(3))

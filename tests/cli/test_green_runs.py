@@ -570,3 +570,27 @@ def test_a_quiet_run_says_that_a_limit_stopped_the_search_for_vacuity(dscheck, w
     spec = "protocol P\nprocess A:\n    var x: 0..3 = 0\n    action up when x < 2:\n        x = x + 1\n"
     spec += "step grows: old(A.x) == 3 implies A.x == 0\n"
     assert "a limit stopped the search" in dscheck("check", write("a.dsc", spec), "--quiet")[1]
+
+
+@pytest.mark.parametrize(
+    ("event", "note"),
+    [
+        ({**TOGGLE, "vars": {"burning": False}}, "not compared: `burning`"),
+        ({**TOGGLE, "vc": {"Lamp": 1}}, "not compared: the setting K = 2"),
+    ],
+)
+def test_outputs_without_details_say_what_an_accepted_trace_was_not_compared_with(dscheck, write, event, note):
+    spec = write("lamp.dsc", LAMP + "const K = 1\ncheck one: K = 1 expect holds\n")
+    trace = write("a.jsonl", json_lines(HEADER, event))
+    with collecting() as outputs:
+        api.assert_conforms(trace, spec, check="one", K=2)
+    outputs = [" ".join(outputs)]
+    for options in (["--quiet"], ["--format", "github"], ["--format", "junit"], [trace, "--separate"]):
+        outputs.append(dscheck("verify", trace, "--spec", spec, "--check", "one", "--set", "K=2", *options)[1])
+    assert [note in text for text in outputs] == [True] * len(outputs)
+
+
+def test_the_assumptions_of_a_trace_include_a_lease_that_was_not_checked():
+    events = [{"node": node, "lock": "L", "hold": hold} for node in "ab" for hold in (True, False)]
+    (trace,) = api.verify([HEADER, *events], checks="mutual-exclusion", lease=5).traces
+    assert any("the lease is not checked" in text for text in trace.assumptions)
