@@ -139,7 +139,7 @@ def _interruptible(
         while not finished.wait(_POLL_SECONDS):
             if not all(deadline.left for deadline in deadlines):
                 cancel()
-    except BaseException:
+    except BaseException:  # Ctrl-C or a limit. The query must end before the caller frees its solver.
         discard_thread_context()  # A cancelled context may reject later calls.
         if not claim.acquire(blocking=False):
             while not finished.wait(_POLL_SECONDS):

@@ -85,7 +85,7 @@ class _Worker:
         try:
             while not _acquire(self._yielded, True, _POLL_SECONDS):  # The watchdog cannot interrupt an endless wait.
                 pass
-        except BaseException:
+        except BaseException:  # The watchdog or Ctrl-C ended the wait, so the job's thread must stop too.
             self._is_abandoned = self._is_ending = True
             ctypes.pythonapi.PyThreadState_SetAsyncExc(
                 ctypes.c_ulong(self._thread.ident or 0), ctypes.py_object(Escape)

@@ -55,7 +55,7 @@ class SimulatedNode:
         self.record(kind="invoke", value=value, **fields)
         try:
             result = await awaitable
-        except BaseException:
+        except BaseException:  # Includes cancellation, after which the operation may still take effect.
             self.record(kind="info", **fields)
             raise
         self.record(kind="ok", value=result, **fields)

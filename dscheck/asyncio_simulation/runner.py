@@ -167,12 +167,13 @@ class Runner:
         )
         try:
             run = self._execute(cluster, chooser, schedule)
-        except BaseException:
+        except BaseException:  # Includes Ctrl-C, so that the captured output is not lost.
             release(cluster.output)
             raise
         if cluster.reads_global_clock and len(cluster.running) > 1 and not schedule.shared_origin:
             # A time that no host has read is comparable with the nodes' times only if they all have one origin.
-            same = schedule if policy is None else run.schedule  # The policy would choose anew, and lose a failure.
+            # Replay the recorded choices, because sampling again could miss the failure that this run found.
+            same = schedule if policy is None else run.schedule
             return self._run_once(replace(same, shared_origin=True), None, earlier)
         if self.thread_calls and run.unknown is None:
             run = replace(run, unknown=f"another thread called into the event loop of {min(self.thread_calls)}")
