@@ -1,6 +1,7 @@
 """Limits and Ctrl-C take effect before the search starts and inside a single state."""
 
 import signal
+import threading
 import time
 
 import pytest
@@ -148,3 +149,9 @@ def test_many_actions_and_variables(tmp_path):
         tmp_path, f"protocol P\nprocess A:\n{variables}{actions}final: true\ncheck c: expect holds\n"
     ).checks
     assert check.met
+
+
+def test_a_requested_memory_limit_gets_no_headroom(monkeypatch):
+    readings = iter([99 << 20, 100 << 20, 101 << 20])
+    monkeypatch.setattr(limits, "resident_bytes", lambda: next(readings))
+    assert limits._wait_for_limit(threading.Event(), lambda: 1000.0, 100 << 20) is limits.OutOfMemory

@@ -10,7 +10,7 @@ import pytest
 import dscheck
 from dscheck.limits import OutOfTime
 from dscheck.traces.checks import linearizability
-from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from tests.support.history_traces import history_trace, sequential_trace
 
 STALE = [("p", "write", 1, None), ("p", "write", 2, None), ("p", "read", None, 1)]
@@ -91,3 +91,9 @@ def test_histories_of_real_systems():
         mapping = (directory / shlex.split(options)[-1]).read_text() if "--mapping" in options else None
         report = dscheck.verify(sorted(directory.glob(pattern)), mapping=mapping)
         assert report.outcome == verdict, str(report)
+
+
+def test_a_rejection_by_the_search_stands_against_the_dependency_graph(monkeypatch):
+    wrong = TraceFinding(linearizability.CHECK, TraceOutcome.ACCEPTED, "no cycle")
+    monkeypatch.setattr(linearizability, "_by_dependency_graph", lambda *_: wrong)
+    assert dscheck.verify(sequential_trace(*STALE), checks="linearizability").exit_code() == 1
