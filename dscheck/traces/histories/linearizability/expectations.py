@@ -15,7 +15,7 @@ from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import EncodedHistory, Prunings
 from dscheck.traces.histories.linearizability.search import LinearizationSearch
 from dscheck.traces.histories.linearizability.shrinking import NODES_PER_TRIAL, Attempt, Contradiction
-from dscheck.traces.histories.models.containers import COUNTER, RETURNS_PREVIOUS
+from dscheck.traces.histories.models.containers import COUNTER, RETURNS_PREVIOUS, count_after
 from dscheck.traces.histories.models.object_type import Call, State
 
 _MAX_TRIED = 8  # Each candidate result costs a search.
@@ -82,7 +82,7 @@ def _counter_results(part: Partition, contradiction: Contradiction) -> Iterator[
     last = contradiction.operations[-1]
     returns_previous = part.operations[last].function.lower() in RETURNS_PREVIOUS
     amount: Any = 0 if returns_previous else part.item(last).call.argument or 0
-    return ((attempt.state or 0) + amount for attempt in contradiction.attempts)
+    return (count_after(attempt.state or 0, amount) for attempt in contradiction.attempts)
 
 
 def _recent_values(part: Partition, refused: Operation) -> Iterator[Hashable]:

@@ -4,6 +4,8 @@ import collections
 from bisect import bisect_left
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from decimal import Decimal
+from fractions import Fraction
 from itertools import islice
 from math import inf
 from operator import attrgetter
@@ -42,6 +44,7 @@ DEQUEUE = frozenset({"dequeue", "deq", "poll"})
 DRAIN = frozenset({"drain"})
 PUSH = frozenset({"push"})
 POP = frozenset({"pop"})
+_DECIMAL_DIGITS = 12  # In longer numbers, the rounding errors of doubles may reach the last digit.
 
 
 class _Container(ObjectType):
@@ -89,11 +92,14 @@ class Counter(_CountingContainer):
             raise invalid_initial_value(assumed, "counter", "an integer")
         return assumed.value
 
+    def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
+        return replace(super().infer(operations, assumed), adds_decimals=_adds_decimals(operations))
+
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         count: Any = state or 0
         if call.function == "read":
             return (state,) if call.result in (state, count) else ()
-        count += call.argument
+        count = count_after(count, call.argument)
         return (count,) if call.result in (None, count) else ()
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
@@ -107,14 +113,10 @@ class Counter(_CountingContainer):
                 raise invalid_result(operation, "a counter is read as a number")
             return Call("read", None, result)
         require_success(operation)
-        amount = 1 if operation.argument is None else operation.argument
-        if not isinstance(amount, int | float):
-            raise ValueError(f"{operation.invoked}: a counter adds a number, not {text_of(amount)}")
-        if function in DECREMENT:
-            amount = -amount
+        amount = Fraction(str(_amount(operation))) if assumed.adds_decimals else _amount(operation)
         if not _has_numeric_result(operation, assumed):
             return Call("add", amount, None)
-        return Call("add", amount, result + amount if function in RETURNS_PREVIOUS else result)
+        return Call("add", amount, count_after(result, amount) if function in RETURNS_PREVIOUS else result)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         function = operation.function.lower()
@@ -126,7 +128,7 @@ class Counter(_CountingContainer):
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
         rounds = any(isinstance(operation.argument, float) for operation in operations)
-        return "Amounts with a fraction or an exponent are added as doubles, which may round." if rounds else ""
+        return "Amounts with a fraction or an exponent give sums that are doubles, which may round." if rounds else ""
 
     def fits(self, operations: Sequence[Operation]) -> bool:
         """Whether a history of adds and reads belongs to a counter rather than a set."""
@@ -167,6 +169,30 @@ class Counter(_CountingContainer):
         return f"the counter is {state or 0}"
 
 
+def count_after(count: Any, amount: Any) -> Any:
+    """Add an amount to a count. A `Fraction` is added to the decimal number that the count is written as."""
+    if not isinstance(amount, Fraction):
+        return count + amount
+    total = Fraction(str(count)) + amount
+    return total.numerator if total.denominator == 1 else float(total)
+
+
+def _amount(update: Operation) -> float:
+    amount = 1 if update.argument is None else update.argument
+    if not isinstance(amount, int | float):
+        raise ValueError(f"{update.invoked}: a counter adds a number, not {text_of(amount)}")
+    return -amount if update.function.lower() in DECREMENT else amount
+
+
+def _adds_decimals(operations: Sequence[Operation]) -> bool:
+    """Whether some amounts are fractions, and no number of a counter shows the rounding errors of doubles."""
+    amounts = (Decimal(str(one.argument)) for one in operations if isinstance(one.argument, float))
+    places = max((-int(amount.as_tuple().exponent) for amount in amounts if amount.is_finite()), default=0)
+    values = (value for one in operations for value in (one.argument, one.result) if isinstance(value, int | float))
+    limit = 10.0 ** (_DECIMAL_DIGITS - max(places, 0))
+    return places > 0 and all(abs(value) < limit and round(value, places) == value for value in values)
+
+
 def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
     """Whether the operation is an update whose result is a number that counts as an echo of its argument."""
     is_update = operation.function.lower() not in READ
@@ -176,15 +202,28 @@ def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
 def ambiguous_echo(operations: Sequence[Operation], assumed: Assumptions) -> Operation | None:
     """Find an update of one counter whose result may be either an echo of its argument or a wrong count.
 
-    A counter that loses its updates returns each amount as the new count. A later read tells the two cases apart,
-    but is not enough for a command that normally returns the count. The first update is valid under both readings.
+    A counter that loses its updates returns each amount as the new count. A later read tells the two cases apart, and
+    does so for all echoes if it follows one that is not the sum of the updates so far. It is not enough for a command
+    that normally returns the count. An update that precedes all others may be valid under both readings.
     """
-    successful = [operation for operation in operations if operation.outcome == "ok"]
-    updates = [operation for operation in successful if operation.function.lower() not in READ]
-    echoes = [update for update in updates[1:] if is_numeric_echo(update, assumed)]
-    last_read = max((operation.call for operation in successful if operation.function.lower() in READ), default=-1)
-    is_confirmed = any((echo.returned or inf) < last_read for echo in echoes)
-    return next((echo for echo in echoes if not is_confirmed or echo.function.lower() in _REDIS_COMMANDS), None)
+    updates = [operation for operation in operations if operation.function.lower() not in READ]
+    reads = (one.call for one in operations if one.outcome == "ok" and one.function.lower() in READ)
+    last_read = max(reads, default=-1)
+    count = assumed.value or 0
+    is_confirmed = False
+    echoes = []
+    for update in (update for update in updates if update.outcome == "ok"):
+        count += _amount(update)
+        if is_numeric_echo(update, assumed):
+            end = update.returned or inf
+            is_confirmed |= update.result != count and end < last_read
+            is_alone = update is updates[0] and all(end < following.call for following in updates[1:2])
+            if update.result != count or not is_alone:
+                echoes.append((update, end < last_read))
+    return next(
+        (echo for echo, is_read in echoes if not (is_read or is_confirmed) or echo.function.lower() in _REDIS_COMMANDS),
+        None,
+    )
 
 
 class _Set(_CountingContainer):

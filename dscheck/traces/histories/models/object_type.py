@@ -104,6 +104,7 @@ class Assumptions:
         null_is_wildcard: a read that returned null matches any value, as in Knossos.
         numeric_results: the operations, by lower-case name, whose numeric results are not echoes of their arguments.
         list_keys: the keys that are read as lists, so that appending a string adds an element.
+        adds_decimals: a counter adds 0.1 and 0.2 to 0.3, which doubles do not.
     """
 
     value: Any = None
@@ -111,6 +112,7 @@ class Assumptions:
     null_is_wildcard: bool = False
     numeric_results: frozenset[str] = frozenset()
     list_keys: frozenset[Hashable] = frozenset()
+    adds_decimals: bool = False
 
 
 class ObjectType(ABC):

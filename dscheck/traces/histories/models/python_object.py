@@ -190,7 +190,10 @@ class PythonObject(ObjectType):
         return None if self._is_keyed else operation.key
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call:
-        return _call(self._named[operation.function.lower()], operation)
+        method = self._named[operation.function.lower()]
+        if len({getattr(self._model, name) for name in self._methods if name.lower() == method.name.lower()}) > 1:
+            raise ValueError(f"{operation.invoked}: {method.name} differs from another method only in case. Rename one")
+        return _call(method, operation)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         return not self._named[operation.function.lower()].is_void or is_acknowledgement(operation)

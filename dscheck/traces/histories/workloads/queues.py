@@ -42,8 +42,8 @@ class TotalQueue(Workload):
     queries = DEQUEUE | DRAIN
     tested = "every acknowledged value was dequeued, and every dequeued value was enqueued"
     untested = (
-        "the order of the values, and whether an empty queue was really empty; duplicates are allowed, and equal "
-        "values are only counted, so a duplicate can hide the loss of an equal value"
+        "the order of the values, the values of an indeterminate drain, and whether an empty queue was really empty; "
+        "duplicates are allowed, and equal values are only counted, so a duplicate can hide the loss of an equal value"
     )
     categories = (LOST, UNEXPECTED, MAYBE_LOST, NOT_DRAINED, NO_VALUE, DUPLICATED, RECOVERED)
 

@@ -2,10 +2,11 @@
 
 import re
 from collections.abc import Hashable, Iterator, Sequence
+from math import isnan, nan
 from typing import Any
 
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.recorded_values import text_of
+from dscheck.traces.events.recorded_values import Map, text_of
 from dscheck.traces.histories.models.object_type import invalid_result
 from dscheck.traces.histories.workloads.workload import Category, Observation, Severity, Workload, exact
 
@@ -39,8 +40,8 @@ class UniqueIds(Workload):
             if answer.result is None:
                 raise invalid_result(answer, "it must return an ID in `value`")
             first = first_uses.setdefault(answer.result, answer)
-            if first is answer and isinstance(answer.result, float):  # The double 1e23 is not the integer 10**23.
-                first = first_uses.setdefault(exact(answer.result), answer)
+            if first is answer and not isinstance(answer.result, int | str):
+                first = first_uses.setdefault(_as_written(answer.result), answer)
             if first is not answer:
                 yield Observation(DUPLICATED, answer.result, (answer, first))
             elif not isinstance(answer.result, int):
@@ -49,3 +50,14 @@ class UniqueIds(Workload):
                     yield Observation(SAME_UUID, answer.result, (answer, first))
         if len(answers) == 1:
             yield Observation(ONLY_ID, answers[0].result, (answers[0],))
+
+
+def _as_written(value: Hashable) -> Hashable:
+    """Return a form in which 1e23 equals 10**23, NaN equals NaN, and bytes equal a recorded `bytearray`."""
+    if isinstance(value, float):
+        return nan if isnan(value) else exact(value)  # Collections take one object to be equal to itself.
+    if isinstance(value, tuple | bytes):
+        return tuple(map(_as_written, value))
+    if isinstance(value, Map):
+        return Map((_as_written(key), _as_written(entry)) for key, entry in value.items())
+    return frozenset(map(_as_written, value)) if isinstance(value, frozenset) else value

@@ -1,0 +1,73 @@
+"""Results and names that can be read in two ways: echoes, fractions, IDs and methods."""
+
+from math import nan
+
+import pytest
+
+import dscheck
+
+
+def verify(calls, **options):
+    """Verify operations (function, argument, result[, outcome]) that do not overlap."""
+    events = []
+    for function, argument, result, *outcome in calls:
+        events.append({"node": "a", "kind": "invoke", "f": function, "value": argument})
+        events.append({"node": "a", "kind": outcome[0] if outcome else "ok", "f": function, "value": result})
+    return dscheck.verify(events, **options)
+
+
+def read(value):
+    return "read", None, value
+
+
+@pytest.mark.parametrize(
+    ("initial", "calls", "outcome"),
+    [
+        (0, [("incrby", 5, 5), read(5)], "accepted"),
+        (0, [("incrby", 3, None, "info"), read(3), ("incrby", 5, 5)], "unknown"),
+        (0, [("decrby", 5, 5), read(-5)], "unknown"),
+        (10, [read(10), ("incrby", 5, 5)], "unknown"),
+        (10, [read(10), ("add", 5, 5)], "unknown"),
+        (10, [("add", 5, 5), read(15), ("add", 1, 1)], "accepted"),
+        (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3)], "accepted"),
+        (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3), ("add", 2, 2)], "unknown"),
+        (0, [("add", 5, 5), ("add", 3, 3), read(8), ("add", 2, 2)], "accepted"),
+        (0, [("add", 0.1, None), ("add", 0.2, None), read(0.3)], "accepted"),
+        (0, [("add", 0.1, None), ("add", 0.2, None), read(0.1 + 0.2)], "accepted"),
+        (0, [("add", 0.1, None), ("add", 0.2, None), read(0.2)], "rejected"),
+        (0, [("add", 1e8, None), ("add", 0.1, None), ("dec", 1e8, None), read(1e8 + 0.1 - 1e8)], "accepted"),
+        (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 0.1), read(0.3)], "accepted"),
+        (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 1.1), read(0.3)], "rejected"),
+    ],
+)
+def test_counter_results(initial, calls, outcome):
+    assert verify(calls, initial=initial).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "outcome"),
+    [
+        (nan, float("nan"), "rejected"),
+        (b"a", bytearray(b"a"), "rejected"),
+        (b"a", bytearray(b"b"), "accepted"),
+        (["a", {"n": 1e23}], ["a", {"n": 10**23}], "rejected"),
+        ([10**23], [1e23], "rejected"),
+        ([1e23], [10**23 + 1], "accepted"),
+    ],
+)
+def test_an_id_is_the_same_in_every_representation(one, other, outcome):
+    assert verify([("generate", None, one), ("generate", None, other)]).outcome == outcome
+
+
+def test_queue_workload_says_that_indeterminate_drains_are_not_tested():
+    report = verify([("enqueue", 1, None), ("drain", None, [1]), ("drain", None, [7], "info")], workload="queue")
+    assert "the values of an indeterminate drain" in report.traces[0].answered[0].reason
+
+
+@pytest.mark.parametrize(("is_alias", "outcome"), [(True, "accepted"), (False, "unknown")])
+def test_methods_that_differ_only_in_case_are_not_confused(is_alias, outcome):
+    def get(self):
+        return 1
+
+    model = type("Model", (), {"get": get, "Get": get if is_alias else lambda self: 2})
+    assert verify([("Get", None, 1)], model=model).outcome == outcome
