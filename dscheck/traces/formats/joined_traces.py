@@ -86,6 +86,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if len(formats) == 1 and all(trace.spans for trace in traces):  # messages connect spans of different files
         spans = [span for trace in traces for span in trace.spans]
         count = _combined_notes(traces)[-1:] if unread["skipped"] else ()
+        of_lines = [note for trace in traces for note in trace.notes if note.startswith(files)]
         traces.clear()
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
         made = trace_of_spans(spans, name, NO_OPTIONS, formats[0], chosen, unit)
@@ -94,7 +95,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         unread["unparsed"] = (*made.unparsed, *(doubt for doubt in unread["unparsed"] if doubt.endswith(REMEDY)))
         kept = tuple(spans) if rotated else ()
         return doubts.attach_to(
-            replace(made, header=header, notes=(why, *made.notes, *count), files=files, spans=kept, **unread)
+            replace(made, header=header, notes=(why, *made.notes, *of_lines, *count), files=files, spans=kept, **unread)
         )
     notes = (why, *spellings.notes, *_combined_notes(traces))
     unread["time_bases"], assumed = joined_time_bases(traces)

@@ -148,9 +148,9 @@ class Rule:
 
     @property
     def paths(self) -> list[str]:
-        """The paths in the terms of its source, without quotes."""
-        terms = self.lines[0].text.partition("=")[2].split(" + ")
-        return [_FUNCTION.sub(r"\2", term.strip()).replace('"', "") for term in terms]
+        """The paths in the terms of its source, without quotes. A single string in quotes is a constant."""
+        terms = map(str.strip, self.lines[0].text.partition("=")[2].split(" + "))
+        return [_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms if not re.fullmatch('"[^"]*"', term)]
 
     def value(self, of: Mapping[str, Any], node: str) -> Any:
         """Return the value of the field for a record, or ABSENT."""
@@ -309,6 +309,11 @@ class FieldMapping:
             if not self.is_partial and "role" in self.fields and key and name not in self.fields:
                 notes = (*notes, f"{self.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
         return notes
+
+    @property
+    def unit(self) -> Any:
+        """The value of `header.unit`, or None."""
+        return next((rule.value({}, "") for rule in reversed(self.header_rules) if rule.name == "unit"), None)
 
     @property
     def names_a_spec(self) -> bool:

@@ -166,6 +166,9 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         options, note = _with_recognized_mapping(source, options)
         reader, why = (reader, why) if options.mapping is None else choose(source, name, options)
     mapping = mapping_of(options)
+    options = replace(
+        options, times=options.times.over(mapping.times), unmatched=options.unmatched or mapping.unmatched
+    )
     if mapping.names_a_spec:
         options = replace(options, unread=frozenset())
     try:

@@ -12,6 +12,7 @@ without the logger's prefix.
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import replace
 from functools import lru_cache
 from itertools import chain
 from types import NoneType
@@ -316,7 +317,10 @@ class _History:
         if unread := [f"`{name}`" for name in sorted(self._other_fields) if name not in harmless]:
             order = "" if is_timed else "Without `time`, the lines are taken to be in real-time order. "
             notes = (*notes, f"{order}Fields not read: {listed(unread, _MAX_LISTED)}.")
-        return Trace(self._file, name, why, header_of(events, "total", self._options), events, notes)
+        header = header_of(events, "total", self._options)
+        if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
+            header = replace(header, unit=unit)
+        return Trace(self._file, name, why, header, events, notes)
 
 
 def _node(operation: Any, place: Place) -> str:

@@ -74,7 +74,7 @@ class MappedReader:
     ) -> None:
         self.mapping = mapping_of(options).with_groups(groups)
         self.skipped = SkippedLines(file, permitted=skips_unmatched(options))
-        self._times = TimestampParser(point, options.times.over(self.mapping.times))
+        self._times = TimestampParser(point, options.times)
         self._spellings = Spellings()
         self._ambiguities = Ambiguities(self.mapping, self._spellings)
         self._reading = GuessedReading(self.mapping)
@@ -154,8 +154,7 @@ class MappedReader:
         return self.skipped.attach_to(trace)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
-        units = [rule.value({}, "") for rule in self.mapping.header_rules if rule.name == "unit"]
-        timing = timing_of(events, self._times, units[-1] if units else None)
+        timing = timing_of(events, self._times, self.mapping.unit)
         if timing.is_mixed and self._is_sorted:
             message = "the events cannot be sorted, because their timestamps are in different units"
             raise TraceError(Place(self._file, 0), message, "use one format for all timestamps")

@@ -11,12 +11,12 @@ fields and the header in a group called `dscheck`.
 """
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
@@ -27,6 +27,7 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spellings import Spellings
+from dscheck.traces.formats.time_bases import Timing, timing_of
 
 NAME = "shiviz"
 _TIME = r"(?:(?<timestamp>\d{19}) )?"  # nanoseconds since 1970
@@ -35,7 +36,8 @@ CLOCK_LAST = rf"^{_TIME}(?<event>.*)\n(?<host>\S.*?) (?<clock>\{{.*\}})"
 _BEGUN = "=== Execution #"
 APPENDED = rf"^(?:\d{{19}})? *\n(?:{_BEGUN})(?<trace>.*?) *===$"
 _CLOCK_LINE = re.compile(r"(?:\d{19} )?(\S.*?) (\{.*\})\s*")
-_OWN_CLOCK = re.compile(r'(?:\d{19} )?(\S++) \{.*"\1": ?\d')  # a host with its clock, which may be damaged
+# A host with its clock, which may be damaged.
+_OWN_CLOCK = re.compile(r"""(?:\d{19} )?([^\s{][^{]*?) \{.*(?<![\w.-])\1["']? ?(?:=>|[:=]) ?\d""")
 _IN_A_TEXT = re.compile(r'\s*\{\s*\\"')  # the clock is inside a JSON string, with escaped quotes
 _SECOND = 2
 _NEEDED = ("event", "host", "clock")
@@ -53,7 +55,10 @@ def _pattern_at(head: str) -> tuple[str, str, str, int] | None:
     lines = [*head.split("\n", 3)[:3], "", "", ""]
     if all(re.search(rf"\(\?P?<{group}>", lines[0]) for group in _NEEDED):
         why = "the first line is a regular expression with the groups host, clock and event"
-        return why, _anchored(lines[0]), lines[1].strip(), 2
+        pattern = _anchored(lines[0])
+        if lines[1].strip() and _starts_with_event(pattern, head.partition("\n")[2]):
+            return why, pattern, "", 1
+        return why, pattern, lines[1].strip(), 2
     begun = compiled(APPENDED, Place("", 1), (), several_lines=True).match(head)
     start = begun.end() if begun else 0
     start += len(head[start:]) - len(head[start:].lstrip("\n"))
@@ -64,6 +69,15 @@ def _pattern_at(head: str) -> tuple[str, str, str, int] | None:
             line = head.count("\n", 0, start) + position + 1
             return f"line {line} is a host with its vector clock, as GoVector writes it", pattern, APPENDED, 0
     return None
+
+
+def _starts_with_event(pattern: str, text: str) -> bool:
+    """Return whether a text begins with an event, as it does if the line of the delimiter was left out."""
+    try:
+        match = compiled(pattern, Place("", 1), _NEEDED, several_lines=True).match(text)
+    except TraceError:  # `read` reports it
+        return False
+    return bool(match and clock_in_text(match["clock"] or ""))
 
 
 def _anchored(pattern: str) -> str:
@@ -97,11 +111,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     if appended and _is_one_run(expression, text):
         delimiter = None
     traces = []
-    unmatched = options.unmatched or mapping.unmatched
     last_line = first_line + text.count("\n")  # empty, unless it has no terminator
-    between = SkippedLines(source.name, permitted=unmatched == "skip")  # the lines of parts without events
+    between = SkippedLines(source.name, permitted=options.unmatched == "skip")  # the lines of parts without events
     for title, line, part in _executions(text, delimiter, source.name, first_line):
-        reader = _Execution(source.name, mapping, unmatched, last_line)
+        reader = _Execution(source.name, mapping, options, last_line)
         events = tuple(reader.events(expression, part, line))
         if not events:
             if title and part.strip():
@@ -109,14 +122,18 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             _skip(part, line, between, last_line)
         else:
             name = f"{source.name} ({title})" if title else source.name
+            timing = reader.timing(events)
             named, assumed = with_names(
-                events, mapping.header(TraceHeader()).nodes, source.name, among_others=options.among_others
+                timing.events, mapping.header(TraceHeader()).nodes, source.name, among_others=options.among_others
             )
-            header = mapping.header(reader.header or header_of(named, "per-node", options))
+            header = mapping.header(reader.header or replace(header_of(named, "per-node", options), unit=timing.unit))
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, "First events are missing: GoVector does not log them where it appends to a file.")
-            trace = Trace(name, NAME, why, header, named, (*reader.notes(), *assumed), spellings=reader.spellings.first)
+            notes = (*reader.notes(), *timing.notes, *assumed)
+            trace = Trace(
+                name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
+            )
             traces.append(reader.skipped.attach_to(trace))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
@@ -172,13 +189,13 @@ def _is_whole_line(match: re.Match[str]) -> bool:
 class _Execution:
     """Reads the events of one execution."""
 
-    def __init__(self, file: str, mapping: FieldMapping, unmatched: str | None, last_line: int) -> None:
+    def __init__(self, file: str, mapping: FieldMapping, options: ReadOptions, last_line: int) -> None:
         self.file = file
         self.last_line = last_line
-        self.skip = unmatched != "refuse"  # skipping is ShiViz's own behaviour
+        self.skip = options.unmatched != "refuse"  # skipping is ShiViz's own behaviour
         self.mapping = mapping
-        self.builder = EventBuilder()
-        self.skipped = SkippedLines(file, permitted=unmatched == "skip")
+        self.builder = EventBuilder(times=options.times)
+        self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
         self.unordered: dict[str, Place] = {}
         self.spellings = Spellings()
@@ -248,6 +265,13 @@ class _Execution:
         for key in repeated_keys(text, members):
             self.skipped.doubt(line, f"gives {shortened(key)} two values")
         return members
+
+    def timing(self, events: Sequence[Event]) -> Timing:
+        """Interpret the timestamps, unless the header of a converted trace already says how."""
+        if self.header is not None:
+            return Timing(events, self.header.unit, {})
+        timing = timing_of(events, self.builder.times, self.mapping.unit)
+        return replace(timing, bases={node: base for node, base in timing.bases.items() if base != TimeBase()})
 
     def notes(self) -> tuple[str, ...]:
         notes = []

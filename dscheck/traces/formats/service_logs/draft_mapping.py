@@ -7,10 +7,12 @@ The draft is a heuristic proposal for the user to review. It never takes part in
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping
+from functools import lru_cache
 from typing import Any
 
-from dscheck.traces.errors import shortened
+from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
+from dscheck.traces.formats.mapping.field_mapping import parse_mapping
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
@@ -34,6 +36,8 @@ _MAX_TEXT = 400
 _MAX_LISTED_FIELDS = 12
 _RELEVANT = re.compile(rf"{ROLE_WORDS}|acquir|releas")
 _PLAIN_KEY = re.compile(r"[A-Za-z_@][\w@-]*")
+# A path that describes an earlier state or another node.
+_NOT_OWN = re.compile(r"(?:(?<![A-Za-z])|(?=[A-Z]))(?i:old|prev|last|from|peer|vote)")
 
 _TRANSITIONS = (
     *("became", "becomes", "becoming", "entering", "is now", "is", "am", "now", "as", "elected", "role", "state"),
@@ -107,8 +111,23 @@ def _flattened(record: Mapping[str, Any], prefix: str = "", depth: int = 1) -> I
         path = prefix + (key if _PLAIN_KEY.fullmatch(key) else json.dumps(key))
         if type(value) is dict and depth < _MAX_DEPTH and (key not in FIELDS or key in ("node", "msg")):
             yield from _flattened(value, f"{path}.", depth + 1)
-        elif value is not None and value != "":
-            yield path, value[:_MAX_TEXT] if isinstance(value, str) else value
+        elif value is not None and value != "" and (prefix or _is_path(key)):
+            # A single key in quotes would be a constant.
+            yield path if prefix else key, value[:_MAX_TEXT] if isinstance(value, str) else value
+
+
+@lru_cache(maxsize=1024)
+def _is_path(key: str) -> bool:
+    """Return whether a key, as the source of a rule, yields the value of that key."""
+    value = object()
+    try:
+        return parse_mapping(f"value = {key}").rules[0].value({key: value}, "") is value
+    except TraceError:
+        return False
+
+
+def _own_first(paths: list[str]) -> list[str]:
+    return sorted(paths, key=lambda path: bool(_NOT_OWN.search(path)))
 
 
 def _is_time(value: Any) -> bool:
@@ -202,8 +221,8 @@ class _Draft:
         return False
 
     def _add_roles(self) -> None:
-        keys = [path for path in self._holding(is_role) if not re.search("^@|old|prev|from|peer", path.lower())]
-        keys = [*self._named("newrole", "role"), *keys]
+        keys = [path for path in self._holding(is_role) if not path.startswith("@") and not _NOT_OWN.search(path)]
+        keys = _own_first([*self._named("newrole", "role"), *keys])
         verbs = [
             verb
             for verb in _TRANSITIONS
@@ -228,7 +247,7 @@ class _Draft:
 
     def _add_terms(self) -> None:
         keys = [path for word in _TERM_WORDS for path in self._holding(is_term) if path.lower().endswith(word)]
-        keys.sort(key=lambda path: (-sum(path in event for event in self._events), len(path)))
+        keys = _own_first(sorted(keys, key=lambda path: (-sum(path in event for event in self._events), len(path))))
         if not keys or not all(keys[0] in event for event in self._events):
             for pattern in _TERMS_IN_TEXT:
                 if self._extract("term", self._texts, {pattern: r"\1"}):
@@ -276,7 +295,7 @@ class _Draft:
     def _add_node(self, events: list[dict[str, Any]]) -> None:
         key = node_key(events, among_others=self._among_others)
         names = self._named("node", "nodeid", "client", "process", "member", "server", "replica", "who", "host")
-        paths = [*([key] if key else []), *names, *node_candidates(events)]
+        paths = _own_first([*([key] if key else []), *names, *node_candidates(events)])
         paths = [path for path in paths if path not in self._used and all(path in event for event in events)]
         if key != FILE and self._add("node", paths):
             return

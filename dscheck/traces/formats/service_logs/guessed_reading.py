@@ -34,6 +34,8 @@ PARTS_OF_LINE = {
     NESTED_TIME: "`instant` or `t.$date`",
 }
 _NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
+# No list of phrases finds every event, so this is said whether or not anything looks suspicious.
+_REST_IS_HARMLESS = "Skipped lines, unchecked fields and message text are assumed not to affect the verdict."
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
@@ -115,10 +117,11 @@ def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:
 
 
 def node_notes(trace: Trace) -> Iterator[str]:
-    """Yield notes on the nodes of a guessed reading or a known system, and on those that may lead unseen."""
+    """Yield notes on the nodes of a guessed reading or a known system, and on what may happen unseen."""
+    if trace.is_guessed:
+        yield _REST_IS_HARMLESS
+        yield f"Nodes found: {listed(nodes_in(trace.events), _MAX_LISTED)}."
     if trace.mentioned is None:
-        if trace.is_guessed:
-            yield f"Nodes found: {listed(nodes_in(trace.events), _MAX_LISTED)}."
         return
     nodes = nodes_in(trace.events)
     logged = listed(nodes, _MAX_LISTED)
