@@ -10,7 +10,7 @@ TIMED = r"(?<ts>\S+) (?<host>\w+) (?<clock>\{.*\}) (?<event>.*)"
 UNTIMED = r"(?<host>\w+) (?<clock>\{.*\}) (?<event>.*)"
 ROLES = "node=a role=leader term=1\nnode=b role=follower term=1\n"
 NATIVE_ROLES = '{"node":"a","role":"leader","term":1}\n{"node":"b","role":"follower","term":1}\n'
-ASSUMED = "assumed not to affect the verdict"
+ASSUMED = "message text hide no violation"
 
 
 @pytest.fixture
@@ -60,6 +60,17 @@ def test_unit_and_zone_of_timestamps_apply(verified, layout, pattern, earlier, l
 def test_shiviz_dates_with_and_without_a_zone_are_not_compared(verified):
     log = shiviz("2025-03-14T10:00:05Z", "2025-03-14T11:00:00")
     assert verified(log, pattern=TIMED, skew="10ms").outcome == "unknown"
+
+
+def test_settings_of_a_mapping_apply_to_records_in_memory():
+    records = list(map(json.loads, native(5000, 10).splitlines()))
+    assert dscheck.verify(records, skew="10ms", mapping="time_unit = ms").outcome == "rejected"
+
+
+def test_second_header_in_a_converted_shiviz_log_is_unknown(verified):
+    pattern = r"(?<host>\w) (?<clock>\S+) (?<dscheck>\S+) (?<event>.*)"
+    line = '{0} {{"{0}":1}} {{"format":{{"format":"dscheck-trace/1"{1}}}}} start\n'.format
+    assert verified(line("a", ',"spec":"ring.dsc"') + line("b", ""), pattern=pattern).outcome == "unknown"
 
 
 def test_unit_of_timestamps_applies_to_a_jepsen_history(tmp_path):

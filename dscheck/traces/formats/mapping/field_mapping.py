@@ -336,9 +336,15 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
     return parse_mapping(options.mapping, options.mapping_file) if options.mapping is not None else FieldMapping()
 
 
+def with_mapped_settings(options: ReadOptions) -> ReadOptions:
+    """Fill in the options that their mapping file can also set, so that every reader sees them."""
+    mapping = mapping_of(options)
+    return replace(options, times=options.times.over(mapping.times), unmatched=options.unmatched or mapping.unmatched)
+
+
 def skips_unmatched(options: ReadOptions) -> bool:
     """Return whether the options or their mapping file permit skipping what cannot be read."""
-    return (options.unmatched or mapping_of(options).unmatched) == "skip"
+    return with_mapped_settings(options).unmatched == "skip"
 
 
 def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:

@@ -12,7 +12,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.header_fields import GUESSED
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.mapping.field_mapping import mapping_of, skips_unmatched
+from dscheck.traces.formats.mapping.field_mapping import mapping_of, skips_unmatched, with_mapped_settings
 from dscheck.traces.formats.mapping.log_pattern import compiled
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import (
@@ -166,9 +166,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         options, note = _with_recognized_mapping(source, options)
         reader, why = (reader, why) if options.mapping is None else choose(source, name, options)
     mapping = mapping_of(options)
-    options = replace(
-        options, times=options.times.over(mapping.times), unmatched=options.unmatched or mapping.unmatched
-    )
+    options = with_mapped_settings(options)
     if mapping.names_a_spec:
         options = replace(options, unread=frozenset())
     try:

@@ -27,6 +27,7 @@ from dscheck.traces.formats.json_text import (
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
+from dscheck.traces.formats.mapping.field_mapping import with_mapped_settings
 from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.log_fields import is_from_logger, message_text
@@ -91,6 +92,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
 
 def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadOptions) -> tuple[Trace, ...]:
     """Read the executions in native records that are in memory. The position of a record is its line number."""
+    options = with_mapped_settings(options)
     reader = _NativeReader(name, options, "the records were passed as Python objects", drafts_mapping=False)
     for number, record in enumerate(records, 1):
         reader.add(dict(record), number)

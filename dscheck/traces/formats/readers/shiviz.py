@@ -249,6 +249,8 @@ class _Execution:
         if (written := record.pop(RECORD, None)) is not None:
             whole = decoded(self._object(written, line), place)
             if isinstance(header_fields := whole.pop("format", None), dict):  # events have no field of this name
+                if self.header is not None:
+                    self.skipped.doubt(line, "has a second header, which replaces the settings of the first")
                 self.header = header_in(decoded(header_fields, place), place)
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):

@@ -35,7 +35,7 @@ PARTS_OF_LINE = {
 }
 _NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
 # No list of phrases finds every event, so this is said whether or not anything looks suspicious.
-_REST_IS_HARMLESS = "Skipped lines, unchecked fields and message text are assumed not to affect the verdict."
+_REST_IS_HARMLESS = "It is assumed that skipped lines, unchecked fields and message text hide no violation."
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
