@@ -85,6 +85,7 @@ WAITING_KINDS = frozenset({"expiry", "hold"})  # A deadline passes, but its time
 UNOBSERVED_KINDS = WAITING_KINDS | {"pause", "resume"}  # No process does anything in these steps, so none logs them.
 # An implementation takes these steps by itself, so a model-based test need not drive them.
 SPONTANEOUS_KINDS = frozenset({"arrival", "quorum", "timeout", "discard", "fade", "resume"})
+TALLY = "tally "  # Followed by a message kind, this names a delivery that a trace declares to join only the tally.
 FaultVariant = OneOf["", "repeat", "lie", "retry"]
 
 

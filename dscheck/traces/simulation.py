@@ -19,7 +19,7 @@ from dscheck.clocks.vector import VectorClock
 from dscheck.model.analysis.traversal import has_probabilistic_choice
 from dscheck.model.domains import Domain, Message, Value
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import UNOBSERVED_KINDS, System
+from dscheck.model.system import TALLY, UNOBSERVED_KINDS, System
 from dscheck.model.values import as_json
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, message_events, rule_transitions
@@ -208,6 +208,8 @@ class _Recorder:
         """Record the delivery of a message that a quorum counts, unless it was recorded before."""
         sender, node, message = key = self._key(observed)
         msg = self._persistent_ids.get(key)
+        if any(rule.name == TALLY + message[0] for rule in (*self._system.rules, *self._system.receipts)):
+            action = TALLY + message[0]
         if (*key, msg) not in self._counted:
             self._counted.add((*key, msg))
             self._steps += 1

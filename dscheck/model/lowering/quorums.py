@@ -39,7 +39,7 @@ from dscheck.model.lowering.rules import (
     self_parameter,
 )
 from dscheck.model.range_checks import fit
-from dscheck.model.system import Parameter, Rule
+from dscheck.model.system import TALLY, Parameter, Rule
 
 MAX_SENDERS = 12
 """The limit for a quorum that binds its senders, because every subset is enumerated."""
@@ -62,7 +62,11 @@ def quorum_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler)
 
 
 def tally_only_deliveries(lowering: Lowering) -> Iterator[Rule]:
-    """Yield the deliveries that only add to a tally. Trace validation needs them, but the search does not."""
+    """Yield the deliveries that only add to a tally. Trace validation needs them, but the search does not.
+
+    A quorum step needs neither an ordinary handler to have run nor all its links to be intact. Where that differs
+    from a delivery just before the step, a `TALLY` rule lets a trace record such a vote.
+    """
     for info in lowering.checked.processes.values():
         yield from (step.rule for step in tally_steps(lowering, info, searched=False))
     for mail in (mailbox for mailbox in all_mailboxes(lowering) if mailbox.quorums):
@@ -74,16 +78,15 @@ def tally_only_deliveries(lowering: Lowering) -> Iterator[Rule]:
             body = (Note("received", Bound("message", lowering.kind_domain(mail.kind)), sender, own),)
             guard = conjunction(lowering.is_honest(own), lowering.is_up(mail.pair[1], own), possible)
             parameters = delivery_parameters(lowering, mail.pair, over)
-            yield Rule(
-                f"on {mail.kind}",
-                "arrival",
-                mail.pair[1],
-                parameters,
-                guard,
-                body,
-                about=mail.kind,
-                fault_variant="repeat",
-            )
+            rule = Rule(TALLY + mail.kind, "arrival", mail.pair[1], parameters, guard, body, about=mail.kind)
+            rule = replace(rule, fault_variant="repeat")
+            yield replace(rule, name=f"on {mail.kind}", guard=conjunction(guard, is_linked(lowering, sender, own)))
+            if _has_ordinary_handler(lowering, mail.kind, mail.pair) or cut_variable(lowering, *mail.pair):
+                yield rule
+
+
+def _has_ordinary_handler(lowering: Lowering, kind: str, pair: tuple[str, str]) -> bool:
+    return any(one.message.name == kind and not one.threshold for one in handlers_of(lowering, pair))
 
 
 class _Quorum:
@@ -325,8 +328,7 @@ class _Quorum:
         claim = f"a Byzantine `{self.kind}` joins a tally even if"
         if settings.may_crash(process) and settings.may_recover(process) and cut_variable(lowering, *self.mail.pair):
             lowering.approximate(f"{claim} its link has been down since the receiver recovered")
-        handlers = handlers_of(lowering, self.mail.pair)
-        if not self.mail.kept.stored and any(one.message.name == self.kind and not one.threshold for one in handlers):
+        if not self.mail.kept.stored and _has_ordinary_handler(lowering, self.kind, self.mail.pair):
             lowering.approximate(f"{claim} the ordinary handler would not accept it")
 
     def _byzantine_steps(self, steps: list[ProcessStep]) -> Iterator[ProcessStep]:

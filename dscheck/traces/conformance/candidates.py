@@ -3,12 +3,12 @@
 Recorded arguments, senders and message fields fix parameter values, so the search need not enumerate the others.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, LetIn
-from dscheck.model.expressions import Apply, Literal, Read
+from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System
 from dscheck.record import record
@@ -36,16 +36,15 @@ class ParameterConstraints:
 
 def kinds_sent(system: System) -> tuple[frozenset[str], ...]:
     """Return, for each rule, the message kinds that its body can send."""
-    return tuple(
-        frozenset(
-            part.arguments[0].value
-            for effect in effects_in(rule.body)
-            if isinstance(effect, LetIn)
-            for part in parts_of(effect.value)
-            if isinstance(part, Apply) and part.operator == "message" and isinstance(part.arguments[0], Literal)
-        )
-        for rule in system.rules
-    )
+    return tuple(frozenset(kind for kind, _ in _messages_sent(rule)) for rule in system.rules)
+
+
+def _messages_sent(rule: Rule) -> Iterator[tuple[str, tuple[Expression, ...]]]:
+    """Yield the kind and the fields of each message that the body of a rule builds."""
+    for effect in effects_in(rule.body):
+        for part in parts_of(effect.value) if isinstance(effect, LetIn) else ():
+            if isinstance(part, Apply) and part.operator == "message" and isinstance(part.arguments[0], Literal):
+                yield part.arguments[0].value, part.arguments[1:]
 
 
 class CandidateRules:
@@ -103,6 +102,8 @@ def parameter_constraints(matcher: StepMatcher, item: RecordedStep, rule: Rule) 
             named = name == parameter.name or (item.first.message is None and name == str(place))
             if not named or _is_chosen(rule, parameter.name):
                 continue
+            if item.first.message is not None and _is_other_field(matcher, rule, name):
+                continue
             values = matcher.recorded.values(recorded, parameter.domain)
             if values is not None:
                 known[at] = known.get(at, frozenset(values)) & frozenset(values)
@@ -111,6 +112,16 @@ def parameter_constraints(matcher: StepMatcher, item: RecordedStep, rule: Rule) 
 
 def _is_chosen(rule: Rule, name: str) -> bool:
     return any(isinstance(effect, Choose) and effect.name == name for effect in effects_in(rule.body))
+
+
+def _is_other_field(matcher: StepMatcher, rule: Rule, name: str) -> bool:
+    """Return whether a rule sends a field with the name of a parameter, but perhaps with another value."""
+    for kind, values in _messages_sent(rule):
+        for (field, _), value in zip(matcher.kinds[kind].fields, values, strict=False) if kind in matcher.kinds else ():
+            plain = value.value if isinstance(value, Narrow) else value
+            if field == name and not (isinstance(plain, Bound) and plain.name == name):
+                return True
+    return False
 
 
 def choices_at(matcher: StepMatcher, item: RecordedStep, focus: ParameterConstraints, state: State) -> Choices:

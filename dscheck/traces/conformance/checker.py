@@ -18,7 +18,7 @@ from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.coverage import coverage_of, uncovered, unread_fields
-from dscheck.traces.conformance.event_classes import EventClasses
+from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
@@ -46,6 +46,7 @@ _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no proce
 _HANDLER_KINDS = {"arrival", "quorum"}
 _RECORDED_KINDS = ("internal", "send", "recv")
 _MAX_UNREAD = 8  # in the note; the data of the finding lists all
+_NO_STEPS = TraceFinding(NAME, TraceOutcome.NOT_ASKED, "the trace records no step of any process")
 
 
 @record
@@ -106,11 +107,11 @@ def conforms(
     distinct = {
         event_class: event
         for event_class, event in classes.representatives.items()
-        if _is_validated(event, frozenset(ignored), sends_only=sends_only)
+        if _is_validated(event, frozenset(ignored), classes.flat_names, sends_only=sends_only)
     }
     chosen = classes.members(distinct)
     if not chosen:
-        return TraceFinding(NAME, TraceOutcome.NOT_ASKED, "the trace records no step of any process")
+        return _NO_STEPS
     if not is_declared_total(trace):
         chosen = np.array(chosen)[np.argsort(sequence_numbers(trace.events)[chosen], kind="stable")].tolist()
     steps = steps or Steps(system, make)
@@ -118,7 +119,7 @@ def conforms(
         trace, steps if sends_only else steps.with_receipts, nodes or {}, words or {}, hidden, sends_only, invariants,
         effort, classes, chosen, list(distinct.values()),
     )  # fmt: skip
-    unread = [*unapplied, *unread_fields(classes, ignored)]
+    unread = [*unapplied, *unread_fields(classes, system, ignored)]
     try:
         return _with_flat_fields(problem, unread)
     except UnknownName as unknown:
@@ -132,14 +133,27 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
     """
     matcher = _matcher(problem, problem.classes.flat_names)
     finding = _validate(problem, matcher, unread)
-    if finding.outcome is not TraceOutcome.REJECTED or not matcher.flat_fields:
+    if finding.outcome is not TraceOutcome.REJECTED:
         return finding
-    plain = _validate(problem, _matcher(problem, ()), unread)
-    if plain.outcome is TraceOutcome.REJECTED:
+    rest = _without_flat_events(problem)
+    if rest is problem and not matcher.flat_fields:
+        return finding
+    plain = _validate(rest, _matcher(rest, ()), unread) if rest.chosen else _NO_STEPS
+    if plain.outcome is TraceOutcome.REJECTED or not matcher.flat_fields:
         return plain
     fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in matcher.flat_fields], 3)
     remedy = "Record such a field under that name, or rename it if it means something else."
     return undecided(finding, f"The trace is rejected if its fields are read as the spec names them: {fields}.", remedy)
+
+
+def _without_flat_events(problem: _Problem) -> _Problem:
+    """Omit the events that are validated only because of fields outside `vars` and `args`."""
+    distinct = [event for event in problem.distinct if _is_validated(event, (), (), sends_only=problem.sends_only)]
+    if len(distinct) == len(problem.distinct):
+        return problem
+    events = problem.trace.events
+    chosen = [at for at in problem.chosen if _is_validated(events[at], (), (), sends_only=problem.sends_only)]
+    return replace(problem, chosen=chosen, distinct=distinct)
 
 
 def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
@@ -177,6 +191,8 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
         assert validation.execution is not None
         is_fifo = moves.tags.is_fifo
         notes += assumed_send_times(grouped, validation.execution, sends_only=problem.sends_only, is_fifo=is_fifo)
+        if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
+            notes.append("assumed that `signed` and `said` hold from the step of a message, even without its send event")
         if bounds := [f"`{declared.name}`" for declared in system.properties if declared.kind == "bound"]:
             notes.append(f"cost bounds are not checked: {listed_values(bounds, 3)}")
         if formulas := [f"`{declared.name}`" for declared in system.properties if declared.kind == "temporal"]:
@@ -228,13 +244,15 @@ def _names_of_values(system: System) -> frozenset[str]:
     return frozenset((*variables, *parameters, *(name for kind in kinds for name, _ in kind.fields)))
 
 
-def _is_validated(event: Event, ignored: Collection[str], *, sends_only: bool) -> bool:
+def _is_validated(event: Event, ignored: Collection[str], flat_names: Sequence[str], *, sends_only: bool) -> bool:
     if event.kind not in _RECORDED_KINDS or event.action in ignored or f"{event.kind} {event.action}" in ignored:
         return False
     if not sends_only:
         return True
     if event.kind == "internal":
-        return bool(event.action or event.variables or event.before or event.other.get("observes"))
+        recorded = (event.action, event.arguments, event.variables, event.before)
+        switches = (event.other.get("observes"), event.other.get("torn"))
+        return any((*recorded, *switches)) or any(flat_value(event, name) is not None for name in flat_names)
     return event.kind == "send"
 
 

@@ -72,6 +72,7 @@ def uncovered(
         yield "any step may be unrecorded"
     elif hidden or assumed:
         names = [f"deliveries of {kind}" for kind in assumed]
+        names += ["a crash in a hidden step"] if any(system.rules[at].torn for at in hidden) else []
         names += dict.fromkeys(system.rules[at].name for at in sorted(hidden))
         yield f"may be unrecorded: {listed_values(names, 6)}"
 
@@ -100,7 +101,7 @@ def coverage_of(grouped: GroupedSteps) -> Coverage:
     return Coverage(actions, messages, len(grouped.links.linked), arguments, variables, quiet, blank)
 
 
-def unread_fields(classes: EventClasses, ignored: Collection[str]) -> Iterator[str]:
+def unread_fields(classes: EventClasses, system: System, ignored: Collection[str]) -> Iterator[str]:
     """Describe the fields that never reach the comparison of steps, except those of the `ignored` actions.
 
     These are the fields of operation events, which are not steps, reserved fields that the spec names too, and the
@@ -108,7 +109,9 @@ def unread_fields(classes: EventClasses, ignored: Collection[str]) -> Iterator[s
     """
     events = [event for event in classes.representatives.values() if event.action not in ignored]
     recorded = {name for event in events for name in (*event.arguments, *event.before, *event.variables)}
-    for name in classes.reserved_names:
+    implicit = dict.fromkeys(one.name.rpartition(".")[2] for one in system.variables if one.role in ("clock", "timer"))
+    plain = (name for name in implicit if name not in classes.flat_names and classes.has_other_field(name))
+    for name in (*classes.reserved_names, *plain):
         if name not in recorded:
             yield f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
     is_step = kinds_of(classes.events, ("internal", "send", "recv"))

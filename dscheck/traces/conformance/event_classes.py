@@ -80,6 +80,10 @@ class EventClasses:
         """Return one entry of `Event.other` for each event, or None where it is missing."""
         return [other.get(name) for other in self._others] if name in self._other_names else [None] * len(self._others)
 
+    def has_other_field(self, name: str) -> bool:
+        """Return whether some event has an entry of `Event.other`."""
+        return name in self._other_names
+
     def members(self, classes: Iterable[int]) -> list[int]:
         """Return the indices of the events in some classes."""
         wanted = set(classes)

@@ -226,6 +226,9 @@ def _refused(moves: Moves, item: RecordedStep, source: Configuration, step: Tran
     matcher = moves.matcher
     mismatches = list(matcher.mismatches(item, source.state, step))
     rule = matcher.system.rules[step.rule]
+    if step.rule not in moves.steps.queued_quorums and moves.bypasses(item, step, source.state):
+        text = f"{rule.about} cannot just join the tally: its link is down, or an ordinary handler accepts it"
+        return _NearMiss((8 if mismatches else 1, 0), (text,))
     if not mismatches:
         return _NearMiss((0, 0), (_refused_by_messages(moves, item, source, step),))
     differences = [matcher.difference(mismatch) for mismatch in mismatches[:_MAX_VALUES]]

@@ -106,7 +106,8 @@ class _Footprint:
             return
         mine = [self._is_own(index, own) for index in indices]
         if declared.role == "channel":
-            if not any(mine):
+            # A reset takes away messages that their receivers could have handled first.
+            if not any(mine) or (self._rule.kind == "crash" and not mine[-1]):
                 yield variable
         elif not mine or not mine[0] or declared.role == "cut":
             yield variable

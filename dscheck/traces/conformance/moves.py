@@ -14,7 +14,7 @@ from dscheck.traces.conformance.constraints import START, EventConstraint, Link,
 from dscheck.traces.conformance.deferred_sends import SendLedger, initial_ledgers
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.message_tags import MessageTags, Tags
-from dscheck.traces.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries, Votes
+from dscheck.traces.conformance.quorum_deliveries import NO_VOTES, RecordedDeliveries, Votes, is_bypassed
 from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS, StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps
 
@@ -181,10 +181,17 @@ class Moves:
             return [(after, source.votes) for after in self._tags_after(item, tags, source.state, None, step)]
         ways = []
         for note, narrowed in self._delivered_by(item, arrival or step):
+            if is_bypassed(self.steps, narrowed.rule, note, source.state):
+                continue
             votes = self.deliveries.after_delivery(source.votes, note)
             pair = (None, narrowed) if arrival is None else (narrowed, step)
             ways += [(after, votes) for after in self._tags_after(item, tags, source.state, *pair)]
         return ways
+
+    def bypasses(self, item: RecordedStep, step: Transition, state: State) -> bool:
+        """Return whether a transition cannot stand for a recorded delivery, because it only counts the message."""
+        notes = self._delivered_by(item, step) if item.first.event.kind == "recv" else ()
+        return bool(notes) and all(is_bypassed(self.steps, step.rule, note, state) for note, _ in notes)
 
     def _delivered_by(self, item: RecordedStep, step: Transition) -> list[tuple[EvaluatedNote, Transition]]:
         """Return each message of a transition that a delivery may record, and the transition without the others."""
@@ -232,14 +239,16 @@ class Moves:
         if any(self.matcher.values(item.first.before, state)):
             return
         rules = self.steps.system.rules
-        quorums = item.rules & self.steps.queued_quorums if item.first.event.kind == "recv" else frozenset()
-        named = item.rules - quorums
+        queued = self.steps.queued_quorums
+        is_delivery = item.first.event.kind == "recv"
+        quorums = [at for at in item.rules if rules[at].kind == "quorum"] if is_delivery else ()
+        named = item.rules - queued if quorums else item.rules
         if self._hides_recoveries and not item.is_torn:  # The torn send that follows could be that of a second crash.
             named = frozenset(at for at in named if not rules[at].torn)
         for step in self._of_rules(item, named, state):
             yield None, step
             # One event may record both a delivery and the quorum handler that it enables.
-            is_arrival = quorums and rules[step.rule].kind == "arrival"
+            is_arrival = quorums and rules[step.rule].kind == "arrival" and (queued or not rules[step.rule].only_counts)
             if is_arrival and step.successor is not None and self.matcher.receives(item, step):
                 counting = frozenset(at for at in quorums if rules[at].about == rules[step.rule].about)
                 yield from ((step, handler) for handler in self._of_rules(item, counting, step.successor))

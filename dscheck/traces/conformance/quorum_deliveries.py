@@ -9,15 +9,37 @@ from collections.abc import Iterable
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
+from dscheck.model.system import TALLY, System
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_of
-from dscheck.traces.conformance.steps import Actor, Process
+from dscheck.traces.conformance.steps import Actor, Process, Steps, process_set
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
 Votes = frozenset[tuple[Process, Process, Value]]
 NO_VOTES: Votes = frozenset()
+
+
+def is_bypassed(steps: Steps, rule: int, note: EvaluatedNote, state: State) -> bool:
+    """Return whether a rule only counts a vote that an ordinary handler accepts, or that cannot arrive."""
+    rules = steps.system.rules
+    counting = rules[rule]
+    if counting.about not in steps.contested_votes or counting.name.startswith(TALLY):
+        return False
+    if counting.kind != "quorum" and not (counting.only_counts and counting.handles_persistent):
+        return False
+    sender, receiver = ends_of(note)
+    known = {0: frozenset((receiver[1],)), 1: frozenset((sender[1],)), 2: frozenset((note.message,))}
+    only_counts = {
+        other.only_counts
+        for at, other in enumerate(rules)
+        if (other.kind, other.name, other.process) == ("arrival", f"on {counting.about}", receiver[0])
+        and other.handles_persistent
+        and not (other.torn or other.forges)
+        and process_set(other.parameters[1].domain) == sender[0]
+        and any(steps.of_rule(at, state, known))
+    }
+    return only_counts != {True}
 
 
 class RecordedDeliveries:

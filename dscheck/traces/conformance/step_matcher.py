@@ -11,7 +11,7 @@ from typing import Any
 
 from dscheck.model.domains import Domain, Optional, Value
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import System
+from dscheck.model.system import TALLY, System
 from dscheck.model.values import show
 from dscheck.options import setting_text
 from dscheck.semantics.step import Binding, Transition
@@ -76,8 +76,9 @@ class StepMatcher:
         }
         self._rule_names = {rule.name for rule in system.rules}
         self._arguments = tuple(map(argument_names, system.rules))
-        self._handlers = frozenset(at for at, rule in enumerate(system.rules) if rule.kind in ("arrival", "quorum"))
-        self._discards = frozenset(at for at, rule in enumerate(system.rules) if rule.kind == "discard")
+        rules = tuple(enumerate(system.rules))
+        self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.name.startswith(TALLY))
+        self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
         self._rules_named = cache(partial(rules_named, system))
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
@@ -118,8 +119,8 @@ class StepMatcher:
             message = self._message(event, kinds, known)
             arguments = {}
         if event.kind == "recv":
-            # A crashed process records nothing, so a delivery is a discarded message only if the event says so.
-            rules = self._handlers if rules is None else rules & (self._handlers | self._discards)
+            # A delivery bypasses the handlers only if the event says so. A crashed process records nothing.
+            rules = self._handlers if rules is None else rules & (self._handlers | self._unhandled)
         return EventConstraint(
             event,
             rules,

@@ -12,7 +12,7 @@ from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Valu
 from dscheck.model.effects import Choose, Note, Write
 from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import Rule, System, Variable
+from dscheck.model.system import TALLY, Rule, System, Variable
 from dscheck.record import record
 from dscheck.search.stepper import Edge, Formulas, StepperFactory
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition, transitions
@@ -167,6 +167,11 @@ class Steps:
         if any(variable.role == "kept" for variable in self.system.variables):
             return frozenset()
         return frozenset(at for at, rule in enumerate(self.system.rules) if rule.kind == "quorum")
+
+    @cached_property
+    def contested_votes(self) -> frozenset[str]:
+        """The message kinds that quorums count, and that also have an ordinary handler or a link that may fail."""
+        return frozenset(rule.about for rule in self.system.rules if rule.name.startswith(TALLY))
 
     @cached_property
     def actors(self) -> tuple[Actor, ...]:

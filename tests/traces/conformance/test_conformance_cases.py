@@ -11,6 +11,7 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.simulation import simulate
 from tests.support.recorded import systems_of
 from tests.traces.conformance.test_properties_along_traces import FREE
 
@@ -139,6 +140,7 @@ network:
 
 check all: expect holds
 """
+LOOSE_TALLY = TALLY.replace("order fifo", "order unordered")
 CRASHES = "crash up to 1 of Reader\n    recover up to 1 of Reader\n    crash up to 1 of Writer"
 SPECS = {
     "pipe": PIPE,
@@ -167,6 +169,15 @@ SPECS = {
     "stepwise tally": TALLY.replace(
         "check all", "step ripe: Chair.won == old(Chair.won) or old(Chair.heard) == 2\n\ncheck all"
     ),
+    "loose tally": LOOSE_TALLY,
+    "choosy tally": LOOSE_TALLY.replace("on Vote:", "on Vote when heard == 0:"),
+    "small loose tally": LOOSE_TALLY.replace("check all", "invariant few: Chair.heard < 2\n\ncheck all"),
+    "cut poll": POLL.replace("check all", "network:\n    cut up to 1\n\ncheck all"),
+    "reset pipe": PIPE.replace("order fifo", "reset\n\nfaults:\n    crash up to 1 of Writer"),
+    "shifted pipe": PIPE.replace("stop(code in {0, 1}) when n == 2", "stop(v in {0, 1})").replace(
+        "send Stop to Reader", "send Stop to Reader\n        send Put(v + 1) to Reader"
+    ),
+    "timed pipe": PIPE.replace("    action put", "    timer t\n    on timeout t:\n        start t\n    action put"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -214,6 +225,7 @@ STOP = send(None, action="stop", args={"code": 1}, step=1)
 ONE, TWO = ({"message": "Put", "args": {"v": v}} for v in (1, 2))
 SWAPPED = [act("put", step=1), act("put", step=2), send("m2", step=2), send("m1", step=1)]
 TALLIED = [TOTAL, VOTES[0], VOTES[2], recv("v01", "Chair"), recv("v11", "Chair")]
+CUT = act("cut", "network", args={"a": "Chair", "b": "Voter[1]"})
 CRASH = act("crash", "Reader")
 OVERLAP = [(0, "enter", 1000), (1, "enter", 2000), (1, "leave", 3000), (0, "leave", 4000)]
 
@@ -382,7 +394,40 @@ CASES = {
         "rejected",
         "",
     ),
+    "ordinary handler beside a quorum": ("small loose tally", TALLIED, "rejected", "few"),
+    "ordinary handler that did not run": (
+        "loose tally",
+        [*TALLIED[:3], TALLIED[3] | {"vars": {"heard": 0}}],
+        "rejected",
+        "Chair.heard is 1",
+    ),
+    "ordinary handler and quorum in one event": (
+        "loose tally",
+        [*TALLIED[:-1], TALLIED[-1] | {"vars": {"won": True, "heard": 0}}],
+        "accepted",
+        "",
+    ),
+    "vote that the ordinary handler refuses": (
+        "choosy tally",
+        [*TALLIED, act("Vote", "Chair", vars={"won": True})],
+        "accepted",
+        "",
+    ),
+    "vote that is said to join only the tally": (
+        "small loose tally",
+        [*TALLIED[:-1], TALLIED[-1] | {"action": "tally Vote"}],
+        "accepted",
+        "",
+    ),
+    "vote over a failed link": ("cut poll", [*TALLIED[:3], CUT, *TALLIED[3:]], "rejected", "link"),
+    "vote before its link fails": ("cut poll", [*TALLIED, CUT], "accepted", ""),
     # Crashes
+    "reset that may follow a delivery": (
+        "reset pipe",
+        [act("put"), act("crash"), recv(None, peer="Writer")],
+        "accepted",
+        "",
+    ),
     "delivery at a crashed node": ("fragile pipe", [PUTS[0], CRASH, recv("m1")], "rejected", ""),
     "recorded discard": ("fragile pipe", [PUTS[0], CRASH, recv("m1", action="discard")], "accepted", ""),
     "step after a torn later send": (
@@ -406,6 +451,8 @@ CASES = {
     ),
     "torn without that fault": ("pipe", [act("put"), send("m1", torn=True)], "rejected", "cannot crash in the middle"),
     # Names and values
+    "field named like a parameter": ("shifted pipe", [send("m1", action="stop", **TWO)], "accepted", ""),
+    "field named like a timer": ("timed pipe", [act("put", t=True)], "accepted", "not compared: the field `t`"),
     "node beyond the processes": (
         "free",
         [act("enter", "Node[0]"), act("enter", "Node[1]"), act("leave", "Node[2]")],
@@ -564,6 +611,35 @@ def test_sends_only_compares_the_parameter_of_a_deferred_send(code, outcome):
 def test_sends_only_releases_all_copies_of_a_multicast(peer, outcome):
     seen = [{"node": f"Voter[{voter}]", "observes": True, "vars": {"last": 2}} for voter in (0, 1)]
     assert verdict("called poll", [{**OPEN, "peer": peer}, *seen], sends_only=True).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("fields", "outcome"),
+    [
+        ({"last": 2}, "unknown"),
+        ({"last": 1}, "accepted"),
+        ({"n": 1}, "accepted"),
+        ({"args": {"v": 2}}, "rejected"),
+        ({"torn": True}, "rejected"),
+    ],
+)
+def test_sends_only_compares_an_event_without_an_action(fields, outcome):
+    earlier = [] if "n" in fields else [PUTS[0]]
+    records = [TOTAL, *earlier, {"node": "Reader", **fields}, act("put")]
+    assert verdict("pipe", records, sends_only=True).outcome == outcome
+
+
+@pytest.mark.parametrize("spec", ["loose tally", "cut poll"])
+@pytest.mark.second_tier
+def test_simulated_votes_that_only_join_a_tally_are_accepted(spec):
+    traces = list(simulate(steps_of(spec).system, runs=10, steps=12, seed=1, of=steps_of(spec)))
+    assert any(event.action == "tally Vote" for trace in traces for event in trace.events)
+    for trace in traces:
+        assert conforms(trace, steps_of(spec).system, steps=steps_of(spec)).outcome == "accepted"
+
+
+def test_acceptance_names_the_crashes_that_hidden_steps_allow():
+    assert "a crash in a hidden step, put" in verdict("fragile pipe", [act("twice")], hidden=["put"]).reason
 
 
 def test_sends_only_rejects_a_broadcast_of_a_send_to_one_node():
