@@ -188,6 +188,8 @@ class StepMatcher:
                 is_word = name == "role" and not self.recorded.values(value, self.layout.slots[slot][0].domain)
                 variables[name] = str(value).lower() if is_word else value  # Roles are not case-sensitive.
                 self.flat_fields[f"vars.{name}"] = None
+        if len(arguments) + len(variables) == len(event.arguments) + len(event.variables):
+            return event
         return replace(event, arguments=arguments, variables=variables)
 
     def _may_be_none(self, slot: int) -> bool:

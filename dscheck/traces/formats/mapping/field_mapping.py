@@ -93,6 +93,7 @@ def unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], names
 
 
 ABSENT: Any = object()
+_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _MAX_CACHED = 10_000
 _SETTINGS = {
     "format": ("log", "ndjson", "text", "shiviz", "csv"),
@@ -323,7 +324,7 @@ class FieldMapping:
 
 def as_text(value: Any) -> str:
     """Return a string unchanged, and any other value as JSON with sorted keys."""
-    return value if isinstance(value, str) else json.dumps(value, sort_keys=True, separators=(",", ":"))
+    return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
 
 
 def mapping_of(options: ReadOptions) -> FieldMapping:
