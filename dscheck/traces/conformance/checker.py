@@ -192,7 +192,7 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
         is_fifo = moves.tags.is_fifo
         notes += assumed_send_times(grouped, validation.execution, sends_only=problem.sends_only, is_fifo=is_fifo)
         if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
-            notes.append("assumed that `signed` and `said` hold from the step of a message, even without its send event")
+            notes.append("assumed that a message is `signed` or `said` from its step on, even if it is never sent")
         if bounds := [f"`{declared.name}`" for declared in system.properties if declared.kind == "bound"]:
             notes.append(f"cost bounds are not checked: {listed_values(bounds, 3)}")
         if formulas := [f"`{declared.name}`" for declared in system.properties if declared.kind == "temporal"]:
