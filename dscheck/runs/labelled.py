@@ -23,9 +23,10 @@ from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, message_events, transitions
 from dscheck.source import SourceFile
 from dscheck.traces.conformance.constraints import Mismatch, ObservedValue
-from dscheck.traces.conformance.name_matching import NETWORK, match_nodes
+from dscheck.traces.conformance.name_matching import match_nodes
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, process_set
+from dscheck.traces.events.event import NETWORK
 from dscheck.traces.runner.specs import STEPPER, run_notes, system_as_declared, system_of
 from dscheck.verdicts.scenarios import steps_before
 

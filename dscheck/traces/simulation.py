@@ -23,9 +23,8 @@ from dscheck.model.system import TALLY, UNOBSERVED_KINDS, System
 from dscheck.model.values import as_json
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, message_events, rule_transitions
-from dscheck.traces.conformance.name_matching import NETWORK
 from dscheck.traces.conformance.steps import Actor, Steps, messages_of, persistent_kinds, process_set
-from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.writers.json_lines import event_record, header_record
 
 _OBSERVABLE = {"variable", "timer", "clock", "up", "honest"}

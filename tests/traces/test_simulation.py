@@ -7,9 +7,8 @@ import pytest
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.checks import causality, delivery
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.name_matching import NETWORK
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import NETWORK, Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import json_lines as reader
 from dscheck.traces.formats.reading import NO_OPTIONS

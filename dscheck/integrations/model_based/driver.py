@@ -26,8 +26,7 @@ from dscheck.results.counterexample import Counterexample, is_same_label, upgrad
 from dscheck.runs.labelled import Label, SpecRuns
 from dscheck.source import contents_with_references
 from dscheck.traces.conformance.checker import conforms
-from dscheck.traces.conformance.name_matching import NETWORK
-from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.recorder import save_trace
 from dscheck.traces.runner.specs import STEPPER

@@ -26,16 +26,16 @@ OF_LINES = (
     "The operations lack timestamps, so their lines are assumed to be in real-time order, as if the header "
     "said `order`: `total`."
 )
-_TOTAL_AFTER_SORTING = "--order total applies to the events after sorting, which assumes that the clocks agree."
+_AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."
 
 
 def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
-    """Apply the options that state facts, put the events of a history in real-time order, and note all assumptions."""
+    """Apply the options that state facts, and note the timestamps that contradict an order."""
     header = trace.header
     if options.reading.order is not None and not trace.files:  # The option describes the lines of a single file.
         header = header_with_order(header, options.reading.order)
-        if header.order == "total" and header_value(trace.header, "sort"):
-            trace = replace(trace, notes=(*trace.notes, _TOTAL_AFTER_SORTING))
+        if header.order != "per-node" and header_value(trace.header, "sort"):
+            trace = replace(trace, notes=(*trace.notes, _AFTER_SORTING.format(header.order)))
     elif header_value(header, "sort") == "time":  # Sorted lines say no more than their timestamps.
         header = replace(header, order="per-node")
     if options.sends_only:
@@ -43,8 +43,12 @@ def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
     if "duplicates" in options.delivery:
         header = header_with_field(header, "delivery", [*(header_value(header, "delivery") or ()), "duplicates"])
     trace = replace(trace, header=header)
-    trace = replace(trace, notes=(*trace.notes, *_backwards(trace), *_against_total_order(trace)))
-    if header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
+    return replace(trace, notes=(*trace.notes, *_backwards(trace), *_against_total_order(trace)))
+
+
+def in_real_time_order(trace: Trace) -> Trace:
+    """Sort the events of a history if its lines are not in real-time order, and note what that assumes."""
+    if trace.header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
         return trace
     trace = _sorted_by_time(trace)
     if _lines_contradict_causes(trace) and isinstance(order := known_order(trace), KnownOrder):
@@ -182,6 +186,7 @@ def in_program_order(trace: Trace) -> Trace:
     return replace(trace, events=columns.events.reordered(order))
 
 
+@once_per_trace
 def why_numbers_are_ambiguous(trace: Trace) -> str:
     """Return a sentence if sequence numbers contradict the lines but repeat, as after a restart, or an empty string."""
     if packed(trace.events).are_numbered_consecutively():
@@ -263,7 +268,7 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
     """Return the reason why the real-time order of a history is unknown, with a remedy, or an empty string.
 
     Args:
-        trace: the result of `with_known_facts`.
+        trace: the result of `in_real_time_order`.
         accepted: whether it is valid in this order. In a single file, a faulty clock does not excuse a violation.
     """
     if trace.header.order == "total":

@@ -1,7 +1,7 @@
 """Recognises the roles of leaders, divides a trace into one election per group, and finds the leaderships in each."""
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple
 
@@ -48,6 +48,11 @@ def is_leader(role: str) -> bool | None:
         return False
     is_waiting = not set(words).isdisjoint(("for", "to", "of", "from", "without", "wait", "waiting", "awaiting"))
     return True if letters.endswith(LEADER_WORDS) and not is_waiting else None
+
+
+def meaning_of(role: str, words: Mapping[str, str]) -> str:
+    """Rename a role. `words` has replacement names by their recorded names in lower case."""
+    return words.get(role.strip().lstrip(":").lower(), role)
 
 
 def is_resignation(role: str) -> bool:
@@ -111,6 +116,7 @@ class Election:
         reports: the first event that names each leader of each term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
         compared_terms: the number of terms that have an earlier term of their node to be compared with.
+        resigning: the nodes that resign at a time when they are not known to lead.
     """
 
     group: str | None
@@ -119,6 +125,7 @@ class Election:
     reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
     falls: list[tuple[Status, Status]] = field(default_factory=list)
     compared_terms: int = 0
+    resigning: set[str] = field(default_factory=set)
 
 
 def statuses_in(trace: Trace) -> list[Status]:
@@ -128,7 +135,7 @@ def statuses_in(trace: Trace) -> list[Status]:
         return []
     order = columns_of(trace).index
     events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
-    return [Status(at, event.node, event.role, event.term, *_group_of(event), _reported(event)) for at, event in events]
+    return [Status(at, event.node, event.role, event.term, *group_of(event), _reported(event)) for at, event in events]
 
 
 def _reported(event: Event) -> str | None:
@@ -136,7 +143,8 @@ def _reported(event: Event) -> str | None:
     return None if leader in (None, "") else as_text(leader)
 
 
-def _group_of(event: Event) -> tuple[str | None, str]:
+def group_of(event: Event) -> tuple[str | None, str]:
+    """Return the group of an event, and the synonym of `group` that it was taken from."""
     group = event.group
     lists_members = isinstance(group, list) and event.node in group
     if group not in (None, "") and not isinstance(group, bool) and not lists_members:
@@ -169,6 +177,11 @@ def elections_in(statuses: Sequence[Status], roles: Roles, *, by_group: bool) ->
     return list(elections.values())
 
 
+def has_falling_term(trace: Trace) -> bool:
+    """Return whether the term of some node decreases in some group."""
+    return any(election.falls for election in elections_in(statuses_in(trace), Roles((), ()), by_group=True))
+
+
 class _Node:
     """The current term and leadership of one node in each group."""
 
@@ -177,6 +190,7 @@ class _Node:
         self._roles = roles
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
+        self._has_resigned = False
 
     def record(self, status: Status, election: Election) -> None:
         """Add the node's next event to the election that it belongs to."""
@@ -184,6 +198,10 @@ class _Node:
         leads = status.role in self._roles.leading
         resigns = status.role in self._roles.resigning
         election.nodes.add(self.name)
+        if resigns and not (self._has_resigned or (self._leaderships if group is None else group in self._leaderships)):
+            election.resigning.add(self.name)
+        if status.role is not None:
+            self._has_resigned = resigns and group is None
         if status.reported is not None:
             election.reports.setdefault((status.reported, status.term), status)
         if status.term is not None:

@@ -237,7 +237,7 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
         return finding
     evidence = finding.evidence or Evidence(0)
     omissions = (*_missing_fields(trace, finding.check), *_unread_times(trace, finding), *evidence.omissions)
-    omissions = (*omissions, *_split_identities(trace, finding), *_doubtful_clients(trace, finding))
+    omissions = (*omissions, *_split_identities(trace, finding), *_doubtful_nodes(trace, finding))
     omissions = omissions or tuple(_unexamined(trace, finding, evidence))
     if not omissions:
         return finding
@@ -310,12 +310,14 @@ def _split_identities(trace: Trace, finding: TraceFinding) -> Iterator[Omission]
         yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.")
 
 
-def _doubtful_clients(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
-    """Report a client whose events have no order, and one that was taken for the fault injector."""
-    if finding.check not in _HISTORY_CHECKS or finding.outcome is not TraceOutcome.ACCEPTED:
+def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
+    """Report a node whose events have no order, and a client that was taken for the fault injector."""
+    if finding.outcome is not TraceOutcome.ACCEPTED:
         return
     if reason := why_numbers_are_ambiguous(trace):
         yield Omission("order", reason, "Continue `seq` after a restart, or omit it.")
+    if finding.check not in _HISTORY_CHECKS:
+        return
     rows = [(row.node.lstrip(":") == FAULT_INJECTOR, row) for row in packed(trace.events).rows()]
     of_clients = {row.function for is_injector, row in rows if not is_injector and row.kind == "invoke"}
     if any(is_injector and row.kind == "ok" and row.function in of_clients for is_injector, row in rows):

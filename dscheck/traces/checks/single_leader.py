@@ -19,6 +19,7 @@ from dscheck.traces.checks.elections import (
     elections_in,
     is_leader,
     is_resignation,
+    meaning_of,
     statuses_in,
 )
 from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
@@ -53,7 +54,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     """
     statuses = statuses_in(trace)
     roles = Counter(status.role for status in statuses if status.role is not None)
-    meanings = {role: words.get(role.strip().lstrip(":").lower(), role) for role in sorted(roles)}
+    meanings = {role: meaning_of(role, words) for role in sorted(roles)}
     leads = {role: is_leader(meaning) for role, meaning in meanings.items()}
     resigning = {role for role, meaning in meanings.items() if is_resignation(meaning)}
     checker = _Checker(trace, statuses, Roles({role for role in roles if leads[role]}, resigning))
@@ -185,12 +186,19 @@ class _Checker:
         leaderships = (leadership for election in self._checked for leadership in election.leaderships)
         return any(leadership.term is not None and not leadership.records_term for leadership in leaderships)
 
+    @cached_property
+    def _needs_idle_resignations(self) -> bool:
+        """Whether a node resigns although it is not known to lead, and another one leads."""
+        leaders = {leadership.node for election in self._checked for leadership in election.leaderships}
+        return any(leaders - {node} for election in self.elections for node in election.resigning)
+
     def assumed(self) -> dict[str, bool]:
         """Return a flag for each assumption that an acceptance rests on."""
         flags = {
             "by_groups": self._needs_groups,
             "by_crashes": self._needs_crashes,
             "by_last_terms": self._needs_last_terms,
+            "by_idle_resignations": self._needs_idle_resignations,
             "by_assumed_messages": self._needs_messages,
         }
         return {name: True for name, is_set in flags.items() if is_set}
@@ -332,6 +340,8 @@ class _Checker:
             parts.append(f"it is assumed that each `{self._synonym or 'group'}` has its own election")
         if self._needs_last_terms:
             parts.append("a leader without a term is assumed to lead the last term of its node")
+        if self._needs_idle_resignations:
+            parts.append("a node that resigns without a recorded leadership is assumed not to have led")
         if self._needs_crashes:
             parts.append("a leader that falls silent is assumed to have crashed")
         return "; ".join(parts) + (describe_assumed_messages(self._trace) if self._needs_messages else "")

@@ -23,7 +23,6 @@ from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatc
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.name_matching import (
-    NETWORK,
     UnknownName,
     argument_names,
     match_nodes,
@@ -38,7 +37,7 @@ from dscheck.traces.conformance.steps import Steps, messages_between
 from dscheck.traces.conformance.validation import Validation, undecided
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import EVERYWHERE, Event, Trace
+from dscheck.traces.events.event import EVERYWHERE, NETWORK, Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 

@@ -15,9 +15,9 @@ from dscheck.model.effects import Choose
 from dscheck.model.system import Rule, System
 from dscheck.record import record
 from dscheck.traces.conformance.steps import Actor
+from dscheck.traces.events.event import NETWORK
 from dscheck.wording import listed
 
-NETWORK = "network"  # the node of message loss, duplication and link failures
 _MAX_NAMES = 6
 _ASSIGNMENT_HINT = "Assign it with --node NODE=PROCESS"
 _INDEXED = re.compile(r"(\w+)\[(\d+)\]")

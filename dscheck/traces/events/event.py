@@ -16,6 +16,7 @@ OrderKind = Literal["total", "causal", "per-node"]
 ORDERS: tuple[OrderKind, ...] = get_args(OrderKind)
 Dot = tuple[str, int]
 EVERYWHERE = "system"  # the node of an event that records a global state without saying which process acted
+NETWORK = "network"  # the node of message loss, duplication and link failures
 REPORTED_LEADER = "reported_leader"  # the entry of `Event.other` in which a node names the leader that it follows
 RESIGNED = "resigned"  # the role that marks the very moment at which a node stops leading
 # Fields of `Event.other` that stand for `group`, best first.

@@ -44,7 +44,12 @@ CHECKED_OTHER_FIELDS = (
     REPORTED_LEADER,
     "observes",
 )  # what checks without a spec read of `other`
-_CHECKED_ENTRIES = {"variables": tuple(CHECKED_VARIABLES), "other": CHECKED_OTHER_FIELDS}
+_CHECKED_ENTRIES = {
+    "variables": (*CHECKED_VARIABLES, REPORTED_LEADER),
+    "before": tuple(CHECKED_VARIABLES),
+    "other": CHECKED_OTHER_FIELDS,
+}
+_QUALIFIED = ("role", "hold", "term")  # the variables that are looked for under the name of a node
 _GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
 _BATCH_SIZE = 4096
 _CHUNK_SIZE = 1 << 16  # events; bounds the size of temporary arrays
@@ -686,11 +691,16 @@ class PackedEvents(Sequence[Event]):
 
 
 def of_other_nodes(variables: Mapping[str, Any]) -> Iterator[tuple[str, str, Any]]:
-    """Yield the owner, name and value of each role or hold that is written as `n1.role` or `{"n1": {"role": …}}`."""
+    """Yield the owner, name and value of each role, hold or term that names its owner.
+
+    The forms are `n1.role`, `{"n1": {"role": …}}` and `{"role": {"n1": …}}`.
+    """
     for key, value in variables.items():
         if isinstance(value, Mapping):
-            yield from ((key, name, value[name]) for name in ("role", "hold") if name in value)
-        elif str(key).endswith((".role", ".hold")):
+            yield from ((key, name, value[name]) for name in _QUALIFIED if name in value)
+            if key in _QUALIFIED:
+                yield from ((owner, key, own) for owner, own in value.items())
+        elif str(key).endswith((".role", ".hold", ".term")):
             owner, _, name = key.rpartition(".")
             yield owner, name, value
 
@@ -698,7 +708,7 @@ def of_other_nodes(variables: Mapping[str, Any]) -> Iterator[tuple[str, str, Any
 def _checked_entries(field: str, entries: Mapping[str, Any]) -> dict[str, Any]:
     """Return the entries that other checks need of a field that only conformance would read."""
     names = _CHECKED_ENTRIES.get(field, ())
-    if not any(name in entries for name in names) and not (field == "variables" and any(of_other_nodes(entries))):
+    if not any(name in entries for name in names) and not (field != "other" and any(of_other_nodes(entries))):
         return {}
     return {name: value for name, value in entries.items() if name in names or field != "other"}
 

@@ -1,22 +1,26 @@
 """Prepares a trace for the checks: applies the clock options, and finds locks and roles among the variables."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 from typing import Any
 
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.time_intervals import truncated_clocks
-from dscheck.traces.checks.elections import is_leader
+from dscheck.traces.checks.elections import group_of, has_falling_term, is_leader, meaning_of
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks
-from dscheck.traces.events.event import EVERYWHERE, Event, Trace
+from dscheck.traces.events.event import EVERYWHERE, NETWORK, REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.formats.header_fields import header_value, header_with_field
+from dscheck.traces.formats.readers import itf
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
+
+_Variable = tuple[str, str, Any]  # its owner, name and value
 
 
 def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
@@ -29,6 +33,9 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     with_units = [duration for duration in durations.values() if has_unit(duration)]
     if with_units and _unit_may_be_wrong(trace):
         note = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
+        trace = replace(trace, notes=(*trace.notes, note))
+    if trace.has_header and (given := options.reading.times.unit) not in (None, trace.header.unit):
+        note = f"The unit {given} is not used, because the header declares {trace.header.unit}."
         trace = replace(trace, notes=(*trace.notes, note))
     exact_units = [
         unit
@@ -80,39 +87,63 @@ def _rescale(event: Event, factor: int) -> Event:
     )
 
 
-def with_promoted_variables(trace: Trace) -> Trace:
-    """Read variables named `lock`, `hold`, `role` and `term` as the event fields of those names.
+def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
+    """Read variables named `lock`, `hold`, `role`, `term` and `reported_leader` as the event fields of those names.
 
     This is where `TraceRecorder.event` puts them. The caller leaves a trace with a spec alone, because its variables
-    mean what the spec says. A variable that cannot be read like the others prevents an acceptance.
+    mean what the spec says. A variable that cannot be read like the others prevents an acceptance if it may show a
+    leader or a holder, and otherwise gets a note.
+
+    Args:
+        words: replacement names for roles, by their recorded names in lower case.
     """
+    nodes = {*trace.header.nodes, *nodes_in(trace.events)}
+    if itf.FIRST in trace.header.other and nodes == {EVERYWHERE}:  # Only conformance can check such states.
+        return trace
     if (_observations(trace) & marks_of(trace.events, "holds")).any():
         trace = _map_events(trace, _with_observed_lock)
-    nodes = {*trace.header.nodes, *nodes_in(trace.events)}
-    unread = [f"{claim} in the header's `init`" for claim in _claims(of_other_nodes(trace.header.initial), nodes)]
+    unread: dict[str, str] = {}  # the first example of each variable
+
+    def add_unread(variables: Iterable[_Variable], where: Callable[[], str]) -> None:
+        for owner, name, value in variables:
+            if name not in unread and _may_conflict(name, value, words):
+                unread[name] = f"The variable `{name}` of {owner} {where()} is not checked."
+
+    add_unread(_of_anyone(trace.header.initial), lambda: "in the header's `init`")
     names: set[str] = set()
     unreadable: dict[str, Event] = {}  # the first event for each variable
-    for index in marks_of(trace.events, "variables").nonzero()[0].tolist():
+    for index in (marks_of(trace.events, "variables") | marks_of(trace.events, "before")).nonzero()[0].tolist():
         event = trace.events[index]
-        if not unread and event.node != EVERYWHERE:
-            unread = [f"{claim} at {event.place}" for claim in _claims(_unread_variables(event), nodes)]
+        add_unread(_unread_variables(event, nodes, words), partial("at {}".format, event.place))
+        if "term" not in unread and event.before.get("term") is not None:
+            unread["term"] = f"The variable `term` in `vars_before` at {event.place} is not checked."
         for name, value in _checked_variables(event).items():
             if value is None:
                 unreadable.setdefault(name, event)
             elif _is_promoted(event, name):
-                names.add(CHECKED_VARIABLES[name])
-    if names and (names != {"term"} or marks_of(trace.events, "role").any()):
-        listed = ", ".join(f"`{name}`" for name, field in CHECKED_VARIABLES.items() if field in names)
-        trace = replace(trace, notes=(*trace.notes, f"These variables are read as event fields: {listed}."))
-        trace = _map_events(trace, lambda event: replace(event, **_promotions(event)))
-    doubts = [
-        f"The variable `{name}` at {event.place} is not a valid `{name}`, so it is not checked. Correct it."
+                names.add(name)
+        if _has_reported_leader(event):
+            names.add(REPORTED_LEADER)
+    if names:
+        promoted = _map_events(trace, _promoted)
+        # Terms without roles would make the result unknown, so they are read only if they show a violation.
+        if names != {"term"} or marks_of(trace.events, "role").any() or has_falling_term(promoted):
+            listed = ", ".join(f"`{name}`" for name in (*CHECKED_VARIABLES, REPORTED_LEADER) if name in names)
+            trace = replace(promoted, notes=(*trace.notes, f"These variables are read as event fields: {listed}."))
+    recorded = {name for name, field in CHECKED_VARIABLES.items() if marks_of(trace.events, field).any()}
+    invalid = {
+        name: f"The variable `{name}` at {event.place} is not a valid `{name}`, so it is not checked."
         for name, event in unreadable.items()
-        if marks_of(trace.events, CHECKED_VARIABLES[name]).any()
-    ]
-    doubts += [f"{claim} is not checked. Record it in the fields of an event of that node." for claim in unread[:1]]
-    doubts += islice(_unexplained_holders(trace), 1)
-    return replace(trace, unparsed=(*trace.unparsed, *doubts)) if doubts else trace
+    }
+    notes = [text for name, text in invalid.items() if name not in recorded]
+    notes += [unread[name] for name in ("term", "lock") if name in unread and name in recorded]
+    doubts = [f"{text} Correct it." for name, text in invalid.items() if name in recorded]
+    claims = [text for name, text in unread.items() if name in ("role", "hold")]
+    doubts += [f"{claim} Record it in the fields of an event of that node." for claim in claims[:1]]
+    doubts += (*islice(_unexplained_holders(trace), 1), *islice(_unexplained_leaders(trace, words), 1))
+    if not notes and not doubts:
+        return trace
+    return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
 
 
 def _observations(trace: Trace) -> Marks:
@@ -126,21 +157,32 @@ def _with_observed_lock(event: Event) -> Event:
     return replace(event, lock=None, holds=None, variables={**event.variables, "lock": event.lock, "hold": event.holds})
 
 
-def _unread_variables(event: Event) -> Iterator[tuple[str, str, Any]]:
-    """Yield the owner, name and value of each role or hold that is qualified, or that a field of the event denies."""
-    yield from of_other_nodes(event.variables)
-    if event.role is not None and is_leader(event.role) is False:
-        yield event.node, "role", event.variables.get("role")
-    if event.holds is False:
-        yield event.node, "hold", event.variables.get("hold")
+def _of_anyone(variables: Mapping[str, Any]) -> Iterator[_Variable]:
+    """Yield the checked variables of a global state."""
+    yield from of_other_nodes(variables)
+    yield from (("the nodes", name, variables.get(name)) for name in ("role", "hold", "term"))
 
 
-def _claims(variables: Iterable[tuple[str, str, Any]], nodes: Collection[str]) -> Iterator[str]:
-    """Describe the variables by which a node leads or holds a lock. No other value can hide a conflict."""
-    for owner, name, recorded in variables:
-        value = _field_value(name, plain(recorded))
-        if owner in nodes and value and (name == "hold" or is_leader(str(value)) is not False):
-            yield f"The variable `{name}` of {owner}"
+def _unread_variables(event: Event, nodes: Collection[str], words: Mapping[str, str]) -> Iterator[_Variable]:
+    """Yield the variables that are qualified, or that a field of the event denies."""
+    for variables in (event.variables, event.before):
+        if event.node == EVERYWHERE:
+            yield from _of_anyone(variables)
+        else:  # Other owners may be part of the node's own state, such as the sender of a request.
+            yield from (found for found in of_other_nodes(variables) if found[0] in nodes or event.node == NETWORK)
+    for name, field in CHECKED_VARIABLES.items():
+        value, own = event.variables.get(name), getattr(event, field)
+        is_shown = own is None or (name == "role" and _may_conflict(name, own, words))
+        if not is_shown and _field_value(name, plain(value)) != own:
+            yield event.node, name, value
+
+
+def _may_conflict(name: str, recorded: Any, words: Mapping[str, str]) -> bool:
+    """Whether the value of a variable can be part of a violation. That of a follower or a free lock cannot."""
+    value = _field_value(name, plain(recorded))
+    if name == "role" and value:
+        return is_leader(meaning_of(str(value), words)) is not False
+    return value is not None if name == "term" else bool(value)
 
 
 def _checked_variables(event: Event) -> dict[str, str | int | None]:
@@ -159,34 +201,64 @@ def _is_promoted(event: Event, name: str) -> bool:
     return name in ("role", "term") or not event.other.get("observes")
 
 
-def _promotions(event: Event) -> dict[str, Any]:
+def _has_reported_leader(event: Event) -> bool:
+    return event.variables.get(REPORTED_LEADER) is not None and event.other.get(REPORTED_LEADER) is None
+
+
+def _promoted(event: Event) -> Event:
     values = _checked_variables(event)
-    return {CHECKED_VARIABLES[name]: value for name, value in values.items() if _is_promoted(event, name)}
+    changes: dict[str, Any] = {CHECKED_VARIABLES[name]: values[name] for name in values if _is_promoted(event, name)}
+    if _has_reported_leader(event):
+        changes["other"] = {**event.other, REPORTED_LEADER: plain(event.variables[REPORTED_LEADER])}
+    return replace(event, **changes)
+
+
+def _in_program_order(trace: Trace, chosen: Marks) -> Iterator[Event]:
+    index = columns_of(trace).index
+    return map(trace.events.__getitem__, index[chosen[index]].tolist())
 
 
 def _unexplained_holders(trace: Trace) -> Iterator[str]:
     """Yield a sentence for each observation of a lock that its node has not acquired, or whose lease has expired."""
-    uses = marks_of(trace.events, "holds")
-    observes = _observations(trace) & marks_of(trace.events, "variables")
+    observes = (_observations(trace) & marks_of(trace.events, "variables")) | marks_of(trace.events, "before")
     if not observes.any():
         return
     lease = header_value(trace.header, "lease")
     held: dict[str, dict[str | int | None, int | None]] = {}  # the time of the last acquire, by node and lock
-    index = columns_of(trace).index
-    for event in map(trace.events.__getitem__, index[(uses | observes)[index]].tolist()):
+    for event in _in_program_order(trace, marks_of(trace.events, "holds") | observes):
         locks = held.setdefault(event.node, {})
-        values = _checked_variables(event)
-        lock = values.get("lock", event.lock)
+        # A release itself shows that the lock was held before it.
+        for values in ({} if event.holds is False else event.before, event.variables if event.holds is None else {}):
+            if _field_value("hold", plain(values.get("hold"))):
+                lock = _field_value("lock", plain(values.get("lock"))) or event.lock
+                since = [time for name, time in locks.items() if lock in (None, name)]
+                subject = f"{event.node} is observed with a lock"
+                if not since:
+                    yield f"{subject} without an acquire ({event.place}). Record the acquire."
+                elif lease is not None and all(_elapsed(time, event.time) > lease for time in since):
+                    yield f"{subject} beyond its lease ({event.place}). Record each renewal."
         if event.holds:
             locks[event.lock] = event.time
         elif event.holds is not None:
             locks.pop(event.lock, None)
-        elif values.get("hold"):
-            since = [time for name, time in locks.items() if lock in (None, name)]
-            if not since:
-                yield f"{event.node} is observed with a lock without an acquire ({event.place}). Record the acquire."
-            elif lease is not None and all(_elapsed(time, event.time) > lease for time in since):
-                yield f"{event.node} is observed with a lock beyond its lease ({event.place}). Record each renewal."
+
+
+def _unexplained_leaders(trace: Trace, words: Mapping[str, str]) -> Iterator[str]:
+    """Yield a sentence for each leader in `vars_before` that no role of its node accounts for."""
+    has_before = marks_of(trace.events, "before")
+    if not has_before.any():
+        return
+    roles: dict[tuple[str, str | None], str] = {}  # by node and group
+    for event in _in_program_order(trace, marks_of(trace.events, "role") | has_before):
+        member = event.node, group_of(event)[0]
+        keeps_term = event.term is not None and event.before.get("term", event.term) == event.term
+        known = (roles.get(member), event.role if keeps_term else None)
+        if _may_conflict("role", event.before.get("role"), words) and not any(
+            _may_conflict("role", role, words) for role in known
+        ):
+            yield f"{event.node} leads only by `vars_before` ({event.place}). Record when it became the leader."
+        if event.role is not None:
+            roles[member] = event.role
 
 
 def _elapsed(start: int | None, end: int | None) -> int:

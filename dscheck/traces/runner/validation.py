@@ -28,7 +28,7 @@ _CHOICES: dict[str, Collection[str]] = {
     "by": (*NAMES, INPUT),
     "expect": (TraceOutcome.ACCEPTED.value, TraceOutcome.REJECTED.value),
 }
-_SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS, *json_lines.NESTED_FIELDS)
+_SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS)
 _DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored"})  # dscheck writes these, or its plugin reads them
 # The names under which users know a setting from the options, or from the inside of another field.
 _MISPLACED = {

@@ -16,10 +16,11 @@ from dscheck.internal_errors import describe_internal_error
 from dscheck.limits import LimitReached
 from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
-from dscheck.traces.causality.history_order import with_known_facts
+from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
+from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import (
     INPUT,
     MISSING_FIELD,
@@ -171,7 +172,7 @@ class _Verification:
 
     def _remember_separate_run(self, trace: Trace, file: str, reading: ReadOptions) -> None:
         """Keep what is needed to check the trace of the next result together with others."""
-        outline = outline_of(with_promoted_variables(trace))
+        outline = outline_of(with_promoted_variables(trace, words_of(trace, self._options)))
         files = trace.files or (file,)
         is_on_disk = all(name in reading.files and name != STANDARD_INPUT and Path(name).is_file() for name in files)
         position = len(self._results)
@@ -304,7 +305,10 @@ class _Verification:
             trace = with_known_facts(with_clock_options(trace, options), options)
             model = self._model_of(trace, file, spec)
             if spec in (None, model):
-                trace = with_promoted_variables(trace)
+                trace = with_promoted_variables(trace, words_of(trace, options))
+            recorded, trace = trace, in_real_time_order(trace)
+            # A causal order is declared of the lines, so only the checks of histories may see them sorted.
+            lines = recorded if trace.header.order == "causal" and trace.events is not recorded.events else trace
             has_spec = spec is not None or model is not None
             used = model or (spec if self._checks_conformance else None)
             notes = (
@@ -323,7 +327,7 @@ class _Verification:
         required = (*options.checks, *checks_implied_by_options(trace, options))
         if self._checks_conformance and spec not in (None, model):
             required = (*required, CONFORMANCE)
-        findings = require_evidence(trace, tuple(self._findings(trace, file, spec, model)), required)
+        findings = require_evidence(trace, tuple(self._findings(trace, lines, file, spec, model)), required)
         findings += misspelled_key_findings(trace)
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
         if _is_uninterpreted(result):
@@ -353,11 +357,14 @@ class _Verification:
             return None
         return spec if self._loaded_specs().is_object(spec, trace, file) else None
 
-    def _findings(self, trace: Trace, file: str, spec: str | None, model: str | None) -> Iterator[TraceFinding]:
+    def _findings(
+        self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None
+    ) -> Iterator[TraceFinding]:
         initial, is_own = self._options.initial, model is not None or self._options.object is not None
         # A spec may define operations that have the names of a workload.
         for check in checks_for(trace, self._options) if model is None and spec is None else self._checks:
-            finding = self._supervised(trace, check.name, partial(self._run_and_blame, check, trace, file, model))
+            checked = trace if check.of_history else lines
+            finding = self._supervised(trace, check.name, partial(self._run_and_blame, check, checked, file, model))
             yield unless_confused(trace, finding, initial, has_own_model=is_own) if check.of_history else finding
         if not self._checks_conformance:
             return
@@ -367,7 +374,7 @@ class _Verification:
             reason = "the spec is the sequential specification of this history, and linearizability checks it"
             yield TraceFinding(CONFORMANCE, TraceOutcome.NOT_ASKED, reason)
         else:
-            run = partial(self._check_conformance, trace, file)
+            run = partial(self._check_conformance, lines, file)
             yield self._supervised(trace, CONFORMANCE, partial(self._using_spec, CONFORMANCE, spec, run))
 
     def _check_conformance(self, trace: Trace, file: str) -> TraceFinding:

@@ -228,7 +228,8 @@ class _NativeReader:
         among_others = self._options.among_others
         timing = timing_of(self.events.events(), self._builder.times, self._header.unit if self._header else None)
         header = self._header or TraceHeader(self._options.order or "per-node", unit=timing.unit)
-        events, builder, order_notes = in_order_of_time(timing.events, self._builder, header)
+        declared = replace(header, order=self._options.order or header.order)
+        events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared)
         events, clock_notes = with_names(events, header.nodes, self._file, among_others=among_others)
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
@@ -296,8 +297,7 @@ def _header(record: dict[str, Any], place: Place) -> TraceHeader:
             raise TraceError(place, f"`{called or name}` of the header holds {shortened(str(value))}, not {words}")
         return value
 
-    clock = record.get("clock") or {}
-    delay = record.get("delay") or {}
+    clock, delay = ({} if record.get(name) is None else record[name] for name in ("clock", "delay"))
     if not isinstance(clock, dict) or not isinstance(delay, dict):
         raise TraceError(place, "`clock` and `delay` of the header must be objects")
     settings = {name: taken(name) for name in HEADER_FIELDS if name in record}

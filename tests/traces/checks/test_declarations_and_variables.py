@@ -1,0 +1,117 @@
+"""What a header, an option or a variable states is applied, or reported as unread."""
+
+import json
+
+import pytest
+
+import dscheck
+
+
+def event(node, **fields):
+    return {"node": node, **fields}
+
+
+def operation(node, function, start=None):
+    ends = {"invoke": start, "ok": start and start + 1}
+    return [event(node, kind=kind, f=function, value=1, ts=time) for kind, time in ends.items()]
+
+
+@pytest.fixture
+def verify(tmp_path):
+    def run(header, events, **options):
+        path = tmp_path / "run.jsonl"
+        path.write_text("".join(f"{json.dumps(line)}\n" for line in [{"format": "dscheck-trace/1", **header}, *events]))
+        return dscheck.verify(path, **options)
+
+    return run
+
+
+SEND, RECV = event("a", kind="send", msg="m"), event("b", kind="recv", msg="m")
+CAUSAL, TOTAL = {"order": "causal"}, {"order": "total"}
+ELECTED = [event("a", role="leader", term=1), event("b", role="follower", term=1)]
+TURNS = [event(node, lock="L", hold=hold) for node in "ab" for hold in (True, False)]
+WAS_LEADER, HAD_LOCK = {"role": "leader"}, {"lock": "L", "hold": True}
+
+VERDICTS = {
+    "lines that causes sort": (CAUSAL, [RECV, *operation("b", "read"), *operation("a", "write"), SEND], 1),
+    "lines that times sort": (CAUSAL, [*operation("b", "read", 5), RECV, *operation("a", "write", 1), SEND], 1),
+    "causal lines that times sort": (CAUSAL, [*operation("c", "read", 5), *operation("a", "write", 1), SEND, RECV], 0),
+    "setting with a dot": ({"delay.max": 5}, [SEND, RECV], 3),
+    "delay as a number": ({"delay": 0}, [SEND, RECV], 2),
+    "initial role of all": ({"init": {"role": "leader"}}, ELECTED, 3),
+    "initial followers": ({"init": {"role": "follower", "term": 0}}, ELECTED, 0),
+    "initial role by node": ({"init": {"role": {"b": "leader"}}}, ELECTED, 3),
+    "initial role of a silent node": ({"init": {"c.role": "leader"}}, ELECTED, 3),
+    "initial role by a word": ({"init": {"b.role": "active"}, "words": {"active": "leader"}}, ELECTED, 3),
+    "initial hold of all": ({"init": HAD_LOCK, **TOTAL}, TURNS, 3),
+    "global state": ({}, [*ELECTED, event("system", vars={"b.role": "leader"})], 3),
+    "node called system": ({}, [*ELECTED, event("system", vars={"role": "leader", "term": 1})], 3),
+    "observed process": ({}, [*ELECTED, event("network", observes=True, vars={"Node[1].role": "leader"})], 3),
+    "falling term without roles": ({}, [SEND, RECV, *(event("a", vars={"term": term}) for term in (5, 3))], 1),
+    "rising term without roles": ({}, [SEND, RECV, *(event("a", vars={"term": term}) for term in (3, 5))], 0),
+    "reported leader": ({}, [*ELECTED, event("b", vars={"reported_leader": "c", "term": 1})], 1),
+    "reported leader alone": ({}, [*ELECTED, event("b", term=1, vars={"reported_leader": "c"})], 1),
+    "true report": ({}, [*ELECTED, event("b", vars={"reported_leader": "a", "term": 1})], 0),
+    "leader before a step": ({}, [*ELECTED, event("b", vars_before=WAS_LEADER, role="follower")], 3),
+    "known leader before a step": ({}, [*ELECTED, event("a", vars_before=WAS_LEADER, role="follower")], 0),
+    "leader before the first step": ({}, [ELECTED[0] | {"vars_before": WAS_LEADER}, ELECTED[1]], 0),
+    "holder before a step": (TOTAL, [TURNS[0], event("b", vars_before=HAD_LOCK), *TURNS[1:]], 3),
+    "known holder before a step": (TOTAL, [TURNS[0], event("a", vars_before=HAD_LOCK), *TURNS[1:]], 0),
+    "holder before the first release": (TOTAL, [TURNS[1] | {"vars_before": HAD_LOCK}, *TURNS[2:]], 0),
+}
+
+
+@pytest.mark.parametrize(("header", "events", "exit_code"), VERDICTS.values(), ids=VERDICTS)
+def test_verdict(verify, header, events, exit_code):
+    report = verify(header, events)
+    assert report.exit_code() == exit_code, str(report)
+
+
+ASSUMPTIONS = {
+    "initial term": ({"init": {"b.term": 5}}, ELECTED, {}, "`term` of b in the header's `init` is not checked"),
+    "term beside the field": ({}, [*ELECTED, event("b", term=1, vars={"term": 0})], {}, "`term` of b at"),
+    "term before a step": ({}, [*ELECTED, event("b", term=1, vars_before={"term": 5})], {}, "`term` in `vars_before`"),
+    "lock beside the field": (TOTAL, [TURNS[0] | {"vars": {"lock": "M"}}, *TURNS[1:]], {}, "`lock` of a at"),
+    "only invalid roles": ({}, [SEND | {"vars": {"role": {"tag": "Leader"}}}, RECV], {}, "not a valid `role`"),
+    "resigning follower": ({}, [*ELECTED, event("b", role="resigned")], {}, "resigns without a recorded leadership"),
+    "two units": ({"clock": {"unit": "us"}}, [SEND, RECV], {"time_unit": "ms"}, "The unit ms is not used"),
+}
+
+
+@pytest.mark.parametrize(("header", "events", "options", "words"), ASSUMPTIONS.values(), ids=ASSUMPTIONS)
+def test_acceptance_states_what_it_did_not_read(verify, header, events, options, words):
+    report = verify(header, events, **options)
+    assert report.ok
+    assert words in " ".join(report.traces[0].assumptions)
+
+
+@pytest.mark.parametrize("order", ["total", "causal"])
+def test_order_option_keeps_a_trace_with_a_header_from_being_reversed(verify, order):
+    events = [event("a", role="leader", term=5, ts=9), event("a", role="follower", term=3, ts=8), ELECTED[1]]
+    assert verify({}, events, order=order).outcome == "rejected"
+
+
+def test_declared_causal_order_of_sorted_events_gets_a_note(verify):
+    report = verify({"sort": "time"}, [RECV | {"ts": 5}, SEND | {"ts": 1}], order="causal")
+    assert "--order causal applies to the events after sorting" in str(report)
+
+
+RESTARTS = {
+    "single-leader": [
+        *(event("a", role="leader", term=term, seq=seq) for seq, term in ((1, 5), (2, 6), (1, 5))),
+        ELECTED[1],
+    ],
+    "delivery": [SEND, SEND | {"msg": "n"}, event("b"), RECV | {"msg": "n"}, RECV | {"seq": 1}],
+}
+
+
+@pytest.mark.parametrize(("check", "events"), RESTARTS.items(), ids=RESTARTS)
+def test_numbers_that_restart_do_not_hide_a_violation(verify, check, events):
+    report = verify({"delivery": ["fifo"]}, events, checks=check)
+    assert (report.outcome, "Continue `seq` after a restart" in str(report)) == ("unknown", True)
+
+
+def test_states_of_a_model_checker_are_left_to_conformance(tmp_path):
+    path = tmp_path / "run.itf.json"
+    path.write_text(json.dumps({"vars": ["role"], "states": [{"role": "follower"}, {"role": "leader"}]}))
+    assert not dscheck.verify(path).traces[0].answered
