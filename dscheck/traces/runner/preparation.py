@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -98,23 +97,22 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
         words: replacement names for roles, by their recorded names in lower case.
     """
     nodes = {*trace.header.nodes, *nodes_in(trace.events)}
-    if itf.FIRST in trace.header.other and nodes == {EVERYWHERE}:  # Only conformance can check such states.
+    if trace.format == itf.NAME and nodes == {EVERYWHERE}:  # Only conformance can check such states.
         return trace
     if (_observations(trace) & marks_of(trace.events, "holds")).any():
         trace = _map_events(trace, _with_observed_lock)
     unread: dict[str, str] = {}  # the first example of each variable
 
-    def add_unread(variables: Iterable[_Variable], where: Callable[[], str]) -> None:
+    def add_unread(variables: Iterable[_Variable], where: str) -> None:
         for owner, name, value in variables:
             if name not in unread and _may_conflict(name, value, words):
-                unread[name] = f"The variable `{name}` of {owner} {where()} is not checked."
+                unread[name] = f"The variable `{name}` of {owner} {where} is not checked."
 
-    add_unread(_of_anyone(trace.header.initial), lambda: "in the header's `init`")
     names: set[str] = set()
     unreadable: dict[str, Event] = {}  # the first event for each variable
     for index in (marks_of(trace.events, "variables") | marks_of(trace.events, "before")).nonzero()[0].tolist():
         event = trace.events[index]
-        add_unread(_unread_variables(event, nodes, words), partial("at {}".format, event.place))
+        add_unread(_unread_variables(event, nodes, words), f"at {event.place}")
         if "term" not in unread and event.before.get("term") is not None:
             unread["term"] = f"The variable `term` in `vars_before` at {event.place} is not checked."
         for name, value in _checked_variables(event).items():
@@ -131,6 +129,7 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
             listed = ", ".join(f"`{name}`" for name in (*CHECKED_VARIABLES, REPORTED_LEADER) if name in names)
             trace = replace(promoted, notes=(*trace.notes, f"These variables are read as event fields: {listed}."))
     recorded = {name for name, field in CHECKED_VARIABLES.items() if marks_of(trace.events, field).any()}
+    add_unread(_of_anyone(trace.header.initial, recorded - {"lock"}), "in the header's `init`")
     invalid = {
         name: f"The variable `{name}` at {event.place} is not a valid `{name}`, so it is not checked."
         for name, event in unreadable.items()
@@ -157,17 +156,17 @@ def _with_observed_lock(event: Event) -> Event:
     return replace(event, lock=None, holds=None, variables={**event.variables, "lock": event.lock, "hold": event.holds})
 
 
-def _of_anyone(variables: Mapping[str, Any]) -> Iterator[_Variable]:
-    """Yield the checked variables of a global state."""
+def _of_anyone(variables: Mapping[str, Any], names: Iterable[str]) -> Iterator[_Variable]:
+    """Yield the qualified variables of a global state, and those with some names, which stand for all nodes."""
     yield from of_other_nodes(variables)
-    yield from (("the nodes", name, variables.get(name)) for name in ("role", "hold", "term"))
+    yield from (("the nodes", name, variables.get(name)) for name in sorted(names))
 
 
 def _unread_variables(event: Event, nodes: Collection[str], words: Mapping[str, str]) -> Iterator[_Variable]:
     """Yield the variables that are qualified, or that a field of the event denies."""
     for variables in (event.variables, event.before):
         if event.node == EVERYWHERE:
-            yield from _of_anyone(variables)
+            yield from _of_anyone(variables, ("role", "hold", "term"))
         else:  # Other owners may be part of the node's own state, such as the sender of a request.
             yield from (found for found in of_other_nodes(variables) if found[0] in nodes or event.node == NETWORK)
     for name, field in CHECKED_VARIABLES.items():
