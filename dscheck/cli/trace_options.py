@@ -13,6 +13,7 @@ from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.spelling import closest
 from dscheck.traces.events.event import ORDERS
+from dscheck.traces.events.recorded_values import exact_number
 from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
@@ -111,7 +112,7 @@ def initial_value(text: str) -> Any:
     if text == "nil":
         return None
     try:
-        return json.loads(text)
+        return json.loads(text, parse_float=exact_number)
     except ValueError:
         return text
 

@@ -115,6 +115,12 @@ def test_the_initial_value_and_the_model(trace, dscheck):
     assert dscheck("verify", name, "--checks", "linearizability", "--model", "queue")[0] == 3
 
 
+@pytest.mark.parametrize(("value", "code"), [(10**20 + 1, 0), (10**20, 1)])
+def test_the_initial_value_keeps_all_its_digits(trace, dscheck, value, code):
+    read = [{"node": "p", "kind": "invoke", "f": "read"}, {"node": "p", "kind": "ok", "f": "read", "value": value}]
+    assert dscheck("verify", trace(read), "--initial", f"{10**20 + 1}.0")[0] == code
+
+
 def test_releasing_node_matters_only_for_an_owned_lock(trace, dscheck):
     events = [
         {"node": node, "kind": kind, "f": f}

@@ -12,8 +12,8 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happ
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER, recorded_intervals
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, times_of
+from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
 from dscheck.traces.formats.header_fields import header_value, header_with_field, header_with_order, is_from_recorder
 from dscheck.traces.options import VerifyOptions
 
@@ -198,6 +198,16 @@ def why_numbers_are_ambiguous(trace: Trace) -> str:
         return ""
     first, second = (columns.event(int(repeats[0]) + offset) for offset in (0, 1))
     return f"Two events of {first.node} have the number {first.seq} ({first.place}, {second.place})."
+
+
+def after_skipped_number(trace: Trace) -> Event | None:
+    """Return an event whose node has no event with the preceding sequence number, if there is one."""
+    if packed(trace.events).are_numbered_consecutively():
+        return None
+    columns = columns_of(trace)
+    numbers = sequence_numbers(trace.events)[columns.index]
+    skips = numbers - np.where(np.diff(columns.node, prepend=-1) != 0, 0, np.roll(numbers, 1)) > 1
+    return columns.event(int(skips.argmax())) if skips.any() else None
 
 
 def _rests_on_lines(trace: Trace) -> bool:

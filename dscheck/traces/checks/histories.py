@@ -7,6 +7,7 @@ from typing import Any
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
+from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
@@ -44,8 +45,10 @@ from dscheck.traces.histories.models.object_type import Assumptions, ObjectType,
 from dscheck.traces.histories.models.registers import COMPARE, KEY_VALUE_STORE, WRITE, Cell, extended_scalar
 from dscheck.traces.histories.models.transactions import (
     MULTI_REGISTER,
+    cells_of,
     has_micro_operations,
     has_other_updates,
+    similar_keys,
     transaction_caveats,
 )
 from dscheck.traces.options import UNSET, VerifyOptions
@@ -201,6 +204,8 @@ def prepare(
         sentences.append(ONLY_NULL)
     if chosen is MULTI_REGISTER:
         sentences += transaction_caveats(history, assumed)
+    elif len(parts) > 1:
+        sentences += similar_keys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
     if len(parts) > 1 and any(part.name is None for part in parts):
         sentences.append("The operations without `key` are taken to use an object of their own.")
     caveats = _caveats(counts) + drain_caveats + "".join(f" {sentence}" for sentence in sentences if sentence)
@@ -220,9 +225,11 @@ def assumptions_of(trace: Trace, initial: Any, conventions: Conventions) -> Assu
 
 
 def header_caveats(trace: Trace, *, has_initial: bool) -> Iterator[str]:
-    """Yield a sentence on `gaps`, and one on an `init` that does not give the initial value."""
+    """Yield a sentence on missing events, and one on an `init` that does not give the initial value."""
     if trace.header.gaps:
         yield "The header declares `gaps`, so only the recorded operations are checked."
+    elif (event := after_skipped_number(trace)) is not None:
+        yield f"`seq` skips a number before {event.place}, so operations may be missing."
     if trace.header.initial and not has_initial:
         yield "The header's `init` has no `value`, so the default initial value applies."
 
@@ -292,7 +299,7 @@ def _evidence(
         omissions += islice(unannounced_writes(history), 1)
     functions = history.functions()
     has_writes = any(name.lower() in WRITE | COMPARE for name in functions)
-    if model is KEY_VALUE_STORE and (has_writes or assumed.value is not None):
+    if model is MULTI_REGISTER or (model is KEY_VALUE_STORE and (has_writes or assumed.value is not None)):
         omissions += islice(_extended_scalars(parts), 1)
     # Jepsen echoes arguments by convention.
     if model is COUNTER and not is_jepsen and any(is_numeric_echo(first, assumed) for first in groups.representatives):
@@ -324,8 +331,9 @@ def unannounced_writes(history: OperationTable) -> Iterator[Omission]:
 
 
 def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
-    for part in parts:
-        if (value := extended_scalar(part.initial, part.distinct_calls[0])) is not None:
+    cells = ((part.initial, part.distinct_calls[0]) for part in parts)
+    for initial, calls in cells_of(*next(cells)) if parts[0].object is MULTI_REGISTER else cells:
+        if (value := extended_scalar(initial, calls)) is not None:
             reason = f"The list {format_value(value)} may result from an append to a value that is not a list."
             yield Omission(_MALFORMED, reason, "Write a list before appending, or define `append` in --model FILE.dsc.")
 

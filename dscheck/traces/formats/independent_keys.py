@@ -65,7 +65,7 @@ def _all_are_pairs(events: PackedEvents) -> bool:
     """Whether there are values outside comparisons and transactions, and all of them are pairs without a key."""
     positions = np.flatnonzero(events.map_rows(_has_plain_value, bool) & events.marks("value"))
     valued = (events[position] for position in positions.data)
-    verdicts = (_is_pair(event.value) and event.key is None for event in valued)
+    verdicts = (_is_pair(event.value) and event.key is None and not _has_steps(event.value) for event in valued)
     return next(verdicts, False) and all(verdicts)
 
 
@@ -75,6 +75,10 @@ def _has_plain_value(event: SharedFields) -> bool:
 
 def _is_pair(value: Any) -> bool:
     return isinstance(value, list) and len(value) == len(("key", "value"))
+
+
+def _has_steps(pair: list[Any]) -> bool:
+    return all(isinstance(step, list) and len(step) == 3 and isinstance(step[0], str) for step in pair)
 
 
 def _is_swap(pair: list[Any]) -> bool:

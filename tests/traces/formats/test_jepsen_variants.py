@@ -101,6 +101,7 @@ def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str
         ([("write", "[0 3]", "[0 3]"), ("read", "nil", "[0 3]")], True),
         ([("write", "1", "1"), ("cas", "[1 2]", "[1 2]"), ("read", "nil", "2")], False),
         ([("cas", "[1 2]", "[1 2]")], False),
+        ([("read", "[[:r 1 nil] [:r 2 nil]]", "[[:r 1 1] [:r 2 nil]]")], False),
         ([("acquire", "nil", "nil")], False),
     ],
 )

@@ -40,8 +40,9 @@ def finding_of(history, level, **options):
     return dscheck.verify(history, checks="isolation", isolation=level, **options).traces[0].findings[0]
 
 
-def outcome_of(history, level):
-    return dscheck.verify(history, checks="isolation" if level else "linearizability", isolation=level).outcome
+def outcome_of(history, level, **options):
+    checks = "isolation" if level else "linearizability"
+    return dscheck.verify(history, checks=checks, isolation=level, **options).outcome
 
 
 @pytest.mark.parametrize(
@@ -395,11 +396,37 @@ def assumptions_of(history, level, **options):
         (sequential_trace(("a", "write", 1, None), ("a", "read", None, 1), ("a", "write", 2, None, "x")), {}, "`key`"),
         (edited(parsed("w x 1; r x 1"), lambda event: replace(event, key={"c0": 1}.get(event.node))), {}, "database"),
         (sequential_trace(("a", "txn", [["w", "x", 1], ["r", "x", 1]], None)), {}, "from the invocation"),
+        (sequential_trace(("a", "write", 1, None, 1), ("a", "read", None, 0, "1")), {"initial": 0}, "two keys"),
+        (sequential_trace(("a", "write", 1, None, "x"), ("a", "read", None, 0, ":x")), {"initial": 0}, "two keys"),
+        (sequential_trace(("a", "write", 1, None), ("a", "read", "y", 1)), {}, "invocation of a read"),
     ],
 )
 def test_acceptance_states_what_it_assumes(history, options, phrase, level):
     assert phrase in assumptions_of(history, level, **options)
     assert phrase not in assumptions_of(parsed("w x 1; r x 1"), level, initial={"x": 0, "y": 0})
+
+
+@pytest.mark.parametrize("level", [None, "causal"])
+@pytest.mark.parametrize(("numbers", "skips"), [((1, 2, 3, 4), False), ((1, 2, 5, 6), True), ((3, 4, 5, 6), True)])
+def test_acceptance_says_if_sequence_numbers_are_skipped(numbers, skips, level):
+    history = edited(parsed("w x 1; r x 1", "aa"), lambda event: replace(event, seq=numbers[event.seq - 1]))
+    assert ("skips" in assumptions_of(history, level)) == skips
+
+
+@pytest.mark.parametrize("level", [None, "serializable"])
+@pytest.mark.parametrize(
+    ("text", "initial", "outcome"),
+    [
+        ("r x 0", {"x": 1, ":x": 0}, "unknown"),
+        ("r x 1", {"x": 1, ":x": 0}, "unknown"),
+        ("r x 0", {"x": 0, ":x": 0}, "accepted"),
+        ("w x 1; append x 2; r x [1,2]", {}, "unknown"),
+        ("append x 2; r x [1,2]", {"x": 1}, "unknown"),
+        ("w x [1], w y 1; append x 2; r x [1,2]", {}, "accepted"),
+    ],
+)
+def test_value_of_a_key_is_not_guessed(text, initial, outcome, level):
+    assert outcome_of(parsed(text), level, initial=initial) == outcome
 
 
 @pytest.mark.parametrize("second", [2, 1])

@@ -173,6 +173,12 @@ class Cell(ObjectType):
             return True
         return function in DELETE and boolean_result(operation) is not None
 
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        reads = (one for one in operations if one.outcome == "ok" and one.function.lower() in READ)
+        if all(read.argument in (None, read.result) for read in reads):
+            return ""
+        return "The `value` in the invocation of a read is ignored; the name of a register belongs in `key`."
+
     def context(self, functions: set[str]) -> tuple[Aspect, ...]:
         return ("key",) if functions & APPEND else ()
 

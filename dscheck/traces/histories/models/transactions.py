@@ -4,7 +4,7 @@ A transaction is a list of micro-operations `[function, key, value]`, as in Jeps
 history is linearizable exactly if it is strictly serializable.
 """
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -165,7 +165,10 @@ def _initial(assumed: Assumptions) -> State:
     values = {} if assumed.value is None else assumed.value
     if not isinstance(values, Mapping):
         raise invalid_initial_value(assumed, "multi-register", 'a value for each register, such as {"x": 0}')
-    return frozenset((_register(frozen(key)), initial_cell(frozen(value))) for key, value in values.items())
+    cells = frozenset((_register(frozen(key)), initial_cell(frozen(value))) for key, value in values.items())
+    if len(dict(cells)) < len(cells):
+        raise invalid_initial_value(assumed, "multi-register", 'one value for each register; "x" and ":x" are the same')
+    return cells
 
 
 def _steps(call: Call) -> tuple[MicroOperation, ...]:
@@ -214,14 +217,32 @@ def _key_caveats(transactions: OperationTable, assumed: Assumptions) -> Iterator
     recorded = (result if isinstance(result, list | tuple) else argument for argument, result in transactions.values())
     steps = (step for value in recorded if isinstance(value, list | tuple) for step in value)
     keys = dict.fromkeys(frozen(step[1]) for step in steps if isinstance(step, list | tuple) and len(step) == 3)
-    spellings: dict[str, Hashable] = {}
-    alike = [(first, key) for key in keys if (first := spellings.setdefault(_spelling(key), key)) is not key]
-    for first, key in alike[:1]:
-        meaning = "one key" if _register(first) == _register(key) else "two keys"
-        yield f"{text_of(first)} and {text_of(key)} are taken to be {meaning}."
+    yield from similar_keys(keys, _register)
     given = {_spelling(key) for key, _ in _initial(assumed)}
-    if (unused := given - spellings.keys()) and (lacking := spellings.keys() - given):
+    used = set(map(_spelling, keys)) if given else given
+    if (unused := given - used) and (lacking := used - given):
         yield f"The initial value of `{min(unused)}` belongs to no key that is used, and `{min(lacking)}` has none."
+
+
+def similar_keys(keys: Iterable[Hashable], identity: Callable[[Hashable], Hashable] = frozen) -> Iterator[str]:
+    """Yield a sentence on the first two keys that are spelled alike. `identity` returns the object that a key names."""
+    spellings: dict[str, Hashable] = {}
+    for key in keys:
+        if (first := spellings.setdefault(_spelling(key), key)) != key:
+            meaning = "one key" if identity(first) == identity(key) else "two keys"
+            yield f"{text_of(first)} and {text_of(key)} are taken to be {meaning}."
+            return
+
+
+def cells_of(initial: State, calls: Iterable[Call]) -> Iterator[tuple[State, list[Call]]]:
+    """Yield the initial value of each key that is appended to, and its micro-operations as calls of a single cell."""
+    steps = [step for call in calls for step in _steps(call)]
+    cells: dict[Hashable, list[Call]] = {key: [] for function, key, _ in steps if function in ("append", "concat")}
+    for function, key, value in steps:
+        if key in cells:
+            cells[key].append(Call(function, value, value))
+    values = dict(initial)
+    return ((values.get(key), cell) for key, cell in cells.items())
 
 
 class MultiRegister(ObjectType):
