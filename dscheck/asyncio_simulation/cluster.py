@@ -1,6 +1,7 @@
 """The nodes of one run, and the interface through which a scenario declares them."""
 
 from collections.abc import Awaitable, Callable, Iterator, Mapping, ValuesView
+from contextlib import suppress
 from inspect import isawaitable
 from ipaddress import IPv4Address
 from random import Random
@@ -10,7 +11,7 @@ from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.event_loop import SteppedLoop
 from dscheck.asyncio_simulation.isolation import escape
 from dscheck.asyncio_simulation.limits import RunLimits
-from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCAL_NAMES, Host, Network
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCAL_NAMES, LOCALHOST, Host, Network
 from dscheck.asyncio_simulation.nodes import Incarnation, Program, SimulatedNode
 from dscheck.asyncio_simulation.sockets import Socket, SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
@@ -23,6 +24,7 @@ _FIRST_ADDRESS = IPv4Address("127.0.1.1")
 _EPOCH_SECONDS = 1_700_000_000
 _ORIGIN_SPACING_SECONDS = 4096.0  # longer than most timeouts, and small enough to keep nanoseconds exact
 MAX_CLOCK_READS = 1_000_000  # per step
+_MAX_CLOCK_PLANS = 20_000  # per condition and step; enough for nine reads of three different clocks
 
 
 class ConditionFailed(AssertionError):
@@ -57,7 +59,7 @@ class Cluster:
         self.limits = limits
         self.choose = choose
         self.log = log
-        self.network = Network(limits.delay)
+        self.network = Network(limits.delay, merges_localhost=early_timers)
         self.running: dict[str, Incarnation] = {}
         self.current: Incarnation | None = None
         self.invariants: list[Condition] = []
@@ -70,7 +72,8 @@ class Cluster:
         self.output: list[tuple[TextIO, str]] = []
         self._seed = seed
         self.early_timers = early_timers
-        self._is_in_condition = False
+        self._planned_clocks: list[Host] = []  # for the next reads of a condition
+        self._condition_clocks: list[Host] | None = None  # for its reads so far; None outside a condition
         self._scenario_signal_handlers: dict[int, Any] = {}
         self._thread_calls = thread_calls
         self._incarnations: list[Incarnation] = []
@@ -113,11 +116,52 @@ class Cluster:
 
     def require(self, conditions: list[Condition], kind: str) -> None:
         """Raise `ConditionFailed` for the first condition that is false."""
-        self._is_in_condition = True
+        for number, condition in enumerate(conditions, 1):
+            code = getattr(condition, "__code__", None)
+            name = f"{kind} {number}" if code is None else f"{kind} at {code.co_filename}:{code.co_firstlineno}"
+            clocks: list[Host] = []
+            value = self._call_condition(condition, clocks)
+            _require_boolean(value, f"{kind} {number}")
+            if not value:
+                raise ConditionFailed(f"{name} returned {None if value is None else False}")
+            if clocks and self.log.doubt is None and not self._holds_with_all_clocks(condition, clocks):
+                self.log.add_doubt(
+                    f"the {name} may depend on which node's clock it reads; let each node read its own clock and "
+                    "publish the outcome, as with node.record(lock=..., hold=...)"
+                )
+
+    def _call_condition(self, condition: Condition, clocks: list[Host]) -> object:
+        """Call a condition whose first clock reads are those of `clocks`. Leave the hosts of all its reads there."""
+        self._planned_clocks, self._condition_clocks = clocks.copy(), clocks
+        clocks.clear()
         try:
-            _require_all(conditions, kind)
+            return condition()
         finally:
-            self._is_in_condition = False
+            self._planned_clocks, self._condition_clocks = [], None
+
+    def _holds_with_all_clocks(self, condition: Condition, clocks: list[Host]) -> bool:
+        """Return whether a condition that holds with `clocks` is seen to hold with any host's clock at each read.
+
+        A condition belongs to no node, so nothing tells whose clock a read stands for.
+        """
+        by_error = {(host.rate, host.offset): host for host in self.network.hosts.values()}
+        others = [host for error, host in by_error.items() if error != (clocks[0].rate, clocks[0].offset)]
+        if not others:
+            return True
+        self.log.caveats.add("state that a condition keeps, since it is called again with each node's clock")
+        plans = [[*clocks[:index], host] for index in range(len(clocks)) for host in others]
+        for _ in range(_MAX_CLOCK_PLANS):
+            clocks = plans.pop()
+            planned = len(clocks)
+            holds = False
+            with AssertionWatch(()).active(), suppress(Exception):
+                holds = bool(self._call_condition(condition, clocks))
+            if not holds or len(clocks) < planned:  # With fewer reads it has state, and did not repeat its test.
+                return False
+            plans += [[*clocks[:index], host] for index in range(planned, len(clocks)) for host in others]
+            if not plans:
+                return True
+        return False
 
     def dispose(self) -> None:
         """Unwind all nodes, including the crashed ones. They can no longer send or record."""
@@ -129,26 +173,34 @@ class Cluster:
 
     def monotonic(self) -> float:
         """Return the current node's monotonic time."""
-        self._note_clock_read()
-        self.reads_global_clock |= self.current is None or self._is_in_condition
-        if self.current is None:
+        host = self._read_clock()
+        self.reads_global_clock |= host is None or self._condition_clocks is not None
+        if host is None:
             return self.network.now
-        self.current.host.has_read_monotonic = True
-        return self.network.monotonic(self.current.host)
+        host.has_read_monotonic = True
+        return self.network.monotonic(host)
 
     def wall_clock(self) -> float:
         """Return the current node's time since the epoch."""
-        self._note_clock_read()
-        if self.current is None:
+        if (host := self._read_clock()) is None:
             return _EPOCH_SECONDS + self.network.now
-        return _EPOCH_SECONDS + self.network.now * self.current.host.rate + self.current.host.offset
+        return _EPOCH_SECONDS + self.network.now * host.rate + host.offset
 
-    def _note_clock_read(self) -> None:
-        if self._is_in_condition and (self.limits.drift or self.limits.skew) and len(self.running) > 1:
-            self.log.caveats.add("each node's own clock in a condition, which reads that of the node that ran last")
+    def _read_clock(self) -> Host | None:
+        """Count a clock read, and return the host whose clock answers it; None before the first step."""
         self.clock_reads += 1
         if self.clock_reads > MAX_CLOCK_READS:
             escape("a loop that waits for the clock without `await`")
+        if self.current is None:
+            return None
+        host = self._planned_clocks.pop(0) if self._planned_clocks else self.current.host
+        if self._condition_clocks is not None:
+            self._condition_clocks.append(host)
+        return host
+
+    def host_name(self) -> Any:
+        """Return the current node's name, or `NotImplemented` for the name of the real host."""
+        return NotImplemented if self.current is None or self.early_timers else self.current.host.name
 
     def random_bytes(self, size: int) -> bytes:
         """Return seeded random bytes."""
@@ -159,7 +211,7 @@ class Cluster:
         name = host.decode() if isinstance(host, bytes) else host
         if name in ("", ANY_ADDRESS):
             return ANY_ADDRESS
-        return "127.0.0.1" if name in LOCAL_NAMES else self.network.resolve(name, self.sockets().host).ip
+        return LOCALHOST if name in LOCAL_NAMES else self.network.resolve(name, self.sockets().host).ip
 
     def sockets(self) -> SocketTable:
         """Return the sockets of the current node."""
@@ -228,7 +280,11 @@ class SimulatedWorld:
         return self._cluster.start(self._cluster.add_host(name), Program(main, restart, finishes, server)).node
 
     def always(self, condition: Callable[[], object]) -> None:
-        """Require that a function returns true after every loop iteration and executor job of every node."""
+        """Require that a function returns true after every loop iteration and executor job of every node.
+
+        A condition that reads a clock under `drift` or `skew` is called repeatedly, with each node's clock at each
+        read, so it must keep no state. The result is unknown if only some of these calls return true.
+        """
         self._cluster.invariants.append(condition)
 
     def at_end(self, condition: Callable[[], object]) -> None:
@@ -236,14 +292,8 @@ class SimulatedWorld:
         self._cluster.final_conditions.append(condition)
 
 
-def _require_all(conditions: list[Condition], kind: str) -> None:
-    for number, condition in enumerate(conditions, 1):
-        value = condition()
-        items = value.values() if isinstance(value, dict) else value
-        hides_false = isinstance(items, list | tuple | set | ValuesView) and any(item is False for item in items)
-        if hides_false or isawaitable(value) or isinstance(value, Iterator) or callable(value):  # All count as true.
-            raise TypeError(f"{kind} {number} must return a Boolean, not a {type(value).__name__}")
-        if not value:
-            code = getattr(condition, "__code__", None)
-            place = number if code is None else f"at {code.co_filename}:{code.co_firstlineno}"
-            raise ConditionFailed(f"{kind} {place} returned {None if value is None else False}")
+def _require_boolean(value: object, name: str) -> None:
+    items = value.values() if isinstance(value, dict) else value
+    hides_false = isinstance(items, list | tuple | set | ValuesView) and any(item is False for item in items)
+    if hides_false or isawaitable(value) or isinstance(value, Iterator) or callable(value):  # All count as true.
+        raise TypeError(f"{name} must return a Boolean, not a {type(value).__name__}")

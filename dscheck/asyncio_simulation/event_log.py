@@ -1,11 +1,12 @@
 """The trace of a simulated run, as records of the native format."""
 
+import sys
 from collections.abc import Callable, Mapping
 from hashlib import sha256
 from itertools import count
 from typing import Any
 
-from dscheck.asyncio_simulation.isolation import escape
+from dscheck.asyncio_simulation.isolation import escape, with_user_frames
 from dscheck.asyncio_simulation.journal import Journal
 from dscheck.asyncio_simulation.network import Host, Packet
 from dscheck.traces.events.event import GROUP_SYNONYMS
@@ -26,6 +27,7 @@ class EventLog:
         traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket, and which of
             "tcp" and "udp" have carried data. "listen" and "accept" also appear with the node, as in "listen a".
         caveats: what the run relied on that is not simulated, as lines of the result.
+        doubt: the first reason why the run can show a failure, but cannot count as a pass.
     """
 
     def __init__(self, journal: Journal, snapshots: Snapshots, *, needs_messages: bool) -> None:
@@ -36,10 +38,15 @@ class EventLog:
         self.payloads = sha256()
         self.traffic: set[str] = set()
         self.caveats: set[str] = set()
+        self.doubt: str | None = None
         self.describe: Describe | None = None
         self.frame: Frame | None = None
         self._needs_messages = needs_messages
         self._snapshots = snapshots
+
+    def add_doubt(self, reason: str) -> None:
+        """Make the result unknown unless the search, which continues, finds a failure."""
+        self.doubt = self.doubt or with_user_frames(reason, sys._getframe())
 
     def snapshot(self, fields: Record) -> Record:
         """Copy fields whose values the program may modify later."""

@@ -204,6 +204,7 @@ class _Exploration:
         runner = self._runner
         default = runner.run(Schedule(seed))
         summary = Summary(default)
+        doubtful = None
         for run in chain([default], further_runs(runner, default, bound, samples)):
             if self._is_out_of_time() and run.passed:
                 runs = counted(summary.runs, "run")
@@ -213,6 +214,10 @@ class _Exploration:
                 checked = runner.confirm(checked)
             self._require_pass(checked, f"found in run {summary.runs + 1:,}")
             summary.add(run)
+            if doubtful is None and run.doubt is not None:
+                doubtful = replace(run, unknown=run.doubt)
+        if doubtful is not None:
+            self._require_pass(doubtful, "")
         if reason := summary.missing_traffic() or runner.checks.unexercised():
             release(default.output)
             raise SimulationUnknown(f"unknown: {reason}")

@@ -11,7 +11,8 @@ from dscheck.asyncio_simulation.isolation import escape
 from dscheck.record import mutable
 
 ANY_ADDRESS = "0.0.0.0"  # noqa: S104 - nothing real is bound
-LOCAL_NAMES = (None, "", ANY_ADDRESS, "localhost", "127.0.0.1")
+LOCALHOST = "127.0.0.1"
+LOCAL_NAMES = (None, "", ANY_ADDRESS, "localhost", LOCALHOST)
 PacketKind = Literal["udp", "tcp", "control", "job"]
 FIRST_DESCRIPTOR = 1 << 30  # above every real file descriptor
 
@@ -82,7 +83,9 @@ class Network:
         serials: increasing numbers for descriptors, tasks and the order in which sockets become ready.
     """
 
-    def __init__(self, max_delay: float) -> None:
+    def __init__(self, max_delay: float, *, merges_localhost: bool) -> None:
+        """`merges_localhost` makes localhost another name for a host's own address, as some saved schedules need."""
+        self._merges_localhost = merges_localhost
         self.now = 0.0
         self.hosts: dict[str, Host] = {}
         self.in_flight: list[Packet] = []
@@ -108,6 +111,12 @@ class Network:
             if name in (host.ip, host.name, host.name.lower()):
                 return host
         return escape(f"the host {name!r}, which is not a node of the scenario,")
+
+    def socket_ip(self, name: str, local: Host) -> str:
+        """Return the address that a name denotes for a socket of the host `local`."""
+        if name in ("", ANY_ADDRESS):
+            return ANY_ADDRESS
+        return LOCALHOST if name in LOCAL_NAMES and not self._merges_localhost else self.resolve(name, local).ip
 
     def next_name(self, source: Host, target: Host) -> str:
         """Return the name of the next packet between two hosts."""

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import platform
 import select
 import socket
 import ssl
@@ -23,7 +24,7 @@ from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape,
 from dscheck.asyncio_simulation.jobs import job_replacements
 from dscheck.asyncio_simulation.network import ANY_ADDRESS
 from dscheck.asyncio_simulation.signals import signal_functions
-from dscheck.asyncio_simulation.sockets import Socket
+from dscheck.asyncio_simulation.sockets import PROTOCOLS, Socket
 from dscheck.host.failed_assertions import assertion_hooks
 from dscheck.host.patching import diverted, replaced
 
@@ -101,6 +102,8 @@ def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield from signal_functions()
     yield os, "urandom", Cluster.random_bytes
     yield os, "getrandom", lambda run, size, flags=0: run.random_bytes(size)  # noqa: ARG005 - may be a keyword
+    yield socket, "gethostname", Cluster.host_name
+    yield platform, "node", Cluster.host_name
     yield socket, "gethostbyname", Cluster.address_of
     yield socket, "getaddrinfo", _getaddrinfo
 
@@ -155,10 +158,19 @@ def _getaddrinfo(
         escape("a name lookup for a family other than IPv4")
     if port and not isinstance(port, int) and not port.isdigit():
         escape(f"the service name {port!r}")
+    kinds = [(kind, number) for kind, number in PROTOCOLS.items() if type in (0, kind) and proto in (0, number)]
+    if not kinds:
+        escape("a name lookup for a protocol other than TCP or UDP")
+    if host in ("", b"") or (host is None and port is None):
+        run.log.add_doubt(f"a name lookup of {host!r} is not portable; write {ANY_ADDRESS} for all addresses")
+    if flags & socket.AI_CANONNAME or not 0 <= int(port or 0) < 1 << 16:
+        run.log.add_doubt("a name lookup with AI_CANONNAME or an invalid port cannot be simulated")
     address = ANY_ADDRESS if host is None and flags & socket.AI_PASSIVE else run.address_of(host)
     if flags & socket.AI_NUMERICHOST and host not in (None, address, address.encode()):
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
-    return [(socket.AF_INET, type or socket.SOCK_STREAM, proto, "", (address, int(port or 0)))]
+    if not (type or proto):
+        kinds.append((socket.SOCK_RAW, 0))
+    return [(socket.AF_INET, kind, number, "", (address, int(port or 0))) for kind, number in kinds]
 
 
 def _forbidden(original: Callable[..., Any], what: str) -> Callable[..., Any]:

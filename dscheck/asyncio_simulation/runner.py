@@ -35,7 +35,8 @@ class Schedule:
     Attributes:
         shared_origin: whether the monotonic clocks of all hosts start at zero.
         early_timers: whether a timer may fire a rounding error early, sets of tasks have the same order for every seed,
-            and the scheduler and the executors offer fewer options. Only saved schedules that lack the field need it.
+            the scheduler and the executors offer fewer options, `localhost` is the same address as `node.ip`, and
+            host names are real. Only saved schedules that lack the field need it.
     """
 
     seed: int
@@ -55,6 +56,7 @@ class Run:
         quiescent: whether it ended because nothing was left to do.
         traffic: the kinds of socket operation that happened, as in `EventLog`.
         caveats: what it relied on that is not simulated.
+        doubt: as in `EventLog`.
         logged: identifies the exceptions that nodes have caught and logged.
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
         servers: the nodes that were declared as servers.
@@ -75,6 +77,7 @@ class Run:
     quiescent: bool
     traffic: frozenset[str]
     caveats: frozenset[str]
+    doubt: str | None
     logged: frozenset[str]
     unfinished: dict[str, str]
     servers: frozenset[str]
@@ -145,7 +148,7 @@ class Runner:
         if run.passed and run.mixes_origins:
             # Distant origins also hide bugs: intervals that a test measures on two hosts can then never overlap.
             shared = self.run_with_shared_origin(run)
-            return run if shared.passed else shared
+            return replace(run, doubt=run.doubt or shared.doubt) if shared.passed else shared
         return run
 
     def run_with_shared_origin(self, run: Run) -> Run:
@@ -216,6 +219,7 @@ class Runner:
                     quiescent=scheduler.is_quiescent(),
                     traffic=frozenset(log.traffic),
                     caveats=frozenset(log.caveats),
+                    doubt=log.doubt,
                     logged=frozenset(map(_signature, cluster.assertions.logged)),
                     unfinished=cluster.unfinished(),
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),

@@ -84,7 +84,13 @@ class Scheduler:
                 cluster.unknown = f"{name} has not finished after {self._limits.until:g} s; raise `until`"
             elif node.table.undecoded or any(sock.unframed for sock in node.table.sockets.values()):
                 cluster.unknown = f"{name} wrote bytes in which `world.frame` found no complete message"
-        cluster.require(cluster.final_conditions, "final condition")
+        last_event = self._network.now
+        if not (self.is_quiescent() or cluster.early_timers):
+            self._network.now = self._limits.until
+        try:
+            cluster.require(cluster.final_conditions, "final condition")
+        finally:
+            self._network.now = last_event  # The later events of a run that was cut off are still to come.
         cluster.assertions.raise_discarded()
 
     # Options

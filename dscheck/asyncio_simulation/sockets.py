@@ -5,6 +5,7 @@ import operator
 import os
 import socket
 import struct
+import sys
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import replace
@@ -12,7 +13,7 @@ from typing import Any, Self
 
 from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.isolation import active_run, escape
-from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCAL_NAMES, Host, Network, Packet
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet
 
 Address = tuple[str, int]
 _MAX_DATAGRAM = 65_507
@@ -23,8 +24,8 @@ _SYN_RETRIES = 6  # Linux waits 1 s for the first, and twice as long for each fu
 _NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
 _HARMLESS_FLAGS = _NO_WAIT | getattr(socket, "MSG_NOSIGNAL", 0)
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
-_LINGER_BYTES = 4  # its smallest size on any platform
-_LOOPBACK = ("localhost", "127.0.0.1")
+_LINGER_BYTES = 4 if sys.platform == "win32" else 8
+PROTOCOLS: dict[int, int] = {socket.SOCK_STREAM: socket.IPPROTO_TCP, socket.SOCK_DGRAM: socket.IPPROTO_UDP}
 _REUSE_ADDRESS = (socket.SOL_SOCKET, socket.SO_REUSEADDR)
 _REUSE_PORT = (socket.SOL_SOCKET, getattr(socket, "SO_REUSEPORT", -1))
 
@@ -35,16 +36,23 @@ def _options_named(**names_by_level: str) -> set[tuple[int, int]]:
 
 
 # Options that are off by default, and options whose defaults depend on the machine. Both only tune a real kernel.
-_SWITCHES = _options_named(
-    SOL_SOCKET="SO_BROADCAST SO_KEEPALIVE SO_REUSEADDR SO_REUSEPORT SO_EXCLUSIVEADDRUSE",
-    IPPROTO_TCP="TCP_CORK TCP_NODELAY TCP_NOPUSH",
-    IPPROTO_IP="IP_TOS",
+_CORKS = _options_named(IPPROTO_TCP="TCP_CORK TCP_NOPUSH")
+_SWITCHES = _CORKS | _options_named(
+    SOL_SOCKET="SO_BROADCAST SO_KEEPALIVE SO_REUSEADDR SO_REUSEPORT SO_EXCLUSIVEADDRUSE", IPPROTO_TCP="TCP_NODELAY"
 )
-_TUNING = _options_named(
-    SOL_SOCKET="SO_LINGER SO_RCVBUF SO_SNDBUF",
-    IPPROTO_TCP="TCP_KEEPALIVE TCP_KEEPCNT TCP_KEEPIDLE TCP_KEEPINTVL TCP_NOTSENT_LOWAT TCP_QUICKACK",
-    IPPROTO_IP="IP_TTL",
+_ADJUSTED = _options_named(  # The kernel reports another value than the one that was set.
+    SOL_SOCKET="SO_RCVBUF SO_SNDBUF", IPPROTO_TCP="TCP_QUICKACK", IPPROTO_IP="IP_TOS"
 )
+_VALID_VALUES = {
+    option: values
+    for options, values in (
+        (_SWITCHES | _ADJUSTED | _options_named(IPPROTO_TCP="TCP_NOTSENT_LOWAT"), range(-(1 << 31), 1 << 31)),
+        (_options_named(IPPROTO_TCP="TCP_KEEPALIVE TCP_KEEPIDLE TCP_KEEPINTVL"), range(1, 32_768)),
+        (_options_named(IPPROTO_TCP="TCP_KEEPCNT"), range(1, 128)),
+        (_options_named(IPPROTO_IP="IP_TTL"), range(1, 256)),
+    )
+    for option in options
+}
 
 
 class SocketTable:
@@ -79,7 +87,7 @@ class SocketTable:
         fileno: int | None = None,
     ) -> "Socket":
         """Create a socket."""
-        if fileno is not None or family != socket.AF_INET or type not in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
+        if fileno is not None or family != socket.AF_INET or type not in PROTOCOLS or proto not in (0, PROTOCOLS[type]):
             escape("a socket other than TCP or UDP over IPv4")
         return StreamSocket(self, proto) if type == socket.SOCK_STREAM else DatagramSocket(self, proto)
 
@@ -105,7 +113,7 @@ class Socket:
         self._descriptor = next(table.network.serials)
         self._inbox: deque[Any] = deque()
         self._port = 0
-        self._bound_name = ANY_ADDRESS
+        self._ip = ANY_ADDRESS
         self._remote: Address | None = None
         self._error = 0
         self.timeout = socket.getdefaulttimeout()
@@ -149,7 +157,7 @@ class Socket:
         return self._descriptor
 
     def setblocking(self, flag: bool) -> None:
-        self.timeout = None if flag else 0.0
+        self.settimeout(None if flag else 0)
 
     def getblocking(self) -> bool:
         return self.timeout != 0
@@ -157,6 +165,7 @@ class Socket:
     def settimeout(self, seconds: float | None) -> None:
         if seconds is not None and not seconds >= 0:
             raise ValueError("Timeout value out of range")
+        self._require_open()
         self.timeout = None if seconds is None else float(seconds)
 
     def gettimeout(self) -> float | None:
@@ -164,21 +173,36 @@ class Socket:
 
     def setsockopt(self, level: int, name: int, value: Any, _length: int | None = None) -> None:
         self._require_open()
-        if value is None or ((level, name) not in _SWITCHES and (level, name) not in _TUNING):
+        option = (level, name)
+        if value is None or (option != _LINGER and option not in _VALID_VALUES):
             escape(f"the socket option {name} of level {level}")
-        value = value if isinstance(value, int) else bytes(memoryview(value))
+        value = int(value) if isinstance(value, int) else bytes(memoryview(value))
         if level == socket.IPPROTO_TCP and self.type != socket.SOCK_STREAM:
             raise os_error(errno.ENOPROTOOPT)
-        if (level, name) == _LINGER and (isinstance(value, int) or len(value) < _LINGER_BYTES):
-            raise os_error(errno.EINVAL)
-        self._options[level, name] = value
+        if option == _LINGER:
+            if isinstance(value, int) or len(value) < _LINGER_BYTES:
+                raise os_error(errno.EINVAL)
+            self._options[option] = value[:_LINGER_BYTES]
+            return
+        if isinstance(value, bytes) and len(value) >= struct.calcsize("i"):
+            (value,) = struct.unpack_from("i", value)
+        if isinstance(value, bytes) or value not in _VALID_VALUES[option]:
+            escape(f"the value {value!r} of the socket option {name} of level {level}")
+        if value and option in _CORKS:
+            self._table.log.add_doubt("TCP_CORK and TCP_NOPUSH, which hold data back, cannot be simulated")
+        self._options[option] = int(bool(value)) if option in _SWITCHES else value
 
     def getsockopt(self, level: int, name: int, length: int = 0) -> Any:
         self._require_open()
-        if (level, name) == (socket.SOL_SOCKET, socket.SO_ERROR):
+        option = (level, name)
+        if level == socket.IPPROTO_TCP and self.type != socket.SOCK_STREAM:
+            raise os_error(errno.EOPNOTSUPP)
+        if option == (socket.SOL_SOCKET, socket.SO_ERROR):
             value: Any = self._take_error()
-        elif (level, name) in self._options or (level, name) in _SWITCHES:
-            value = self._options.get((level, name), 0)
+        elif option in self._options or option in _SWITCHES:
+            value = self._options.get(option, 0)
+            if option in _ADJUSTED:
+                self._table.log.add_doubt(f"reading the socket option {name} of level {level} cannot be simulated")
         else:
             escape(f"reading the socket option {name} of level {level}")
         data = struct.pack("i", value) if isinstance(value, int) else bytes(value)
@@ -186,8 +210,7 @@ class Socket:
 
     def getsockname(self) -> Address:
         self._require_open()
-        is_wildcard = self._bound_name == ANY_ADDRESS and self._remote is None
-        return ANY_ADDRESS if is_wildcard else self._host.ip, self._port
+        return self._ip, self._port
 
     def getpeername(self) -> Address:
         self._require_open()
@@ -199,26 +222,27 @@ class Socket:
         _require_address(address)
         self._require_open()
         if self._port:
+            if self.is_hung_up and self._remote is not None:  # Whether it has kept its port depends on its past.
+                escape("bind() after the end of a connection")
             raise os_error(errno.EINVAL)
         if self._network.resolve(address[0], self._host) is not self._host:
             raise os_error(errno.EADDRNOTAVAIL)
         port = address[1] or _EPHEMERAL_PORTS[self._descriptor % len(_EPHEMERAL_PORTS)]
-        name = address[0] or ANY_ADDRESS
+        ip = self._network.socket_ip(address[0], self._host)
         if (owner := self._host.ports.get((self.type, port))) is not None:
-            if self._can_share_port(name, owner):
+            if self._can_share_port(ip, owner):
                 escape("two sockets that share a port")
             raise os_error(errno.EADDRINUSE)
         for other in self._table.sockets.values() if address[1] else ():  # Connections outlive their listener.
-            if (other.type, other._port) == (self.type, port) and not self._can_share_port(name, other):
+            if (other.type, other._port) == (self.type, port) and not self._can_share_port(ip, other):
                 raise os_error(errno.EADDRINUSE)
         self._port = port
-        self._bound_name = name
+        self._ip = ip
         self._host.ports[self.type, port] = self
 
-    def _can_share_port(self, name: str, other: "Socket") -> bool:
-        """Return whether Linux would bind this socket to the address `name` and the port of another one."""
-        names = (name, other._bound_name)
-        if ANY_ADDRESS not in names and (names[0] in _LOOPBACK) != (names[1] in _LOOPBACK):
+    def _can_share_port(self, ip: str, other: "Socket") -> bool:
+        """Return whether Linux would bind this socket to the address `ip` and the port of another one."""
+        if ip != other._ip and ANY_ADDRESS not in (ip, other._ip):
             return True
         options = [_REUSE_PORT] if other._listening else [_REUSE_PORT, _REUSE_ADDRESS]
         return any(self._options.get(option) and other._options.get(option) for option in options)
@@ -242,6 +266,13 @@ class Socket:
         sent: int = self.send(data, flags) if address is None else self.sendto(data, flags, address)
         return sent
 
+    def recv(self, size: int, flags: int = 0) -> bytes:
+        _require_size(size)
+        return self._receive(size, flags) if size else b""  # Python makes no system call for zero bytes.
+
+    def _receive(self, size: int, flags: int) -> bytes:
+        raise NotImplementedError
+
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
         view = memoryview(buffer).cast("B")
         if not 0 <= nbytes <= len(view):
@@ -262,31 +293,42 @@ class Socket:
         if self._host.ports.get((self.type, self._port)) is self:
             del self._host.ports[self.type, self._port]
 
-    def _route(self, address: Address) -> Host:
-        """Return the host of a destination, and bind this socket if necessary."""
+    def _route(self, address: Address) -> tuple[Host, Address, Address]:
+        """Return the host of a destination and the addresses of both ends. Bind this socket if necessary."""
         _require_address(address)
         self._require_open()
         if not self._port:
             self.bind(("", 0))
-        return self._network.resolve(address[0], self._host)
+        target = self._network.resolve(address[0], self._host)
+        ip = self._network.socket_ip(address[0], self._host)
+        if ip == ANY_ADDRESS:
+            ip = self._network.socket_ip(LOCALHOST, self._host) if self._ip == ANY_ADDRESS else self._ip
+        source = self._ip
+        if source == ANY_ADDRESS:
+            source = LOCALHOST if ip == LOCALHOST else self._host.ip
+        elif source == LOCALHOST and target is not self._host:
+            self._doubt_localhost(self._host)
+            source = self._host.ip
+        return target, (source, self._port), (ip, address[1])
+
+    def _doubt_localhost(self, host: Host) -> None:
+        self._table.log.add_doubt(
+            f"a socket of {host.name} is bound to localhost, so it cannot really be used with a node's name or `ip`; "
+            f"bind it to node.ip or {ANY_ADDRESS}"
+        )
 
     def _receiver(self, target: Host, address: Address) -> Any:
         """Return the socket that is bound to a destination, or None."""
         key = (self.type, address[1])
-        is_unbound_local = address[0] in LOCAL_NAMES and key not in target.ports
+        is_unbound_local = address[0] == LOCALHOST and key not in target.ports
         if is_unbound_local and any(key in host.ports for host in self._network.hosts.values()):
             escape(f"a packet from {self._host.name} to another node through localhost, instead of its name or `ip`,")
         receiver = target.ports.get(key)
-        if receiver is None:
+        if receiver is None or receiver._ip in (ANY_ADDRESS, address[0]):
+            return receiver
+        if receiver._ip != LOCALHOST:
             return None
-        if address[0] in LOCAL_NAMES:
-            if receiver._bound_name not in LOCAL_NAMES:
-                return None
-            self._table.log.caveats.add(
-                f"the address 127.0.0.1, for which the sockets of {target.name} report its `ip`"
-            )
-        elif target is not self._host and receiver._bound_name in _LOOPBACK:
-            self._table.log.caveats.add(f"that other hosts cannot reach a socket of {target.name} bound to localhost")
+        self._doubt_localhost(target)
         return receiver
 
     def _mark_ready(self) -> None:
@@ -322,14 +364,14 @@ class DatagramSocket(Socket):
     type = socket.SOCK_DGRAM
 
     def connect(self, address: Address) -> None:
-        self._remote = (self._route(address).ip, address[1])
-        self._destination = address
+        _, (self._ip, _), self._remote = self._route(address)
 
     def send(self, data: bytes, flags: int = 0) -> int:
         self._require_open()
         if self._remote is None:
+            self._route(("", 0))
             raise os_error(errno.EDESTADDRREQ)
-        return self.sendto(data, flags, self._destination)
+        return self.sendto(data, flags, self._remote)
 
     def sendto(self, data: bytes, flags: Any, address: Any = None) -> int:
         if address is None:
@@ -338,10 +380,9 @@ class DatagramSocket(Socket):
         self._require_open(flags)
         if len(data) > _MAX_DATAGRAM:
             raise os_error(errno.EMSGSIZE)
-        target = self._route(address)
+        target, sender, address = self._route(address)
         if not address[1]:
             raise os_error(errno.EINVAL)
-        sender = (self._host.ip, self._port)
 
         def deliver(packet: Packet) -> None:
             receiver = self._receiver(target, address)
@@ -367,7 +408,7 @@ class DatagramSocket(Socket):
             self._table.log.packet_read(packet)
         return packet.data[:size], sender
 
-    def recv(self, size: int, flags: int = 0) -> bytes:
+    def _receive(self, size: int, flags: int) -> bytes:
         return self.recvfrom(size, flags)[0]
 
 
@@ -423,7 +464,7 @@ class StreamSocket(Socket):
 
     def listen(self, backlog: int = _DEFAULT_BACKLOG, /) -> None:
         self._route(("", 0))
-        if self._is_connected or self._connecting:
+        if self._remote is not None:
             raise os_error(errno.EINVAL)
         self._backlog = min(max(backlog, 0), _MAX_BACKLOG)
         self._listening = True
@@ -444,11 +485,10 @@ class StreamSocket(Socket):
             escape("a second connect() on a socket")
         if self.getblocking():
             escape("a blocking socket")
-        target = self._route(address)
-        self._remote = (target.ip, address[1])
+        target, (self._ip, _), self._remote = self._route(address)
         self._connecting = True
         self._table.log.traffic.add("connect")
-        self.connection = self._send_syn(target, address, 0).name
+        self.connection = self._send_syn(target, self._remote, 0).name
         raise os_error(errno.EINPROGRESS)
 
     def getpeername(self) -> Address:
@@ -478,14 +518,13 @@ class StreamSocket(Socket):
             self._network.send("tcp", self._host, target, self._peer._on_data, data=data, lane=self, messages=messages)
         return len(data)
 
-    def recv(self, size: int, flags: int = 0) -> bytes:
-        _require_size(size)
+    def _receive(self, size: int, flags: int) -> bytes:
         self._require_open(flags, socket.MSG_PEEK)
-        if self._peer is None and not self._connecting and not self.getblocking():
-            raise os_error(self._take_error() or errno.ENOTCONN)
-        if size and not self.readable:
+        if self._remote is None:
+            raise os_error(errno.ENOTCONN)
+        if not self.readable:
             raise self._would_block(flags)
-        if not self._inbox and self._error == errno.ECONNRESET:
+        if not self._inbox and self._error not in (0, errno.EPIPE):
             raise os_error(self._take_error())
         if flags & socket.MSG_PEEK:
             return b"".join(packet.data for packet in self._inbox)[:size]
@@ -563,11 +602,12 @@ class StreamSocket(Socket):
         self._mark_ready()
         if is_refused or has_timed_out:
             self._error = errno.ETIMEDOUT if has_timed_out else errno.ECONNREFUSED
+            self._read_closed = True
             return
         self._peer = StreamSocket(listener._table, listener.proto)
         self._peer._options = listener._options.copy()
-        self._peer._port = address[1]
-        self._peer._remote = (self._host.ip, self._port)
+        self._peer._ip, self._peer._port = address
+        self._peer._remote = (self._ip, self._port)
         self._peer._peer = self
         self._peer.connection = self.connection
         listener._enqueue(self._peer)
@@ -593,7 +633,8 @@ class StreamSocket(Socket):
         self._read_closed = self._has_peer_ended = True
 
     def _on_reset(self, _packet: Packet | None = None) -> None:
-        self._error = errno.EPIPE if self._read_closed else errno.ECONNRESET
+        if self._is_connected:
+            self._error = errno.EPIPE if self._has_peer_ended else errno.ECONNRESET
         self._was_reset = True
         self._write_closed = True
         self._on_end()

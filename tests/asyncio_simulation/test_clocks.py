@@ -194,14 +194,58 @@ def test_timer_never_fires_early():
     assert_explored(scenario, drift=0.03, bound=0, samples=20)
 
 
-@pytest.mark.parametrize("faults", [{}, {"skew": 1}, {"drift": 0.01}])
+def leases(clock, margin, condition, world):
+    """Node a holds a lease for 100 s by its own clock, and b takes over `margin` seconds later by an exact one."""
+    expiry = {}
+
+    async def first(node):
+        expiry["a"] = clock() + 100
+
+    async def second(node):
+        await asyncio.sleep(100 + margin)
+        expiry["b"] = clock() + 100
+
+    world.node("a", first)
+    world.node("b", second)
+    world.always(condition(lambda: sum(clock() < end for end in expiry.values()) <= 1))
+
+
+def asserting(holds):
+    def condition():
+        assert holds()
+        return True
+
+    return condition
+
+
+@pytest.mark.parametrize("condition", [lambda holds: holds, asserting])
 @pytest.mark.parametrize("clock", [time.time, time.monotonic])
-def test_a_pass_says_if_a_condition_reads_one_of_several_clocks(clock, faults):
+@pytest.mark.parametrize(
+    ("margin", "error"), [(-0.5, SimulationFailure), (0.5, SimulationUnknown), (5, None)], ids=["false", "some", "true"]
+)
+def test_a_condition_must_hold_with_every_clock(margin, error, clock, condition):
+    with pytest.raises(error, match=r"which node's clock|found in run") if error else nullcontext():
+        assert_explored(partial(leases, clock, margin, condition), drift=0.01, until=200, samples=0)
+
+
+def test_a_condition_that_does_not_repeat_its_clock_read_is_unknown():
     def scenario(world):
+        pending = [0]
         for name in "ab":
             world.node(name, lambda node: asyncio.sleep(1))
-        world.always(lambda: clock() >= 0)
+        world.at_end(lambda: not pending or time.time() > pending.pop())
 
-    assert ("each node's own clock in a condition" in str(assert_explored(scenario, samples=0, **faults))) == bool(
-        faults
-    )
+    assert_explored(scenario, samples=0)
+    with pytest.raises(SimulationUnknown, match="which node's clock"):
+        assert_explored(scenario, skew=1, samples=0)
+
+
+def test_a_final_condition_sees_the_time_at_which_the_run_is_cut_off():
+    def scenario(world):
+        expiry = time.time() + 10
+        world.node("a", lambda node: asyncio.sleep(100), server=True)
+        world.at_end(lambda: time.time() < expiry)
+
+    assert "stopped at 9 s of virtual time: 1" in str(assert_explored(scenario, until=9, samples=0))
+    with pytest.raises(SimulationFailure, match="final condition"):
+        assert_explored(scenario, samples=0)

@@ -3,13 +3,14 @@
 import asyncio
 import errno
 import inspect
+import platform
 import select
 import signal
 import socket
 import struct
 import sys
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from functools import partial
 
 import pytest
@@ -189,7 +190,7 @@ async def wildcard_addresses():
     with socket.socket(type=socket.SOCK_DGRAM) as sock:
         results = [sock.getsockname(), socket.getaddrinfo(None, 1, socket.AF_INET, flags=socket.AI_PASSIVE)[0][4]]
         sock.connect(("127.0.0.1", 9))
-        return [*results, sock.getsockname()[0] == sock.getpeername()[0]]
+        return [*results, sock.getsockname()[0], sock.getpeername(), socket.getaddrinfo("127.0.0.1", 1)]
 
 
 async def malformed_addresses():
@@ -213,6 +214,8 @@ async def invalid_arguments():
             (stream.setsockopt, socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 60.0),
             (stream.setsockopt, socket.SOL_SOCKET, socket.SO_LINGER, 0),
             (datagram.setsockopt, socket.IPPROTO_TCP, socket.TCP_NODELAY, 1),
+            (datagram.getsockopt, socket.IPPROTO_TCP, socket.TCP_NODELAY),
+            (stream.setsockopt, socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("hh", 1, 0)),
             (datagram.sendto, b"x", ("127.0.0.1", 0)),
             (stream.recv, -1),
             (datagram.recv, 1e3),
@@ -237,7 +240,7 @@ SOCKET_CALLS = [
     lambda s: (s.recv_into(buffer := bytearray(9), nbytes=2, flags=socket.MSG_PEEK), buffer),
     lambda s: (s.send(b"x", socket.MSG_NOSIGNAL), s.sendall(b"x", 0), s.sendmsg([b"x", b"y"], [], 0)),
     lambda s: (s.setblocking(True), s.getblocking(), s.timeout, s.settimeout(2), s.gettimeout()),
-    lambda s: (s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1), s.getsockopt(1, socket.SO_KEEPALIVE, 4)),
+    lambda s: (s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 5), s.getsockopt(1, socket.SO_KEEPALIVE, 4)),
     lambda s: (s.getsockopt(socket.SOL_SOCKET, socket.SO_TYPE), s.type, s.family, s.proto, s.shutdown(socket.SHUT_WR)),
     lambda s: (outcome(lambda: s.bind(("127.0.0.1", 0))), s.getsockname() != s.getpeername()),
     lambda s: (s.close(), s.fileno(), *map(outcome, (s.getsockname, lambda: s.recv(1), lambda: s.send(b"x")))),
@@ -295,31 +298,82 @@ def test_every_schedule_gives_the_real_result(program):
     explore_node(main, split=1, samples=10, bound=0 if getattr(program, "func", None) is socket_methods else 1)
 
 
-@pytest.mark.parametrize("host", [None, "0.0.0.0", "127.0.0.1", "server"])
-def test_a_server_that_other_hosts_cannot_really_reach_is_reported(host):
+@pytest.mark.parametrize(
+    ("host", "dialled", "reason"),
+    [
+        *((host, None, "through localhost") for host in (None, "0.0.0.0", "127.0.0.1", "localhost")),
+        ("127.0.0.1", "server", "bound to localhost"),
+        ("server", None, None),
+        ("0.0.0.0", "server", None),
+    ],
+)
+def test_a_server_that_other_hosts_cannot_really_reach_is_unknown(host, dialled, reason):
     def scenario(world):
-        addresses = []
+        advertised = []
 
         async def serve(node):
             server = await asyncio.start_server(lambda reader, writer: None, host, 80)
-            addresses.append(server.sockets[0].getsockname())
+            advertised.append(server.sockets[0].getsockname()[0])
 
         async def connect_later(node):
             await asyncio.sleep(1)
-            await asyncio.open_connection(*addresses[0])
+            await asyncio.open_connection(dialled or advertised[0], 80)
 
         world.node("server", serve)
         world.node("client", connect_later)
 
-    if host in (None, "0.0.0.0"):
-        with pytest.raises(dscheck.SimulationUnknown, match="through localhost"):
-            dscheck.assert_explored(scenario, samples=0)
-    else:
-        assert ("bound to localhost" in str(dscheck.assert_explored(scenario, samples=0))) == (host == "127.0.0.1")
+    with pytest.raises(dscheck.SimulationUnknown, match=reason) if reason else nullcontext():
+        dscheck.assert_explored(scenario, samples=0)
 
 
-def test_a_pass_says_that_localhost_is_the_address_of_the_node():
-    assert "not simulated: the address 127.0.0.1" in str(explore_node(lambda node: localhost_connection("0.0.0.0")))
+def test_each_node_has_its_own_host_name():
+    async def main(node):
+        assert socket.gethostname() == platform.node() == node.name
+        assert socket.gethostbyname(socket.gethostname()) == node.ip
+
+    explore_node(main)
+
+
+def send_from_localhost(sock):
+    sock.bind(("127.0.0.1", 0))
+    sock.sendto(b"x", ("b", 9))
+
+
+@pytest.mark.parametrize(
+    ("kind", "call"),
+    [
+        (socket.SOCK_STREAM, lambda s: s.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 0)),
+        (socket.SOCK_STREAM, lambda s: s.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, b"1")),
+        (socket.SOCK_STREAM, lambda s: s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)),
+        (socket.SOCK_STREAM, lambda s: (s.setsockopt(1, socket.SO_RCVBUF, 9999), s.getsockopt(1, socket.SO_RCVBUF))),
+        (socket.SOCK_STREAM, lambda s: socket.socket(proto=socket.IPPROTO_UDP)),
+        (socket.SOCK_STREAM, lambda s: socket.getaddrinfo("", 80)),
+        (socket.SOCK_STREAM, lambda s: socket.getaddrinfo("a", 80, flags=socket.AI_CANONNAME)),
+        (socket.SOCK_DGRAM, send_from_localhost),
+    ],
+)
+def test_what_is_not_modelled_is_unknown(kind, call):
+    async def main(node):
+        call(socket.socket(type=kind))
+
+    def scenario(world):
+        world.node("a", main)
+        world.node("b", lambda node: asyncio.sleep(0))
+
+    with pytest.raises(dscheck.SimulationUnknown, match=r"simulated|localhost|not portable"):
+        dscheck.assert_explored(scenario, samples=0)
+
+
+def test_a_schedule_without_version_fields_keeps_localhost_as_the_address_of_the_node(tmp_path, monkeypatch):
+    async def main(node):
+        assert socket.create_server(("127.0.0.1", 80)).getsockname()[0] != node.ip
+
+    saved = tmp_path / "old.schedule"
+    saved.write_text('{"format": "dscheck-schedule/1", "seed": 0, "deviations": [], "digest": ""}')
+    explore_node(main)
+    monkeypatch.setenv("DSCHECK_REPLAY", str(saved))
+    with pytest.raises(dscheck.SimulationFailure):
+        explore_node(main)
 
 
 @pytest.mark.parametrize(
@@ -402,12 +456,12 @@ class RacyVoter(asyncio.Protocol):
         self.votes = 0
         self.tasks = []
 
-    async def listen(self, kind, port):
+    async def listen(self, kind, host, port):
         loop = asyncio.get_running_loop()
         if kind == "tcp":
-            self.endpoint = await loop.create_server(lambda: self, "127.0.0.1", port)
+            self.endpoint = await loop.create_server(lambda: self, host, port)
             return self.endpoint.sockets[0].getsockname()
-        self.endpoint, _ = await loop.create_datagram_endpoint(lambda: self, local_addr=("127.0.0.1", port))
+        self.endpoint, _ = await loop.create_datagram_endpoint(lambda: self, local_addr=(host, port))
         return self.endpoint.get_extra_info("sockname")
 
     def data_received(self, *_):
@@ -449,7 +503,7 @@ async def connect(kind, address):
 def test_a_race_is_found_only_if_the_real_loop_has_it(kind, clients, races):
     async def real():
         voter = RacyVoter()
-        address = await voter.listen(kind, 0)
+        address = await voter.listen(kind, "127.0.0.1", 0)
         connections = [await connect(kind, address) for _ in range(clients)]
         for _ in range(5):
             await asyncio.sleep(SETTLE / 5)
@@ -471,7 +525,7 @@ def test_a_race_is_found_only_if_the_real_loop_has_it(kind, clients, races):
         voter = RacyVoter()
 
         async def serve(node):
-            await voter.listen(kind, 9)
+            await voter.listen(kind, node.ip, 9)
             if kind == "timer":
                 await voter.stand(1)
 

@@ -46,7 +46,7 @@ def fail_assertion(*_):
         (lambda: subprocess.run([sys.executable, "-V"], check=True), "a subprocess"),
         (lambda: asyncio.create_subprocess_exec(sys.executable, "-V"), "a subprocess"),
         (lambda real=socket.socket: real(), "a real socket"),
-        (lambda: socket.socket().recv(1), "a blocking socket"),
+        (lambda: socket.socket(type=socket.SOCK_DGRAM).recv(1), "a blocking socket"),
         (lambda: time.process_time(), "real clock"),
         (lambda clock=os.times: clock(), "real clock"),
         (lambda: os.read(socket.socket().fileno(), 1), "os.read"),
