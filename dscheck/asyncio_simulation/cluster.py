@@ -24,7 +24,7 @@ _FIRST_ADDRESS = IPv4Address("127.0.1.1")
 _EPOCH_SECONDS = 1_700_000_000
 _ORIGIN_SPACING_SECONDS = 4096.0  # longer than most timeouts, and small enough to keep nanoseconds exact
 MAX_CLOCK_READS = 1_000_000  # per step
-_MAX_CLOCK_PLANS = 20_000  # per condition and step; enough for nine reads of three different clocks
+_MAX_CONDITION_CALLS = 4_000  # per condition and step; enough for five reads of five different clocks
 
 
 class ConditionFailed(AssertionError):
@@ -126,8 +126,8 @@ class Cluster:
                 raise ConditionFailed(f"{name} returned {None if value is None else False}")
             if clocks and self.log.doubt is None and not self._holds_with_all_clocks(condition, clocks):
                 self.log.add_doubt(
-                    f"the {name} may depend on which node's clock it reads; let each node read its own clock and "
-                    "publish the outcome, as with node.record(lock=..., hold=...)"
+                    f"the {name} depends on which node's clock it reads, or reads it too often to tell; let each "
+                    "node read its own clock and publish the outcome, as with node.record(lock=..., hold=...)"
                 )
 
     def _call_condition(self, condition: Condition, clocks: list[Host]) -> object:
@@ -149,18 +149,19 @@ class Cluster:
         if not others:
             return True
         self.log.caveats.add("state that a condition keeps, since it is called again with each node's clock")
-        plans = [[*clocks[:index], host] for index in range(len(clocks)) for host in others]
-        for _ in range(_MAX_CLOCK_PLANS):
-            clocks = plans.pop()
+        hosts = [clocks[0], *others]
+        for _ in range(_MAX_CONDITION_CALLS):  # Count through the choices like an odometer.
+            while clocks and clocks[-1] is hosts[-1]:
+                clocks.pop()
+            if not clocks:
+                return True
+            clocks[-1] = hosts[hosts.index(clocks[-1]) + 1]
             planned = len(clocks)
             holds = False
             with AssertionWatch(()).active(), suppress(Exception):
                 holds = bool(self._call_condition(condition, clocks))
             if not holds or len(clocks) < planned:  # With fewer reads it has state, and did not repeat its test.
                 return False
-            plans += [[*clocks[:index], host] for index in range(planned, len(clocks)) for host in others]
-            if not plans:
-                return True
         return False
 
     def dispose(self) -> None:
@@ -283,7 +284,7 @@ class SimulatedWorld:
         """Require that a function returns true after every loop iteration and executor job of every node.
 
         A condition that reads a clock under `drift` or `skew` is called repeatedly, with each node's clock at each
-        read, so it must keep no state. The result is unknown if only some of these calls return true.
+        read. It must keep no state, and return true each time.
         """
         self._cluster.invariants.append(condition)
 

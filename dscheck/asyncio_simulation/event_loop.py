@@ -52,7 +52,7 @@ class _Selector(selectors.SelectSelector):
         ready = []
         for key in self.get_map().values():
             if (sock := sockets.get(key.fd)) is not None:
-                readable = selectors.EVENT_READ if sock.readable else 0
+                readable = selectors.EVENT_READ if sock.readable or sock.is_hung_up else 0
                 writable = selectors.EVENT_WRITE if sock.writable else 0
                 if events := key.events & (readable | writable):
                     ready.append((key, events))

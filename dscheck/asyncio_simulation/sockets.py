@@ -268,10 +268,8 @@ class Socket:
 
     def recv(self, size: int, flags: int = 0) -> bytes:
         _require_size(size)
-        return self._receive(size, flags) if size else b""  # Python makes no system call for zero bytes.
-
-    def _receive(self, size: int, flags: int) -> bytes:
-        raise NotImplementedError
+        data: bytes = self._receive(size, flags) if size else b""  # Python makes no system call for zero bytes.
+        return data
 
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
         view = memoryview(buffer).cast("B")

@@ -193,6 +193,15 @@ async def wildcard_addresses():
         return [*results, sock.getsockname()[0], sock.getpeername(), socket.getaddrinfo("127.0.0.1", 1)]
 
 
+async def unconnected_reader():
+    loop = asyncio.get_running_loop()
+    calls = set()
+    with socket.socket() as sock:
+        loop.add_reader(sock, lambda: calls.add(loop.remove_reader(sock)))
+        await asyncio.sleep(SETTLE / 5)
+    return calls
+
+
 async def malformed_addresses():
     errors = []
     with socket.socket(type=socket.SOCK_DGRAM) as sock:
@@ -281,7 +290,7 @@ async def socket_methods(kind):
     "program",
     [
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
-        *(full_backlog, wildcard_addresses, malformed_addresses, invalid_arguments),
+        *(full_backlog, wildcard_addresses, unconnected_reader, malformed_addresses, invalid_arguments),
         *(partial(polling, False), partial(polling, True)),
         *(partial(ended_connection, "reset"), partial(ended_connection, "close")),
         *(partial(accepted_connection, how) for how in ("abort", "shut", "misuse", "rebind", "reuse")),
