@@ -44,7 +44,9 @@ _COLOURS = "Colour codes are removed, so values that differ only in them are ass
 _COUNT_NOTE = lazy_pattern(
     r"Skipped ([\d,]+) (?:line that is not an event:|lines that are not events; the first is) (.*)\."
 )
-REMEDY = "Correct the log or the mapping, or pass --skip-unmatched to ignore this."
+REMEDY = (
+    "Correct the log or the mapping, or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
+)
 _INCOMPLETE = "The last line is incomplete"
 _MAX_ENDING = 40  # characters
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
