@@ -122,9 +122,11 @@ def with_suppressed_timeouts(system: System, exploration: Exploration, search: S
         outcomes[prop.name] = result.outcomes[prop.name]
         trap = result.violations.get(prop.name)
         run = trap and _original_run(system, trap.schedule)
-        if outcomes[prop.name] is Outcome.HOLDS and result.outcomes[_freed(prop)] is not Outcome.HOLDS:
+        unfreed = result.violations.get(_freed(prop))
+        may_recur = outcomes[prop.name] is Outcome.HOLDS and result.outcomes[_freed(prop)] is not Outcome.HOLDS
+        if may_recur or (trap and unfreed and unfreed.length < trap.length):  # A recurring delay may be nearer.
             with guarded(limits):
-                run = _run_to_recurring_delay(system, _timers(system, prop))
+                run = _run_to_recurring_delay(system, _timers(system, prop)) or run
         if run:
             outcomes[prop.name] = Outcome.VIOLATED
             violations[prop.name] = Violation(prop.name, "assumption", run)
