@@ -59,7 +59,7 @@ from dscheck.verdicts.expectations import (
     without_longer_runs,
     without_releases,
 )
-from dscheck.verdicts.fault_probes import with_absent_faults
+from dscheck.verdicts.fault_probes import with_unseen_faults
 from dscheck.verdicts.follow_up_searches import (
     with_hidden_branches,
     with_initial_tightness,
@@ -573,7 +573,7 @@ def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> 
     if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
         exploration = with_vacuous_step_properties(system, exploration, check.follow_up)
         exploration = with_vacuous_premises(system, exploration, check.follow_up)
-        exploration = with_absent_faults(system, plan.configuration, exploration, check.probe)
+        exploration = with_unseen_faults(system, plan.configuration, exploration, check.probe)
         if not plan.prefix:  # The probes would start from the initial states.
             lower_probe = partial(lower, check.checked, plan.configuration)
             exploration = with_hidden_branches(system, exploration, lower_probe, check.follow_up)

@@ -82,7 +82,7 @@ class Exploration:
             breadth-first search of all interleavings provides it, so a missing entry means that nothing is known.
         max_channel_length: The limit that `SearchEnd.LONG_CHANNEL` refers to.
         unconfirmed: The properties that are unknown because their runs fail in real time, each with the reason.
-        absent_faults: The faults that `verdicts.fault_probes` has shown to occur in no run.
+        unseen_faults: The faults that `verdicts.fault_probes` has not found, each with whether it has ruled them out.
     """
 
     end: SearchEnd
@@ -101,7 +101,7 @@ class Exploration:
     depths: Mapping[str, int] = field(default_factory=dict)
     max_channel_length: int = MAX_CHANNEL_LENGTH
     unconfirmed: Mapping[str, str] = field(default_factory=dict)
-    absent_faults: frozenset[str] = frozenset()
+    unseen_faults: Mapping[str, bool] = field(default_factory=dict)
 
     def lower_bound(self, name: str) -> int | None:
         """Return the proven minimum length of a property's counterexamples, if its own may not be a shortest one.

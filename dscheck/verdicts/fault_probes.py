@@ -27,10 +27,10 @@ _BUDGETS = {"loss": "losses left", "duplicate": "duplicates left"}
 _MIN_STATES = 200_000  # A probe may visit this many states, or as many as the main search.
 
 
-def with_absent_faults(
+def with_unseen_faults(
     system: System, settings: Configuration, exploration: Exploration, search: Callable[[System, str, int], Exploration]
 ) -> Exploration:
-    """Record which of loss, bounded duplication, torn steps and resets occur in no run.
+    """Record which of loss, bounded duplication, torn steps and resets were found in no run.
 
     `search` explores at most the given number of states, with all messages, until the named property is violated.
     """
@@ -38,21 +38,19 @@ def with_absent_faults(
     fired = (rule for rule, count in zip(system.rules, exploration.fired, strict=False) if count)
     seen = {"torn" if rule.torn else rule.kind for rule in fired}
     allowed = {"loss": settings.loss, "duplicate": settings.duplicate, "torn": settings.torn, "reset": settings.reset}
-    absent, notes = set(), []
+    unseen: dict[str, bool] = {}
     for fault in (fault for fault, amount in allowed.items() if amount and fault not in seen):
         probe = _probe(system, fault)
         has_place = any(_MARK in effects_in(body) for body in (probe.initial, *(rule.body for rule in probe.rules)))
         if not has_place or settings.total == 0 or (fault not in _BUDGETS and "crash" not in seen):
-            absent.add(fault)
+            unseen[fault] = True
             continue
         result = search(probe, fault, max(_MIN_STATES, exploration.statistics.states))
         if result.end is SearchEnd.INTERRUPTED:
             raise KeyboardInterrupt
-        if result.outcomes[fault] is Outcome.HOLDS:
-            absent.add(fault)
-        elif result.outcomes[fault] is Outcome.UNKNOWN:
-            notes.append(f"not checked: whether the fault `{fault}` is ever used, as a limit stopped the search for it")
-    return replace(exploration, absent_faults=frozenset(absent), notes=(*exploration.notes, *notes))
+        if result.outcomes[fault] is not Outcome.VIOLATED:
+            unseen[fault] = result.outcomes[fault] is Outcome.HOLDS
+    return replace(exploration, unseen_faults=unseen)
 
 
 def _probe(system: System, fault: str) -> System:

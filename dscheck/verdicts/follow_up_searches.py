@@ -152,6 +152,10 @@ def with_hidden_branches(
             raise KeyboardInterrupt
         # "Never runs" is claimed only after a complete search.
         covered[outcome] = result.outcomes["assertion"] is not Outcome.HOLDS
+        if result.outcomes["assertion"] is Outcome.UNKNOWN:
+            line = system.source.line_of(spans[outcome % 2])
+            note = f"not checked: vacuity, as a limit stopped the search for a run of the branch in line {line}"
+            exploration = replace(exploration, notes=(*exploration.notes, note))
     return replace(exploration, branches=bytes(covered))
 
 

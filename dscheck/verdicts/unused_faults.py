@@ -55,10 +55,13 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
             continue
         block = checked.network if group == "network" else checked.faults
         line = plan.line if block is None else system.source.line_of(block.span)
+        is_certain = exploration.unseen_faults.get(fault, True)
+        claim = f"{key} {'is never' if is_certain else 'may never be'} used"
         if system.starts_midway:  # The scenario may have spent the budget.
-            yield Caution("remark", f"after the scenario, {key} is never used", line)
+            yield Caution("remark", f"after the scenario, {claim}", line)
         else:
-            yield Caution("vacuity", f"{key} is never used: {use.reason}", line)
+            reason = use.reason if is_certain else "a limit stopped the search for it"
+            yield Caution("vacuity", f"{claim}: {reason}", line)
 
 
 def _is_requested(fault: str, blocker: str, plan: Plan) -> bool:
@@ -72,7 +75,7 @@ def _is_requested(fault: str, blocker: str, plan: Plan) -> bool:
 def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, exploration: Exploration) -> _Use:
     """Look for a fault, such as `loss` or `crash.Node`, among the fired rules and the results of the probes."""
     fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
-    is_found = fault not in exploration.absent_faults
+    is_found = fault not in exploration.unseen_faults
     settings = plan.configuration
     name, _, process = fault.partition(".")
     kinds = {rule.kind for rule in fired if not process or rule.process == process}

@@ -1,9 +1,12 @@
 """Every fault in the settings of a check occurs, or gets a warning."""
 
+from dataclasses import replace
+
 import pytest
 
 import dscheck
 from dscheck import pipeline
+from dscheck.results.verdict import strictly
 
 SPEC = """protocol Store
 const SPARES = 1
@@ -209,11 +212,36 @@ def test_a_fault_is_judged_although_the_unreduced_state_space_exceeds_the_limit(
     assert [one.text.split()[0] for one in result.warnings if "never used" in one.text] == unused
 
 
-def test_a_pass_says_so_if_a_limit_stops_the_search_for_a_fault(monkeypatch):
+def test_a_fault_gets_a_warning_if_a_limit_stops_the_search_for_it(monkeypatch):
     probe = pipeline._RunningCheck.probe
     monkeypatch.setattr(pipeline._RunningCheck, "probe", lambda check, system, goal, _: probe(check, system, goal, 5))
     (result,) = dscheck.check_text(f"{WIDE}check c: network.loss = 1 expect holds\n").checks
     assert result.met
-    (note,) = [note for note in result.notes if "fault `loss`" in note]
-    assert note.startswith("not checked")
-    assert note not in result.routine_notes
+    assert not strictly(result).met
+    assert [one.text for one in result.warnings if one.kind == "vacuity"] == [
+        "network.loss may never be used: a limit stopped the search for it"
+    ]
+
+
+def test_a_pass_says_so_if_a_limit_stops_the_search_for_a_branch(monkeypatch):
+    follow_up = pipeline._RunningCheck.follow_up
+
+    def limited(check, system, goal):
+        return follow_up(replace(check, limits=replace(check.limits, max_states=2)), system, goal)
+
+    monkeypatch.setattr(pipeline._RunningCheck, "follow_up", limited)
+    text = """protocol Deferring
+message Ask
+process Node:
+    var steps: 0..3 = 0
+    on start:
+        send Ask to self
+    action work when steps < 3:
+        steps += 1
+    on Ask:
+        if steps > 3 - steps + 3:
+            defer
+check c: expect holds
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert "not checked: vacuity, as a limit stopped the search for a run of the branch in line 11" in result.notes
