@@ -30,4 +30,4 @@ assume patience waits until heard
 
 final: true
 
-check nearest: expect violates patience in 1 step
+check nearest: expect violates patience in 1 steps
