@@ -297,7 +297,8 @@ def _header(record: dict[str, Any], place: Place) -> TraceHeader:
             raise TraceError(place, f"`{called or name}` of the header holds {shortened(str(value))}, not {words}")
         return value
 
-    clock, delay = ({} if record.get(name) is None else record[name] for name in ("clock", "delay"))
+    clock: Any = {} if record.get("clock") is None else record["clock"]
+    delay: Any = {} if record.get("delay") is None else record["delay"]
     if not isinstance(clock, dict) or not isinstance(delay, dict):
         raise TraceError(place, "`clock` and `delay` of the header must be objects")
     settings = {name: taken(name) for name in HEADER_FIELDS if name in record}
