@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
+from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -28,6 +29,7 @@ from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.drains import with_expanded_drains
+from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, MODELS, OBJECTS, detect_object, object_named
@@ -55,6 +57,7 @@ from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
 _DEFAULT_SEARCH_SECONDS = 60.0
+_NODES_FOR_ECHOES = 100_000
 _MALFORMED = "malformed history"
 ONLY_NULL = "Every read returned null."
 
@@ -340,7 +343,7 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
 
 def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
     for part in parts:
-        if (operation := ambiguous_echo(part.operations, part.assumed)) is not None:
+        if (operation := ambiguous_echo(part.operations, part.assumed, partial(_may_be_counts, part))) is not None:
             name = operation.function.lower()
             yield Omission(
                 "unchecked result",
@@ -348,6 +351,15 @@ def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
                 "are the new counts, updates may have been lost.",
                 f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
             )
+
+
+def _may_be_counts(part: Partition, name: str, end: int) -> bool:
+    """Whether a counter may be linearizable up to a position if the echoes of one operation are taken as counts."""
+    assumed = replace(part.assumed, numeric_results=part.assumed.numeric_results | {name})
+    groups = part.operations.distinct
+    calls = [call for operation in groups.representatives if (call := COUNTER.call(operation, assumed))]
+    prefix, _ = replace(part, calls=calls, kinds=groups.codes).prefix(end)
+    return not len(prefix) or decide([prefix], nodes=_NODES_FOR_ECHOES)[0].linearizable is not False
 
 
 def _unmatched_releases(parts: Sequence[Partition]) -> Iterator[Omission]:

@@ -109,6 +109,8 @@ def frozen(value: Any) -> Hashable:
         return Map((frozen(key), frozen(element)) for key, element in value.items())
     if isinstance(value, AbstractSet):
         return frozenset(frozen(element) for element in value)
+    if isinstance(value, bytearray) or (isinstance(value, memoryview) and value.format == "B"):
+        return bytes(value)  # They equal bytes, although a file records them as lists.
     simpler = plain(value)
     if simpler is not value:
         return frozen(simpler)

@@ -1,6 +1,6 @@
 """Results and names that can be read in two ways: echoes, fractions, IDs and methods."""
 
-from math import nan
+from math import inf, nan
 
 import pytest
 
@@ -32,6 +32,10 @@ def read(value):
         (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3)], "accepted"),
         (0, [("add", 5, 5), ("dec", 5, None), ("add", 3, 3), read(3), ("add", 2, 2)], "unknown"),
         (0, [("add", 5, 5), ("add", 3, 3), read(8), ("add", 2, 2)], "accepted"),
+        (0, [("add", 5, 5), ("add", -5, None, "info"), ("add", 5, 5), read(5), ("add", 5, 5)], "unknown"),
+        (0, [("add", 5, 5), ("add", 5, 5), read(10), ("increment", 5, 5)], "unknown"),
+        (0, [*[("add", 5, 5)] * 40, read(200), ("add", 5, 5)], "accepted"),
+        (True, [("add", 1, None), read(2)], "unknown"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.3)], "accepted"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.1 + 0.2)], "accepted"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.2)], "rejected"),
@@ -57,6 +61,29 @@ def test_counter_results(initial, calls, outcome):
 )
 def test_an_id_is_the_same_in_every_representation(one, other, outcome):
     assert verify([("generate", None, one), ("generate", None, other)]).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("options", "calls", "outcome"),
+    [
+        ({"initial": ""}, [read(None), ("write", 1, None), read(1)], "rejected"),
+        ({"initial": []}, [read("")], "rejected"),
+        ({"initial": ""}, [("delete", None, False), read("")], "rejected"),
+        ({"initial": ""}, [read(""), ("append", "a", None), read("a")], "accepted"),
+        ({"initial": []}, [read([]), ("append", "a", None), read(["a"])], "accepted"),
+        ({"initial": [1]}, [("delete", None, None), read([1])], "rejected"),
+        ({"initial": [1]}, [("delete", 2, None), read([1])], "accepted"),
+        ({"initial": 5}, [read(5), ("delete", None, True), read(None)], "accepted"),
+        ({"initial": [None, 1]}, [("dequeue", None, None), ("dequeue", None, None), ("enqueue", 2, None)], "unknown"),
+        ({}, [("put", None, None), ("append", "a", None), ("append", "b", None), read("ab")], "accepted"),
+        ({}, [("write", b"a", None), ("cas", [bytearray(b"a"), 1], False)], "rejected"),
+        ({}, [("add", b"a", None), ("contains", memoryview(b"a"), False)], "rejected"),
+        ({"workload": "bank"}, [read([inf, 1]), read([inf, 2])], "unknown"),
+        ({"workload": "counter"}, [("add", inf, None), ("add", 1, None), read(inf)], "unknown"),
+    ],
+)
+def test_empty_and_unusual_values(options, calls, outcome):
+    assert verify(calls, **options).outcome == outcome
 
 
 def test_queue_workload_says_that_indeterminate_drains_are_not_tested():

@@ -29,7 +29,7 @@ from dscheck.traces.histories.models.object_type import (
     require_success,
     result_of,
 )
-from dscheck.traces.histories.models.registers import is_wildcard_read
+from dscheck.traces.histories.models.registers import DELETE, is_wildcard_read
 
 READ = frozenset({"read", "get"})
 INCREMENT = frozenset({"add", "inc", "incr", "incrby", "increment", "fetch-add"})
@@ -88,7 +88,7 @@ class Counter(_CountingContainer):
 
     def initial(self, assumed: Assumptions) -> State:
         """Return the initial state. None is a counter that does not exist yet, which reads as 0 or as null."""
-        if not isinstance(assumed.value, int | None):
+        if not isinstance(frozen(assumed.value), int | None):
             raise invalid_initial_value(assumed, "counter", "an integer")
         return assumed.value
 
@@ -199,31 +199,32 @@ def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
     return is_update and isinstance(operation.result, int | float) and not _has_numeric_result(operation, assumed)
 
 
-def ambiguous_echo(operations: Sequence[Operation], assumed: Assumptions) -> Operation | None:
+def ambiguous_echo(
+    operations: Sequence[Operation], assumed: Assumptions, may_be_counts: Callable[[str, int], bool]
+) -> Operation | None:
     """Find an update of one counter whose result may be either an echo of its argument or a wrong count.
 
     A counter that loses its updates returns each amount as the new count. A later read tells the two cases apart, and
-    does so for all echoes if it follows one that is not the sum of the updates so far. It is not enough for a command
-    that normally returns the count. An update that precedes all others may be valid under both readings.
+    does so for all echoes of an operation unless, by `may_be_counts`, its results up to that position can be counts.
+    It is not enough for a command that normally returns the count. An update that precedes all others may be valid
+    under both readings.
     """
     updates = [operation for operation in operations if operation.function.lower() not in READ]
     reads = (one.call for one in operations if one.outcome == "ok" and one.function.lower() in READ)
     last_read = max(reads, default=-1)
-    count = assumed.value or 0
-    is_confirmed = False
-    echoes = []
-    for update in (update for update in updates if update.outcome == "ok"):
-        count += _amount(update)
-        if is_numeric_echo(update, assumed):
-            end = update.returned or inf
-            is_confirmed |= update.result != count and end < last_read
-            is_alone = update is updates[0] and all(end < following.call for following in updates[1:2])
-            if update.result != count or not is_alone:
-                echoes.append((update, end < last_read))
-    return next(
-        (echo for echo, is_read in echoes if not (is_read or is_confirmed) or echo.function.lower() in _REDIS_COMMANDS),
-        None,
-    )
+    confirmed = set()
+    for echo in (update for update in updates if is_numeric_echo(update, assumed)):
+        name, end = echo.function.lower(), echo.returned or inf
+        is_alone = echo is updates[0] and all(end < following.call for following in updates[1:2])
+        if is_alone and echo.result == (assumed.value or 0) + _amount(echo):
+            continue
+        if name in _REDIS_COMMANDS:
+            return echo
+        if end > last_read and name not in confirmed:
+            if may_be_counts(name, last_read):
+                return echo
+            confirmed.add(name)
+    return None
 
 
 class _Set(_CountingContainer):
@@ -234,6 +235,10 @@ class _Set(_CountingContainer):
 
     def initial(self, assumed: Assumptions) -> State:
         return frozenset(_initial_elements(assumed, self.name))
+
+    def fits(self, operations: Sequence[Operation]) -> bool:
+        """Reads and deletes that name no element belong to a key-value store."""
+        return any(one.argument is not None or one.function.lower() not in READ | DELETE for one in operations)
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         if call.function == "read":
@@ -412,7 +417,10 @@ class Buffer(_Container):
         self._lifo = lifo
 
     def initial(self, assumed: Assumptions) -> State:
-        return tuple(_initial_elements(assumed, self.name))
+        values = tuple(_initial_elements(assumed, self.name))
+        if None in values:
+            raise invalid_initial_value(assumed, self.name, "a list without null")
+        return values
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         if call.function == "put":

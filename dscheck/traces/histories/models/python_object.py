@@ -15,7 +15,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.recorded_values import Map, Truth, frozen, text_of
+from dscheck.traces.events.recorded_values import Map, Truth, frozen, plain, text_of
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
     Call,
@@ -104,7 +104,7 @@ def _thawed(value: Any) -> Any:
 
 def _matches(returned: Any, recorded: Hashable) -> bool:
     """Compare a returned value with a recorded one. A set may be recorded as a list in any order."""
-    value = frozen(returned)
+    value = frozen(plain(returned) if isinstance(recorded, tuple) else returned)  # A file lists a `bytearray`.
     if isinstance(value, frozenset) and isinstance(recorded, tuple):
         return len(recorded) == len(value) and frozenset(recorded) == value
     return value == recorded

@@ -74,8 +74,10 @@ def append_function(key: Hashable, value: Hashable, assumed: Assumptions) -> str
 
 def appended(state: State, function: str, value: Any) -> State:
     """Return the state of a cell after `append` or `concat`."""
-    if function == "concat" and (state is None or isinstance(state, str)):
-        return (state or "") + value if value else state
+    if function == "concat" and isinstance(state, str):
+        return state + value
+    if function == "concat" and reads_as(state, None):
+        return value or state
     if isinstance(state, tuple):
         return (*state, value)
     return (value,) if reads_as(state, None) else (state, value)
@@ -112,7 +114,7 @@ class Cell(ObjectType):
         self.finite = functions.isdisjoint(APPEND)
 
     def initial(self, assumed: Assumptions) -> State:
-        return initial_cell(frozen(assumed.value))
+        return frozen(assumed.value)
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         function = call.function

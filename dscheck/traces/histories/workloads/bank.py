@@ -13,7 +13,7 @@ from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.histories.models.containers import READ
 from dscheck.traces.histories.models.object_type import invalid_result
-from dscheck.traces.histories.workloads.workload import Category, Observation, Severity, Workload, exact
+from dscheck.traces.histories.workloads.workload import Category, Observation, Severity, Workload, exact, is_number
 
 WRONG_TOTAL = Category("wrong total", Severity.VIOLATION, "the balances do not add up to the total")
 NEGATIVE = Category(
@@ -52,13 +52,13 @@ class Bank(Workload):
     def examine(self, operations: Sequence[Operation], initial: Any) -> Iterator[Observation]:
         accounts = _by_account(initial)
         opening = [initial] if accounts is None else list(accounts.values())
-        if initial is not None and not all(isinstance(balance, int | float) for balance in opening):
+        if initial is not None and not all(map(is_number, opening)):
             raise ValueError("the initial value of a bank must be its total, or the balance of each account")
         totals: list[tuple[int | Decimal, Operation]] = []
         reads = self.answers(operations)
         for read in reads:
             balances = _by_account(() if read.result is None else read.result)
-            if balances is None or not all(isinstance(balance, int | float | None) for balance in balances.values()):
+            if balances is None or not all(balance is None or is_number(balance) for balance in balances.values()):
                 raise invalid_result(read, "a bank is read as a map from accounts to balances, or as a list of them")
             yield from self._invalid_accounts(read, balances, accounts)
             if None not in balances.values():

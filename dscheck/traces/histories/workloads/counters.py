@@ -13,7 +13,15 @@ from typing import Any
 from dscheck.traces.events.history import Operation
 from dscheck.traces.histories.models.containers import DECREMENT, INCREMENT, READ, RETURNS_PREVIOUS
 from dscheck.traces.histories.models.object_type import invalid_result
-from dscheck.traces.histories.workloads.workload import NOT_CONVERGED, Category, Observation, Severity, Workload, exact
+from dscheck.traces.histories.workloads.workload import (
+    NOT_CONVERGED,
+    Category,
+    Observation,
+    Severity,
+    Workload,
+    exact,
+    is_number,
+)
 
 TOO_LOW = Category("too low", Severity.VIOLATION, "an increment is lost, or a decrement is unexpected")
 TOO_HIGH = Category("too high", Severity.VIOLATION, "an increment is unexpected, or a decrement is lost")
@@ -46,7 +54,7 @@ class BoundedCounter(Workload):
             self.untested = f"whether earlier reads are up to date, {self.untested}"
 
     def examine(self, operations: Sequence[Operation], initial: Any) -> Iterator[Observation]:
-        if not isinstance(initial, int | float | None):
+        if initial is not None and not is_number(initial):
             raise ValueError("the initial value of a counter must be a number")
         start = exact(initial or 0)
         updates = [(update, _amount(update)) for update in self.attempts(operations)]
@@ -56,7 +64,7 @@ class BoundedCounter(Workload):
         reads = self.answers(operations)
         is_disputed = False  # a read that overlaps the last one is up to date
         for read in reads:
-            if not isinstance(read.result, int | float | None):
+            if read.result is not None and not is_number(read.result):
                 raise invalid_result(read, "a counter is read as a number")
             value = exact(read.result or 0)
             may_rise, may_fall = attempted.before(read.returned or 0)
@@ -101,6 +109,6 @@ class _Sums:
 
 def _amount(update: Operation) -> _Amount:
     amount = 1 if update.argument is None else update.argument
-    if not isinstance(amount, int | float):
+    if not is_number(amount):
         raise ValueError(f"{update.invoked}: {update.function} takes a number")
     return -exact(amount) if update.function.lower() in DECREMENT else exact(amount)

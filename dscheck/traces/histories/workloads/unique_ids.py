@@ -53,10 +53,10 @@ class UniqueIds(Workload):
 
 
 def _as_written(value: Hashable) -> Hashable:
-    """Return a form in which 1e23 equals 10**23, NaN equals NaN, and bytes equal a recorded `bytearray`."""
+    """Return a form in which 1e23 equals 10**23, and NaN equals NaN."""
     if isinstance(value, float):
         return nan if isnan(value) else exact(value)  # Collections take one object to be equal to itself.
-    if isinstance(value, tuple | bytes):
+    if isinstance(value, tuple):
         return tuple(map(_as_written, value))
     if isinstance(value, Map):
         return Map((_as_written(key), _as_written(entry)) for key, entry in value.items())

@@ -4,7 +4,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterator, Sequence
 from decimal import Decimal
 from enum import Enum
-from typing import Any
+from math import isfinite
+from typing import Any, TypeGuard
 
 from dscheck.record import record
 from dscheck.traces.events.history import Operation
@@ -110,6 +111,11 @@ class Workload(ABC):
                 expectation = f"the {self.name} workload expects an acknowledgement. See --ignore-result"
                 raise invalid_result(update, expectation)
         return updates
+
+
+def is_number(value: object) -> TypeGuard[float]:
+    """Whether a recorded value is a finite number. An infinite sum would hide any error."""
+    return isinstance(value, int) or (isinstance(value, float) and isfinite(value))
 
 
 def exact(number: float) -> int | Decimal:
