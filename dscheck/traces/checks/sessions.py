@@ -89,7 +89,7 @@ def _decide(history: Sequence[Operation], assumed: Assumptions) -> TraceFinding:
         reads = [access for access in operations if access.function.lower() in READ and access.outcome == "ok"]
         known = [access for access in reads if not (access.result is None and assumed.null_is_wildcard)]
         possible = {first, *written}
-        if first in EMPTY:  # An unwritten register may be read as any empty value.
+        if first is None:  # An unwritten register may be read as any empty value.
             known = [replace(read, result=first) if _is_other_empty(read, possible) else read for read in known]
         invented = next((access for access in known if access.result not in possible), None)
         if invented is not None:

@@ -68,6 +68,7 @@ def test_an_id_is_the_same_in_every_representation(one, other, outcome):
     [
         ({"initial": ""}, [read(None), ("write", 1, None), read(1)], "rejected"),
         ({"initial": []}, [read("")], "rejected"),
+        ({"initial": [], "checks": ["session-guarantees"]}, [read("")], "rejected"),
         ({"initial": ""}, [("delete", None, False), read("")], "rejected"),
         ({"initial": ""}, [read(""), ("append", "a", None), read("a")], "accepted"),
         ({"initial": []}, [read([]), ("append", "a", None), read(["a"])], "accepted"),
