@@ -91,7 +91,11 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
     The keys of nested objects, and positions in arrays, are joined by dots.
     """
     surplus = text.count('":') + text.count('" :') - len(parsed)
-    if surplus <= 0 or surplus <= sum([len(value) for value in parsed.values() if value.__class__ is dict]):
+    objects = [parsed]
+    while surplus > 0 and objects:
+        objects = [value for outer in objects for value in outer.values() if value.__class__ is dict]
+        surplus -= sum(map(len, objects))
+    if surplus <= 0:
         return {}
     try:
         return dict(_repetitions(_MEMBERS_DECODER.decode(text.strip("\0")), ""))
