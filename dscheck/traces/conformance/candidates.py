@@ -64,7 +64,7 @@ class CandidateRules:
         if item.observes and item.first.event.kind == "internal":
             return frozenset()
         named = range(len(self._rules)) if item.first.rules is None else item.first.rules
-        torn = {item.is_torn, item.is_torn or may_be_torn}
+        torn = (True,) if item.is_torn else (False, may_be_torn)
         return frozenset(index for index in named if self._rules[index].torn in torn and self._may_match(item, index))
 
     def _may_match(self, item: RecordedStep, index: int) -> bool:

@@ -135,9 +135,9 @@ class EventConstraint:
         return self.event.action or str(self.event.other.get("message", "")) or self.event.kind
 
 
-@record
+@mutable
 class RecordedStep:
-    """One step of the trace, recorded by one or more events.
+    """One step of the trace, recorded by one or more events. Only `group_steps` changes it.
 
     Attributes:
         actor: the process that took it; None for the network or an unknown process.
@@ -165,10 +165,15 @@ class RecordedStep:
     rules: frozenset[int] = frozenset()
     links: tuple[Link | None, ...] = ()
 
+    def linked(self, links: tuple[Link | None, ...], *, precedes_lone_send: bool) -> "RecordedStep":
+        """Return a copy for one place in a lane. Most steps need one, and `replace` is several times as slow."""
+        own = (self.actor, self.index, self.first, self.sends, self.is_lone_send, self.observes, self.quiet)
+        return RecordedStep(*own, self.is_interrupted, precedes_lone_send, self.rules, links)
+
     @property
     def is_torn(self) -> bool:
         """Whether one of its events says that the process crashed in the middle of it."""
-        return any(event.torn for event in (self.first, *self.sends))
+        return bool(self.first.torn or (self.sends and any(event.torn for event in self.sends)))
 
     @property
     def of_anyone(self) -> bool:

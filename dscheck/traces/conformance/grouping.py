@@ -78,12 +78,9 @@ def group_steps(
         distinct[index] = _recorded_step(matcher, index, group, is_labelled=labels[index] is not None)
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
-    distinct = {
-        index: replace(
-            step, rules=candidates.of(step, may_be_torn=index in maybe_torn), is_interrupted=index in interrupted
-        )
-        for index, step in distinct.items()
-    }
+    for index, step in distinct.items():
+        step.rules = candidates.of(step, may_be_torn=index in maybe_torn)
+        step.is_interrupted = index in interrupted
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
     links = MessageLinks(classes, chosen, matcher.names.actors, send_of)
     kinds = classes.column("kind")
@@ -95,7 +92,8 @@ def group_steps(
         "`step_of` where it does not tie a send to an earlier delivery": undelivered,
         "`step` of a send that `step_of` ties to another step": _splits_a_step(classes, groups, labels),
         "the message id of an event whose `kind` is neither send nor recv": np.isin(with_id, chosen).any(),
-        "`observes` of an event that shares its step with others": any(
+        "`observes` of an event that shares its step with others": classes.has_other_field("observes")
+        and any(
             step.sends and any(switch_of(one.event, "observes", "quiet") for one in (step.first, *step.sends))
             for step in distinct.values()
         ),

@@ -118,8 +118,10 @@ class Moves:
         moves = self._matches.get(key)
         if moves is None:
             # A delivery is more likely that of a new vote than a redelivery.
-            found = sorted(self._matching(source, item), key=lambda move: -len(move[0].votes))
-            moves = self._matches[key] = tuple(found)
+            moves = tuple(self._matching(source, item))
+            if len(moves) > 1:
+                moves = tuple(sorted(moves, key=lambda move: -len(move[0].votes)))
+            self._matches[key] = moves
         return moves
 
     def _matching(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
@@ -241,7 +243,7 @@ class Moves:
         rules = self.steps.system.rules
         queued = self.steps.queued_quorums
         is_delivery = item.first.event.kind == "recv"
-        quorums = [at for at in item.rules if rules[at].kind == "quorum"] if is_delivery else ()
+        quorums = item.rules & self.steps.quorums if is_delivery else ()
         named = item.rules - queued if quorums else item.rules
         if self._hides_recoveries and not item.is_torn:  # The torn send that follows could be that of a second crash.
             named = frozenset(at for at in named if not rules[at].torn)

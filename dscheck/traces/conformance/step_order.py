@@ -149,9 +149,7 @@ def _lane(steps: Mapping[int, RecordedStep], indices: list[int], links: Mapping[
         _, is_followed, own = key = (step.index, lone_send_follows.get(node, False), links.get(index, ()))
         variant = variants.get(key)
         if variant is None:
-            variant = variants[key] = (
-                replace(step, precedes_lone_send=is_followed, links=own) if is_followed or own else step
-            )
+            variant = variants[key] = step.linked(own, precedes_lone_send=is_followed) if is_followed or own else step
         backwards.append(variant)
         if not step.observes:
             lone_send_follows[node] = step.is_lone_send

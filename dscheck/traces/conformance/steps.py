@@ -162,11 +162,16 @@ class Steps:
         return Steps(replace(system, rules=(*system.rules, *system.receipts), receipts=()), self.engine)
 
     @cached_property
+    def quorums(self) -> frozenset[int]:
+        """The rules of quorum handlers."""
+        return frozenset(at for at, rule in enumerate(self.system.rules) if rule.kind == "quorum")
+
+    @cached_property
     def queued_quorums(self) -> frozenset[int]:
         """The quorum rules whose messages are delivered from channels in separate steps."""
         if any(variable.role == "kept" for variable in self.system.variables):
             return frozenset()
-        return frozenset(at for at, rule in enumerate(self.system.rules) if rule.kind == "quorum")
+        return self.quorums
 
     @cached_property
     def contested_votes(self) -> frozenset[str]:
