@@ -13,7 +13,7 @@ from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.spelling import closest
 from dscheck.traces.events.event import ORDERS
-from dscheck.traces.events.recorded_values import exact_number
+from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER
 from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
@@ -108,13 +108,19 @@ def reading_from(given: Mapping[str, Any]) -> ReadOptions:
 
 
 def initial_value(text: str) -> Any:
-    """Parse an initial value: JSON, `nil`, or else a plain string."""
+    """Parse an initial value: JSON as in a trace, `nil`, or else a plain string.
+
+    Raises:
+        UserError: the JSON gives a key two values, or has too large a number.
+    """
     if text == "nil":
         return None
     try:
-        return json.loads(text, parse_float=exact_number)
-    except ValueError:
+        return STRICT_RECORD_DECODER.decode(text)
+    except json.JSONDecodeError:
         return text
+    except ValueError as error:
+        raise UserError(f"--initial: {error}", "correct the JSON, or put a string in double quotes") from None
 
 
 def pairs_from(_context: click.Context, option: click.Parameter, texts: tuple[str, ...]) -> Mapping[str, str]:

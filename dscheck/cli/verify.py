@@ -86,7 +86,7 @@ _CHECK_OPTIONS = (
         metavar="NAME",
         help=f"Check the rules of this Jepsen workload instead of linearizability: {', '.join(WORKLOADS)}.",
     ),
-    click.option("--initial", metavar="VALUE", help="Initial value of every object of a history, as JSON or nil."),
+    single_option("--initial", metavar="VALUE", help="Initial value of every object of a history, as JSON or nil."),
     click.option("--strict-null", is_flag=True, help="In Jepsen histories, never let a read of nil match any value."),
     click.option(
         "--ignore-result",

@@ -115,6 +115,20 @@ def test_the_initial_value_and_the_model(trace, dscheck):
     assert dscheck("verify", name, "--checks", "linearizability", "--model", "queue")[0] == 3
 
 
+@pytest.mark.parametrize(
+    ("values", "code", "phrase"),
+    [
+        (['{"x": 0, "x": "NaN"}'], 2, "`x` has two values"),
+        (['{"x": NaN, "x": NaN}'], 0, ""),
+        (['{"x": 0}', '{"x": "NaN"}'], 0, "--initial is given more than once"),
+    ],
+)
+def test_no_initial_value_is_dropped_silently(trace, dscheck, values, code, phrase):
+    read = [{"node": "p", "kind": kind, "f": "txn", "value": [["r", "x", "NaN"]]} for kind in ("invoke", "ok")]
+    status, *output = dscheck("verify", trace(read), *(f"--initial={value}" for value in values))
+    assert (status, phrase in "".join(output)) == (code, True)
+
+
 @pytest.mark.parametrize(("value", "code"), [(10**20 + 1, 0), (10**20, 1)])
 def test_the_initial_value_keeps_all_its_digits(trace, dscheck, value, code):
     read = [{"node": "p", "kind": "invoke", "f": "read"}, {"node": "p", "kind": "ok", "f": "read", "value": value}]
