@@ -107,9 +107,12 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         header = replace(header, order=traces[0].header.order)
     elif several and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
-    events = _events(traces, by_time=header_value(header, "sort") == "time", rotated=rotated)
+    by_time = header_value(header, "sort") == "time"
+    is_history = any(kinds_of(trace.events, _CALLS).any() for trace in traces)
+    order = _program_order(traces) if several and is_history and not (by_time or rotated) else None
+    events = _events(traces, by_time=by_time, rotated=rotated)
     if several:
-        events, assumed = resolve_restarts(events, several, rotated=rotated)
+        events, assumed = resolve_restarts(events, several, rotated=rotated, order=order)
         notes = (*notes, *assumed)
     header = replace(header, nodes=tuple(nodes))
     return doubts.attach_to(Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread))
@@ -159,6 +162,34 @@ def _events(traces: list[Trace], *, by_time: bool, rotated: bool) -> Sequence[Ev
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
     return events
+
+
+def _program_order(traces: Sequence[Trace]) -> Numbers:
+    """Return the positions of the events of concatenated histories, with those of each node in program order.
+
+    Within a file, that is the order of the sequence numbers unless they repeat. The files of a node are interleaved by
+    timestamp if all its events have one, unless that would separate a completion from the event before it.
+    """
+    untimed: set[str] = set()
+    spans: dict[str, list[Numbers]] = {}  # by node: for each of its files, the positions, times and sort keys
+    offset = 0
+    for trace in traces:
+        events = packed(trace.events)
+        (names, node), seq, times = events.nodes(), events.numbers("seq"), times_of(events)
+        untimed.update(names[at] for at in np.unique(node[~events.marks("time")]))
+        completes = kinds_of(events, ("ok", "fail", "info"))
+        by_node = np.argsort(node, kind="stable")
+        for own in filter(len, np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1)):
+            by_seq = own if _has_duplicates(node[own], seq[own]) else own[np.argsort(seq[own])]
+            latest = np.maximum.accumulate(np.where(completes[by_seq], times[by_seq[0]], times[by_seq]))
+            spans.setdefault(names[node[own[0]]], []).append(np.stack([by_seq + offset, times[by_seq], latest]))
+        offset += len(node)
+    order = []
+    for name, of_node in spans.items():
+        positions, times, keys = np.concatenate(of_node, axis=1)
+        by_time = np.argsort(keys, kind="stable")
+        order.append(positions if name in untimed or (np.diff(times[by_time]) < 0).any() else positions[by_time])
+    return np.concatenate(order)
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:
@@ -230,9 +261,12 @@ def _place(part: Part) -> Place:
 
 
 def resolve_restarts(
-    events: Sequence[Event], nodes: Collection[str], *, rotated: bool = False
+    events: Sequence[Event], nodes: Collection[str], *, rotated: bool = False, order: Numbers | None = None
 ) -> tuple[Sequence[Event], tuple[str, ...]]:
-    """Resolve restarted sequence numbers and clocks of the nodes that span several files; return events and notes."""
+    """Resolve restarted sequence numbers and clocks of the nodes that span several files; return events and notes.
+
+    The new numbers follow the positions in `order`, or else the order of the events.
+    """
     events = packed(events)
     (names, node) = events.nodes()
     own = events.own_entries()
@@ -240,7 +274,7 @@ def resolve_restarts(
     notes: tuple[str, ...] = ()
     several = np.isin(node, [at for at, name in enumerate(names) if name in nodes])
     if _has_duplicates(node[several], seq[several]):
-        order = np.argsort(node, kind="stable")
+        order = np.argsort(node, kind="stable") if order is None else order[np.argsort(node[order], kind="stable")]
         starts = np.searchsorted(node[order], np.arange(len(names)))
         rank = np.empty(len(node), np.int64)
         rank[order] = np.arange(1, len(node) + 1) - starts[node[order]]

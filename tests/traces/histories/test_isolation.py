@@ -423,6 +423,11 @@ def test_acceptance_says_if_sequence_numbers_are_skipped(numbers, skips, level):
         ("w x 1; append x 2; r x [1,2]", {}, "unknown"),
         ("append x 2; r x [1,2]", {"x": 1}, "unknown"),
         ("w x [1], w y 1; append x 2; r x [1,2]", {}, "accepted"),
+        ("r x null; w x 1", {"x": ""}, "rejected"),
+        ('r x ""; w x 1; w x 1', {"x": []}, "rejected"),
+        ('r x ""; w x 1', {"x": ""}, "accepted"),
+        ("r x null; append x 1; r x [1]", {"x": []}, "accepted"),
+        ('r x null; append x "a"; r x "a"', {"x": ""}, "accepted"),
     ],
 )
 def test_value_of_a_key_is_not_guessed(text, initial, outcome, level):
@@ -443,6 +448,41 @@ def test_key_of_any_type_takes_the_initial_value_of_its_text(key, name, level):
     for value, outcome in ((5, "accepted"), (None, "rejected")):
         history = one_transaction(["r", key, value], ["w", "x", 1], ["r", "x", 1], ["r", 1, None])
         assert dscheck.verify(history, isolation=level, initial={name: 5}).outcome == outcome
+
+
+@pytest.mark.parametrize("has_untimed_event", [False, True])
+@pytest.mark.parametrize(
+    ("text", "times", "level", "outcome"),
+    [
+        ("w y 1; r x null; w x 1", (0, 20, 10), "causal", "rejected"),
+        ("w y 1; r x null; w x 1", (0, 20, 10), "strict-serializable", "rejected"),
+        ("w y 1; r x 1; w x 1", (0, 20, 10), "causal", "accepted"),
+        ("w y 1; r x null; w x 1", (20, 30, 10), "causal", "rejected"),
+        ("w y 1; r x 1; w x 1", (0, 11, 10), "serializable", "accepted"),
+        ("w y 1; r x null; w x 1", (0, 11, 10), "causal", "accepted"),
+    ],
+)
+def test_session_in_two_files_follows_its_timestamps(tmp_path, text, times, level, outcome, has_untimed_event):
+    lines = [
+        json.dumps({"node": "a", "kind": event.kind, "f": "txn", "value": event.value, "ts": time})
+        for event, time in zip(parsed(text).events, (start + end for start in times for end in (0, 5)), strict=True)
+    ]
+    files = [tmp_path / "first.jsonl", tmp_path / "second.jsonl"]
+    files[0].write_text("\n".join(lines[:4]) + "\n")
+    files[1].write_text("\n".join(lines[4:] + ['{"node": "b", "kind": "internal"}'] * has_untimed_event) + "\n")
+    assert outcome_of(files, level, merge=True) == outcome
+
+
+@pytest.mark.parametrize(("numbers", "outcome"), [((3, 4, 1, 2), "rejected"), ((1, 2, 1, 2), "accepted")])
+def test_session_in_two_files_follows_the_numbers_within_each(tmp_path, numbers, outcome):
+    lines = [
+        json.dumps({"node": "a", "kind": event.kind, "f": "txn", "value": event.value, "seq": seq}) + "\n"
+        for event, seq in zip(parsed("r x null; w x 1; w y 1").events, (*numbers, 1, 2), strict=True)
+    ]
+    files = [tmp_path / "first.jsonl", tmp_path / "second.jsonl"]
+    files[0].write_text("".join(lines[:4]))
+    files[1].write_text("".join(lines[4:]))
+    assert outcome_of(files, "causal", merge=True) == outcome
 
 
 def test_lines_are_not_real_time_if_the_known_timestamps_disagree():

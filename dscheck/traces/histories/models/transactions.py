@@ -26,6 +26,7 @@ from dscheck.traces.histories.models.object_type import (
 )
 from dscheck.traces.histories.models.registers import (
     APPEND,
+    EMPTY,
     READ,
     WRITE,
     append_function,
@@ -165,7 +166,7 @@ def _initial(assumed: Assumptions) -> State:
     values = {} if assumed.value is None else assumed.value
     if not isinstance(values, Mapping):
         raise invalid_initial_value(assumed, "multi-register", 'a value for each register, such as {"x": 0}')
-    cells = frozenset((_register(frozen(key)), initial_cell(frozen(value))) for key, value in values.items())
+    cells = frozenset((_register(frozen(key)), frozen(value)) for key, value in values.items())
     if len(dict(cells)) < len(cells):
         raise invalid_initial_value(assumed, "multi-register", 'one value for each register; "x" and ":x" are the same')
     return cells
@@ -184,7 +185,7 @@ def _is_null_read(step: MicroOperation) -> bool:
 def _is_wildcard(step: MicroOperation, assumed: Assumptions) -> bool:
     if not (assumed.null_is_wildcard and _is_null_read(step)):
         return False
-    return dict(_initial(assumed)).get(step[1]) is not None
+    return dict(_initial(assumed)).get(step[1]) not in EMPTY
 
 
 def _without_read_values(steps: Sequence[MicroOperation]) -> list[MicroOperation]:
@@ -303,7 +304,9 @@ class MultiRegister(ObjectType):
         if isinstance(initial, Mapping):
             given = dict(_initial(assumed))
             spelled = {key: initial_value_of(key, given) for key in {key for _, key, _ in steps}}
-            initial = given | {key: value for key, value in spelled.items() if value is not None}
+            # For a key that is appended to, all empty values mean the same.
+            spelled |= {key: initial_cell(spelled[key]) for function, key, _ in steps if function == "append"}
+            initial = given | {key: value for key, value in spelled.items() if value is not None or key in given}
         return replace(assumed, value=initial, list_keys=lists)
 
     def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
