@@ -201,7 +201,12 @@ class Cluster:
 
     def host_name(self) -> Any:
         """Return the current node's name, or `NotImplemented` for the name of the real host."""
-        return NotImplemented if self.current is None or self.early_timers else self.current.host.name
+        if self.current is None or self.early_timers:
+            self.log.caveats.add("the host name that the scenario reads, which is the real one for all nodes")
+            return NotImplemented
+        if self._condition_clocks is not None and len(self.running) > 1:
+            self.log.add_doubt("a condition reads the host name, but belongs to no node; read it in the node's `main`")
+        return self.current.host.name
 
     def random_bytes(self, size: int) -> bytes:
         """Return seeded random bytes."""

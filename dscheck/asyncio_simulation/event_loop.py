@@ -272,7 +272,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         return timer
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
-        if self.table.alive and "exception" in context:
+        if self.table.alive and context.get("exception") is not None:
             self.errors.append(context["exception"])
         elif self.table.alive and self.get_exception_handler() is not None:
             super().call_exception_handler(context)

@@ -58,6 +58,8 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     parts = [f"{headline}\n{origin}", describe_schedule(run.schedule)]
     if run.mixes_origins and runner.run_with_shared_origin(run).passed:
         parts.append(_ORIGINS_DIFFER)
+    if run.doubt is not None:
+        parts.append(f"this run may differ from a real one: {run.doubt}")
     try:
         parts += _save(runner, run)
     except OSError as error:

@@ -343,6 +343,43 @@ def test_each_node_has_its_own_host_name():
     explore_node(main)
 
 
+@pytest.mark.parametrize("read", [socket.gethostname, lambda: platform.node()])
+def test_a_condition_has_no_host_name(read):
+    def two_leaders(world):
+        for name in "ab":
+            world.node(name, lambda node: asyncio.sleep(0))
+        world.always(lambda: sum(read() == leader for leader in "ab") <= 1)
+
+    with pytest.raises(dscheck.SimulationUnknown, match="host name"):
+        dscheck.assert_explored(two_leaders, samples=0)
+
+
+def test_a_pass_says_that_the_scenario_reads_the_real_host_name():
+    def scenario(world):
+        world.node("a", lambda node, _name=socket.gethostname(): asyncio.sleep(0))  # noqa: B008
+
+    assert "not simulated: the host name" in str(dscheck.assert_explored(scenario, samples=0))
+
+
+def test_a_failure_names_what_was_not_modelled_in_its_run():
+    async def main(node):
+        with socket.socket(type=socket.SOCK_DGRAM) as sock:
+            sock.bind(("127.0.0.1", 9))
+            sock.sendto(b"x", (node.ip, 9))
+            await asyncio.sleep(1)
+            assert not select.select([sock], [], [], 0)[0]
+
+    with pytest.raises(dscheck.SimulationFailure, match="bound to localhost"):
+        explore_node(main)
+
+
+def test_a_message_for_the_exception_handler_is_no_failure():
+    async def main(node):
+        asyncio.get_running_loop().call_exception_handler({"message": "a peer has left", "exception": None})
+
+    assert explore_node(main).runs
+
+
 def send_from_localhost(sock):
     sock.bind(("127.0.0.1", 0))
     sock.sendto(b"x", ("b", 9))

@@ -318,10 +318,29 @@ class Crashing(Counter):
         await super().add(process)
 
 
+def start_with_own_factory(loop):
+    loop.set_task_factory(lambda loop, coroutine, **options: asyncio.Task(coroutine, loop=loop, **options))
+    return loop.create_task(discarded_assertions.fail_later(lose_key))
+
+
+def start_after_a_message(loop):
+    loop.call_exception_handler({"message": "a peer has left", "exception": None})
+    return loop.call_soon(lose_key)
+
+
 @pytest.mark.parametrize("is_cancelled", [False, True])
-@pytest.mark.parametrize("options", [{}, {"start": lambda loop: loop.call_soon(lose_key)}])
-def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, options, is_cancelled):
-    counter = Crashing(**options)
+@pytest.mark.parametrize(
+    "start",
+    [
+        lambda loop: loop.create_task(discarded_assertions.fail_later(lose_key)),
+        lambda loop: asyncio.Task(discarded_assertions.fail_later(lose_key)),
+        lambda loop: loop.call_soon(lose_key),
+        start_with_own_factory,
+        start_after_a_message,
+    ],
+)
+def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, start, is_cancelled):
+    counter = Crashing(start)
     if is_cancelled:
         counter.stop = lambda: counter.work.cancel()
     with pytest.raises(KeyError, match="lost"):

@@ -14,7 +14,7 @@ from typing import Any
 
 from dscheck.host.assumption_log import log_assumptions
 from dscheck.host.failed_assertions import AssertionWatch, assertion_hooks, module_names
-from dscheck.host.watched_task import WatchedTask
+from dscheck.host.watched_task import WatchedTask, guard_exception
 from dscheck.integrations.model_based.roles import WrongAdapter
 
 _THREAD_GRACE_SECONDS = 0.05  # for threads that `stop` has told to end, but has not joined
@@ -26,7 +26,7 @@ class AdapterLoop:
     def __init__(self, create: Callable[[], Any]) -> None:
         """Obtain an adapter from `create`, and prepare to call its methods. `stop` must follow."""
         self._runner = asyncio.Runner(loop_factory=self._new_loop)
-        self._futures: list[asyncio.Future[Any]] = []  # the tasks and executor jobs
+        self._futures: dict[asyncio.Future[Any], None] = {}  # the tasks and executor jobs
         self._unhandled: list[BaseException] = []
         self._loops: set[asyncio.AbstractEventLoop] = set()
         self._threads = AssertionWatch(())
@@ -85,16 +85,25 @@ class AdapterLoop:
         loop = asyncio.new_event_loop()
         loop.set_task_factory(self._new_task)
         loop.set_exception_handler(self._handle_exception)
+        vars(loop)["call_soon"] = partial(self._call_soon, loop.call_soon)
         vars(loop)["run_in_executor"] = partial(self._new_job, loop.run_in_executor)
         self._loops.add(loop)
         return loop
 
     def _new_task(self, loop: asyncio.AbstractEventLoop, coroutine: Any, /, **options: Any) -> WatchedTask:
-        self._futures.append(task := WatchedTask(coroutine, loop=loop, **options))
+        self._futures[task := WatchedTask(coroutine, loop=loop, **options)] = None
         return task
 
+    def _call_soon(self, schedule: Callable[..., Any], /, callback: Any, *args: Any, **kwargs: Any) -> Any:
+        """Keep the tasks that bypass `_new_task`, such as those of the implementation's own task factory."""
+        owner = getattr(callback, "__self__", None)
+        if isinstance(owner, asyncio.Task) and owner not in self._futures:
+            guard_exception(owner)
+            self._futures[owner] = None
+        return schedule(callback, *args, **kwargs)
+
     def _new_job(self, start: Callable[..., asyncio.Future[Any]], /, *args: Any, **kwargs: Any) -> asyncio.Future[Any]:
-        self._futures.append(job := start(*args, **kwargs))
+        self._futures[job := start(*args, **kwargs)] = None
         return job
 
     def _unretrieved(self) -> list[BaseException]:
@@ -108,7 +117,7 @@ class AdapterLoop:
         return [future.exception() for future in futures if future._log_traceback]
 
     def _handle_exception(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
-        if "exception" in context:
+        if context.get("exception") is not None:
             self._unhandled.append(context["exception"])
         loop.default_exception_handler(context)
 
