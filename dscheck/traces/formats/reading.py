@@ -20,6 +20,7 @@ class ReadOptions:
         delimiter: a regular expression for the lines between executions.
         mapping: the text of a mapping file.
         mapping_file: its path, for messages and relative paths.
+        system: the named mapping that was recognized, which a mapping file without rules for events amends.
         unmatched: whether to skip lines that cannot be read; None for the default of the format.
         order: the ordering guarantee of a file that declares none.
         times: the zone, year and unit of timestamps that omit them.
@@ -42,6 +43,7 @@ class ReadOptions:
     files: tuple[str, ...] = ()
     unread: frozenset[str] = frozenset()
     times: TimeDefaults = NO_DEFAULTS
+    system: str | None = None
 
 
 NO_OPTIONS = ReadOptions()

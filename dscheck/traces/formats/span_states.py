@@ -35,7 +35,8 @@ _ATTRIBUTES = (
     ("lock", re.compile(rf"{_LOCK}[._]id")),
     ("hold", re.compile(rf"{_LOCK}[._](?:hold|held|acquired)")),
     ("role", re.compile(rf"{_ELECTION}role|raft[._]state|{_ELECTION}(?:is_)?leader")),
-    ("term", re.compile(rf"{_ELECTION}(?:term|epoch)")),
+    ("term", re.compile(rf"{_ELECTION}term")),
+    ("term", re.compile(rf"{_ELECTION}epoch")),
     ("group", re.compile(rf"{_ELECTION}group")),
     *((name, re.compile(_ELECTION + name.replace("_", "[._]"))) for name in GROUP_SYNONYMS),
 )
@@ -83,8 +84,10 @@ class SpanStates:
         self._sources: dict[str, str] = {}
         self._assumptions: dict[str, None] = {}
         self._unread: dict[str, None] = {}
+        self._without_role = ""
         self._mapped = mapped
         self._span_count = len(spans)
+        self._role_keys = {key for span in spans for part in _attribute_sets(span) for key in _roles_in(part)}
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
         self._read_locks([record for record in records if "lock" in record.fields], spans)
         lockless = (record.span for record in records if "hold" in record.fields and "lock" not in record.fields)
@@ -106,6 +109,7 @@ class SpanStates:
             keys = sorted(self._unread, key=_is_unrelated)
             unread = listed((f"`{key}`" for key in keys if key not in self._mapped), _MAX_LISTED)
             notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
+            notes += filter(None, (self._without_role,))
         return (*notes, *self._assumptions)
 
     def _records(self, position: int, span: Span) -> Iterator[_Record]:
@@ -117,13 +121,26 @@ class SpanStates:
             fields = self._fields(name, attributes)
             words = _words(name)
             if fields or (shared and words & (_ACQUIRES | _RELEASES)):
-                yield _Record(span, (position, number), (position, number), words, shared | fields)
+                record = _Record(span, (position, number), (position, number), words, shared | fields)
+                is_explicit = "lock" in fields or ("hold" in fields and not (fields["hold"] and _releases(record)))
+                if "lock" in shared and not is_explicit and _has_other_object(record):
+                    self._doubt_once(
+                        f"The event {shortened(name)} ({span.place}) may concern the lock of its span or something "
+                        "else. Give it the attribute `hold`, or use a name such as `lock released`."
+                    )
+                yield record
+
+    def _doubt_once(self, doubt: str) -> None:
+        self.doubts = self.doubts or [doubt]
 
     def _fields(self, name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
         fields: dict[str, Any] = {}
         unread = dict.fromkeys(attributes)
         for _, field, key in sorted(filter(None, map(_meaning, attributes))):
-            if field not in fields and (value := _value(field, key, attributes[key])) is not None:
+            value = _value(field, key, attributes[key])
+            if value is None and key in self._role_keys and key.endswith("role") and isinstance(attributes[key], str):
+                value = attributes[key] or None  # `--word` may make it a leader's
+            if field not in fields and value is not None:
                 fields[field] = value
                 self._sources[key] = field
                 del unread[key]
@@ -131,6 +148,8 @@ class SpanStates:
         if "role" not in fields and _announces_leader(name):
             fields["role"] = "leader"
             self._assumptions[f"{shortened(name)} is read as a leader's role."] = None
+        elif "role" not in fields and "leader" in _words(name) and not _words(name).isdisjoint(_CHANGES_ROLE):
+            self._without_role = self._without_role or f"{shortened(name)} has no role, so it is assumed to set none."
         return fields
 
     def _set(self, moment: Moment, **fields: Any) -> None:
@@ -160,7 +179,8 @@ class SpanStates:
                 unclear.append(record)
         for changes in explicit.values():
             changes.sort()
-        self._doubt_release(records, {use for use, changes in explicit.items() if any(hold for _, hold in changes)})
+        acquired = {use for use, changes in explicit.items() if any(hold for _, hold in changes)}
+        self._doubt_verb(records, acquired, released)
         own = [record for record in sections if _is_own_section(record, explicit.get(_use(record), ()))]
         if len(own) < len(sections):
             self._assumptions["Where a node records acquires or releases, only these say when it holds a lock."] = None
@@ -173,19 +193,17 @@ class SpanStates:
                 "the attribute in a mapping file: `lock = NAME`."
             )
 
-    def _doubt_release(self, records: Sequence[_Record], acquired: Container[tuple[str, str]]) -> None:
-        """Report a span such as `publish release`, whose name may describe the work done under the lock."""
+    def _doubt_verb(self, records: Sequence[_Record], acquired: Container[object], released: Container[str]) -> None:
+        """Report a span such as `publish release` or `try payment`, which may name the work done under the lock."""
         for record in records:
-            rest = record.words - _RELEASES
-            is_vague = (
-                rest and rest != record.words and rest.isdisjoint(_NAMES_OF_LOCKS) and "hold" not in record.fields
-            )
-            if is_vague and record.first != record.last and _use(record) not in acquired:
-                self.doubts.append(
-                    f"The span {shortened(record.span.name)} ({record.span.place}) may hold its lock or release it. "
-                    "Record the acquires of its node, or use a name such as `hold lock` or `release lock`."
+            if record.first == record.last or record.fields.get("hold") is False or not _has_other_object(record):
+                continue
+            verb, opposite = ("release", "acquire") if _releases(record) else ("acquire", "release")
+            if not (_use(record) in acquired if _releases(record) else record.fields["lock"] in released):
+                self._doubt_once(
+                    f"The span {shortened(record.span.name)} ({record.span.place}) may hold its lock or {verb} it. "
+                    f"Record the {opposite}s of its node, or use a name such as `hold lock` or `{verb} lock`."
                 )
-                return
 
     def _read_sections(self, records: Sequence[_Record], unclear: Sequence[_Record], spans: Sequence[Span]) -> None:
         """Make each span a critical section, which includes the nested spans of its node and lock.
@@ -219,7 +237,7 @@ class SpanStates:
 
     def _read_roles(self, records: Sequence[_Record]) -> None:
         roles = [record.fields["role"] for record in records if "role" in record.fields]
-        records_other_roles = not all(map(mentions_leader, roles))
+        records_other_roles = any(_value("role", "role", role) and not mentions_leader(role) for role in roles)
         tenures: dict[tuple[str, str], list[_Record]] = {}
         elections: dict[str, list[tuple[int, _Record]]] = {}  # the roles of each group, and when they are set
         for record in records:
@@ -268,6 +286,8 @@ def _is_unrelated(key: str) -> bool:
 def _value(field: str, key: str, value: Any) -> Any:
     """Return the value of a field, or None if the attribute evidently means something else."""
     truth = {"true": True, "false": False}.get(str(value).lower())
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
     if not isinstance(value, str | int):
         return None
     if value in (0, 1) and (field == "hold" or key.endswith("is_leader")):
@@ -281,6 +301,16 @@ def _value(field: str, key: str, value: Any) -> Any:
     if field == "term":
         return typed("term", str(value)) if is_term(value) else None
     return str(value) if truth is None else None
+
+
+def _attribute_sets(span: Span) -> tuple[Mapping[str, Any], ...]:
+    return span.attributes, *(own for _, _, own in span.events)
+
+
+def _roles_in(attributes: Mapping[str, Any]) -> dict[str, str]:
+    """Return the attributes whose values are known roles."""
+    keys = (key for _, field, key in filter(None, map(_meaning, attributes)) if field == "role")
+    return {key: role for key in keys if (role := _value("role", key, attributes[key]))}
 
 
 @lru_cache(maxsize=4096)
@@ -308,6 +338,14 @@ def _only_mentions_lock(record: _Record) -> bool:
     """Whether a verb such as `wait` refers to the lock. In `refresh token`, it may name the work done under it."""
     rest = record.words - _ONLY_MENTIONS - _ACQUIRES
     return not record.words.isdisjoint(_ONLY_MENTIONS) and (not rest or not rest.isdisjoint(_NAMES_OF_LOCKS))
+
+
+def _has_other_object(record: _Record) -> bool:
+    """Whether a verb such as `release` has words with it that do not name the lock, as in `connection released`."""
+    rest = record.words - _ACQUIRES - _RELEASES
+    # In the name of a span, that of the lock may also describe the work: `deploy release` under the lock `deploy`.
+    of_lock = _NAMES_OF_LOCKS | _words(record.fields["lock"] if record.first == record.last else "")
+    return rest != record.words and bool(rest - _ONLY_MENTIONS) and rest.isdisjoint(of_lock)
 
 
 def _is_own_section(record: _Record, changes: Sequence[tuple[int, bool]]) -> bool:
@@ -423,7 +461,10 @@ def _unread_part(span: Span, mapped: Container[str]) -> str:
     subject = f"The span {shortened(span.name)} ({span.place})"
     if span.is_truncated:
         return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
-    for attributes in (span.attributes, *(own for _, _, own in span.events)):
+    for attributes in _attribute_sets(span):
+        roles = _roles_in(attributes)
+        if "role" not in roles and len(set(map(mentions_leader, roles.values()))) > 1:
+            return f"{subject} has both a leader's role and another one. Pass a mapping with `role = NAME`."
         if twice := next((key for key in attributes.get(REPEATED, ()) if key in mapped or _meaning(key)), None):
             return f"{subject} gives {shortened(twice)} two values. Record one span, or span event, for each."
         keys = [key for _, field, key in sorted(filter(None, map(_meaning, attributes))) if field == "lock"]

@@ -207,10 +207,6 @@ DOUBTED = {
         "b.log": 'node=b action=vote\nnode=b msg="won election for term 1"\n',
         "c.log": "node=c role=follower term=1\n",
     },
-    "units of two tables": {
-        "a.csv": "node,lock,hold,ts (ms)\na,j,true,1\na,j,false,5\n",
-        "b.csv": "node,lock,hold,ts (us)\nb,j,true,2000\nb,j,false,3000\n",
-    },
     "lost lines of a native trace": '{"format":"dscheck-trace/1"}\n' + LEADERS + LOSS,
     "lost lines of a ShiViz log": SHIVIZ + LOSS,
     "lost lines of a Jepsen log": jepsen_log(1, 1) + LOSS,

@@ -182,7 +182,12 @@ class Rule:
 
 @record
 class FieldMapping:
-    """A parsed mapping file. `fields` holds the names that have a rule for all kinds of event."""
+    """A parsed mapping file.
+
+    Attributes:
+        fields: the names that have a rule for all kinds of event.
+        settings: the name and line of each setting.
+    """
 
     rules: tuple[Rule, ...] = ()
     keep: tuple[Rule, ...] = ()
@@ -199,6 +204,7 @@ class FieldMapping:
     file: str = "mapping"
     fields: frozenset[str] = frozenset()
     times: TimeDefaults = NO_DEFAULTS
+    settings: tuple[tuple[str, int], ...] = ()
 
     @property
     def source_keys(self) -> frozenset[str]:
@@ -224,6 +230,16 @@ class FieldMapping:
     def is_partial(self) -> bool:
         """Whether the rules cannot describe an event by themselves, and so only amend the default interpretation."""
         return "node" not in self.fields or self.fields <= {"node", "ts"}
+
+    @property
+    def describes_layout(self) -> bool:
+        """Whether it says how to find the events of a log, and not only how to treat them."""
+        return any((self.rules, self.keep, self.format, self.pattern, self.delimiter, self.detect))
+
+    @property
+    def sorts(self) -> bool:
+        """Whether a setting or a header rule asks to sort the events."""
+        return bool(self.sort) or any(rule.name == "sort" for rule in self.header_rules)
 
     def keeps(self, of: Mapping[str, Any]) -> bool:
         """Return whether the `keep` rules accept a record."""
@@ -334,7 +350,14 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
             known = hint(options.mapping, mapping_names(), f"the named mappings are {', '.join(mapping_names())}")
             raise TraceError(Place(options.mapping_file, 0), f"no mapping is called `{options.mapping}`", known)
         return parse_mapping(named_mapping_text(options.mapping), f"the mapping `{options.mapping}`")
-    return parse_mapping(options.mapping, options.mapping_file) if options.mapping is not None else FieldMapping()
+    own = parse_mapping(options.mapping, options.mapping_file) if options.mapping is not None else FieldMapping()
+    if options.system is None:
+        return own
+    named = mapping_of(ReadOptions(mapping=options.system))
+    added = {name: getattr(own, name) for name in ("unmatched", "sort", "messages", "times")}
+    file = own.file if own.header_rules else named.file  # their paths are relative to it
+    header_rules = (*named.header_rules, *own.header_rules)
+    return replace(named, header_rules=header_rules, mentions=(*named.mentions, *own.mentions), file=file, **added)
 
 
 def with_mapped_settings(options: ReadOptions) -> ReadOptions:
@@ -351,7 +374,7 @@ def skips_unmatched(options: ReadOptions) -> bool:
 def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
     """Parse a mapping file."""
     rules: list[Rule] = []
-    settings: dict[str, Any] = {"file": file}
+    settings: dict[str, Any] = {"file": file, "settings": ()}
     for number, line in enumerate(_dedented(text), 1):
         place = Place(file, number)
         if not line.strip() or line.lstrip().startswith("#"):
@@ -367,6 +390,8 @@ def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
             raise TraceError(place, f"expected `field = path`, found {shortened(line)}")
         name = match["name"]
         value = match["value"]
+        if name in _SETTINGS:
+            settings["settings"] += ((name, number),)
         if name in _TIME_SETTINGS:
             setting_value = constant(value) if name == "year" else value
             settings["times"] = replace(settings.get("times", NO_DEFAULTS), **{_TIME_SETTINGS[name]: setting_value})

@@ -14,7 +14,7 @@ from dscheck.traces.formats.header_fields import GUESSED
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.mapping.field_mapping import mapping_of, skips_unmatched, with_mapped_settings
 from dscheck.traces.formats.mapping.log_pattern import compiled
-from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
+from dscheck.traces.formats.mapping.mapped_headers import refuse_unused_settings, with_mapped_header
 from dscheck.traces.formats.readers import (
     cloudwatch,
     csv_table,
@@ -162,14 +162,15 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     reader, why = choose(source, name, options)
     note = ""
     is_log = reader.name in _EXPORT_KEYS or (name is None and reader.name == service_log.NAME)
-    if is_log and options.mapping is None and options.pattern is None:
+    if is_log and not mapping_of(options).describes_layout and options.pattern is None:
         options, note = _with_recognized_mapping(source, options)
-        reader, why = (reader, why) if options.mapping is None else choose(source, name, options)
+        reader, why = (reader, why) if options.system is None else choose(source, name, options)
     mapping = mapping_of(options)
     options = with_mapped_settings(options)
     if mapping.names_a_spec:
         options = replace(options, unread=frozenset())
     try:
+        refuse_unused_settings(source.name, options, reader.name)
         with gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
         traces = with_doubts_of_source(traces, source, permitted=skips_unmatched(options))
@@ -177,7 +178,10 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         traces = [replace(trace, is_guessed=True) if trace.header.other.get(GUESSED) else trace for trace in traces]
         if reader.name not in _MAPPED:
             of_spans = reader.name in (otlp.NAME, jaeger.NAME) and maps_attributes(mapping)
-            traces = [with_mapped_header(trace, options, fields_are_mapped=of_spans) for trace in traces]
+            traces = [
+                with_mapped_header(trace, options, fields_are_mapped=of_spans, settings_are_used=True)
+                for trace in traces
+            ]
     except TraceError as error:
         raise type(error)(error.place, error.message, "\n".join(filter(None, (note, error.help))), why) from None
     return tuple(replace(trace, notes=(note, *trace.notes)) if note else trace for trace in traces)
@@ -187,7 +191,7 @@ def _with_recognized_mapping(source: Source, options: ReadOptions) -> tuple[Read
     """Select the named mapping of a log, unless that would lose events. Return the options and a note."""
     names = recognized_mappings(source.head)
     if len(names) == 1 and covers(names[0], source.head):
-        return replace(options, mapping=names[0]), f"Recognized a log of {names[0]}, and used --mapping {names[0]}."
+        return replace(options, system=names[0]), f"Recognized a log of {names[0]}, and used --mapping {names[0]}."
     choices = " or ".join(f"--mapping {name}" for name in names)
     return (
         options,

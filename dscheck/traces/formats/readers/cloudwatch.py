@@ -16,7 +16,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, object_or_none
 from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, date_of_unix_time, message_lines
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -86,6 +86,7 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
     forwarded = object_or_none(text) if '"log"' in text else None  # Fluent Bit wraps the lines of containers
     if forwarded is not None and isinstance(forwarded.get("log"), str) and forwarded.keys() & {"stream", "source"}:
         text = forwarded["log"]
+        envelope = fields_beside_line(forwarded) | envelope
     return place.line, envelope, text
 
 

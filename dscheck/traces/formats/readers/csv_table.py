@@ -16,7 +16,7 @@ from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.mapping.log_pattern import text_fields
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.readers.mapped import MappedReader
@@ -24,7 +24,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.timestamps import UTC
+from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _SEPARATORS = (",", "\t", ";", "|")
@@ -183,6 +183,7 @@ def has_mapped_column(head: str, mapping: FieldMapping) -> bool:
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
     table = table_in(source.head.split("\n"))
+    options = replace(options, times=options.times.over(_times_of_columns(table, mapping_of(options))))
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
     reader = MappedReader(source.name, options, table.native_record, point="." if table.separator == "," else None)
     _skip_title(source.head, table, reader.skipped)
@@ -195,10 +196,20 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
 
 
+def _times_of_columns(table: Table, mapping: FieldMapping) -> TimeDefaults:
+    """Return the unit in the names of the columns that supply the timestamps, unless the mapping declares one."""
+    mapped = [path for rule in mapping.rules if rule.name in ("ts", "call", "return") for path in rule.paths]
+    units = _units_in(mapped) if mapped else _time_units(table)
+    return TimeDefaults(unit=next((unit for unit in TIME_UNITS if units == [unit] and not mapping.unit), None))
+
+
 def _time_units(table: Table) -> list[str]:
     """Return the distinct units in the names of the columns with timestamps, as in `start (ms)`."""
     fields = ("call", "return") if "call" in table.fields else ("ts",)
-    names = (name for name, field in zip(table.names, table.fields, strict=True) if field in fields)
+    return _units_in([name for name, field in zip(table.names, table.fields, strict=True) if field in fields])
+
+
+def _units_in(names: Sequence[str]) -> list[str]:
     return sorted({unit[1].replace("µ", "u") for name in names if (unit := _TIME_UNIT.search(name))})
 
 

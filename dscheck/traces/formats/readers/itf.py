@@ -9,12 +9,13 @@ by `dscheck convert` also holds the original header and events in `#meta`, under
 
 import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in
 from dscheck.traces.formats.reading import ReadOptions
@@ -86,6 +87,13 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         except (ValueError, RecursionError) as error:
             raise TraceError(place, f"state {position} cannot be read: {error}") from None
     events, notes = _mark_stuttering(events, initial)
+    if _has_maps_from_nodes(initial, seen.keys() - {EVERYWHERE}):
+        events = [
+            replace(event, node=EVERYWHERE, seq=number, other={**event.other, META: states[number][1].get(META)})
+            for number, event in enumerate(events, 1)
+        ]
+        seen.clear()
+        notes = (*notes, f"The states are global, so `node` in `{META}` is not checked: any process may take a step.")
     nodes = tuple(seen) or (EVERYWHERE,)
     other = _rest(top) | {FIRST: {name: states[0][1][name] for name in (META, ACTION, PICKS) if name in states[0][1]}}
     if _small_integers([state for _, state in states]) == {True}:
@@ -94,6 +102,14 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     if loop is not None:
         notes = (*notes, f"After the last state, the execution loops back to state {loop}. That step is not checked.")
     return (Trace(source.name, NAME, why, header, tuple(events), notes),)
+
+
+def _has_maps_from_nodes(state: Mapping[str, Any], nodes: Collection[str]) -> bool:
+    """Return whether per-process variables are maps, by name or by index. dscheck writes `Node[0].mode` instead."""
+    maps = [set(map(str, value)) for value in state.values() if isinstance(value, Map)]
+    names = [{node, *re.findall(r"\d+", node)[-1:]} for node in nodes]
+    is_qualified = any("." in name for name in state)
+    return bool(names) and not is_qualified and any(all(keys & name for name in names) for keys in maps)
 
 
 def _meta(of: dict[str, Any]) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from dscheck.traces.events.packed_events import CHECKED_OTHER_FIELDS, EventColum
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
-from dscheck.traces.formats.header_fields import HEADER_FIELDS, KINDS, expected, header_duration
+from dscheck.traces.formats.header_fields import HEADER_FIELDS, KINDS, expected, header_duration, header_with_field
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
     object_or_none,
@@ -27,7 +27,8 @@ from dscheck.traces.formats.json_text import (
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.mapping.field_mapping import with_mapped_settings
+from dscheck.traces.formats.mapping.field_mapping import mapping_of, with_mapped_settings
+from dscheck.traces.formats.mapping.mapped_headers import refuse_unused_settings
 from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.log_fields import is_from_logger, message_text
@@ -92,6 +93,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
 
 def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadOptions) -> tuple[Trace, ...]:
     """Read the executions in native records that are in memory. The position of a record is its line number."""
+    refuse_unused_settings(name, options, "records")
     options = with_mapped_settings(options)
     reader = _NativeReader(name, options, "the records were passed as Python objects", drafts_mapping=False)
     for number, record in enumerate(records, 1):
@@ -106,6 +108,7 @@ class _NativeReader:
         self._file = file
         self._drafts_mapping = drafts_mapping
         self._options = options
+        self._sorts = mapping_of(options).sorts
         self._why = why
         self._traces: list[Trace] = []
         self._sample = RecordSample()
@@ -228,6 +231,8 @@ class _NativeReader:
         among_others = self._options.among_others
         timing = timing_of(self.events.events(), self._builder.times, self._header.unit if self._header else None)
         header = self._header or TraceHeader(self._options.order or "per-node", unit=timing.unit)
+        if self._sorts:
+            header = header_with_field(header, "sort", "time")
         declared = replace(header, order=self._options.order or header.order)
         events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared)
         events, clock_notes = with_names(events, header.nodes, self._file, among_others=among_others)

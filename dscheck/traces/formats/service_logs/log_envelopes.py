@@ -9,7 +9,7 @@ from typing import Any, Literal
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, leading_time, split_prefix
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, StackTraces, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
@@ -23,7 +23,8 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
 _SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
-_NO_MESSAGE = "(no message)"  # readers skip blank lines, but the envelope alone may be an event
+_NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
+_ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
@@ -64,8 +65,12 @@ def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
     skipped.has_colours |= "\x1b[" in message
-    for line in (plain_text(message).rstrip() or _NO_MESSAGE).split("\n"):
-        yield _unwrapped(number, envelope, line, skipped)
+    lines = (plain_text(message).rstrip() or _NO_MESSAGE).split("\n")
+    if any(not key.startswith("@") for key in envelope) and StackTraces().includes(lines[0]):
+        lines.insert(0, _NO_MESSAGE)
+    yield _unwrapped(number, envelope, lines[0], skipped)
+    for line in lines[1:]:
+        yield _unwrapped(number, {key: value for key, value in envelope.items() if key not in _ONCE}, line, skipped)
 
 
 def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:

@@ -15,6 +15,7 @@ from typing import Any
 from dscheck.traces.events.event import NOTHING
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import DamagedLine, pairs_in
+from dscheck.traces.formats.skipped_lines import resembles_event
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -131,7 +132,7 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     if line.startswith('{"log":'):  # Docker's json-file driver
         envelope = object_or_none(line)
         if envelope is not None and isinstance(envelope["log"], str) and "stream" in envelope:
-            return {TIME: envelope.get("time")}, envelope["log"].rstrip("\r\n")
+            return {**fields_beside_line(envelope), TIME: envelope.get("time")}, envelope["log"].rstrip("\r\n")
     if line.startswith("{"):
         return fields, line
     prefix = _KUBECTL_PREFIX.match(line) or _COMPOSE_PREFIX.match(line)
@@ -142,6 +143,13 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
         fields[TIME] = timestamp[1]
         line = line[timestamp.end() :]
     return fields, line
+
+
+def fields_beside_line(envelope: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the plain fields next to `log` if they record an event, as after a forwarder has parsed the line."""
+    others = {key: value for key, value in envelope.items() if key not in ("log", "stream", "source", "time")}
+    plain = {key: value for key, value in others.items() if not isinstance(value, dict | list)}
+    return plain if plain and ("role" in plain or "term" in plain or resembles_event(str(plain))) else {}
 
 
 def parse_line(line: str) -> LogRecord:

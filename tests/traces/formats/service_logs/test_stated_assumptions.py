@@ -345,7 +345,8 @@ def test_complete_mapping_names_the_values_and_fields_that_it_leaves_out(verifie
 
 
 @pytest.mark.parametrize(
-    ("unread", "words"), [({"raftRole": "leader"}, "`raftRole`"), ({"role": "active"}, "`role`"), ({}, "2 of 3 spans")]
+    ("unread", "words"),
+    [({"raftRole": "leader"}, "`raftRole`"), ({"node.role": "active"}, "`node.role`"), ({}, "2 of 3 spans")],
 )
 def test_spans_and_attributes_that_give_no_role_are_stated(verified, unread, words):
     def resource(node, attributes):
