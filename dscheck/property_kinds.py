@@ -1,8 +1,6 @@
 """The kinds of property, each described once. Code that treats several kinds alike asks `KINDS`.
 
-A new kind needs a row here, its syntax (`language/`, with `syntax.kind_of`), its lowering
-(`model/lowering/properties.py`) and, if it is exported, its translation (`tla/properties.py`). Only a new `Method`
-also changes the engines (`search/`, `engines/native/`) and the explanation of a run (`verdicts/counterexamples.py`).
+A new kind needs a row here. ARCHITECTURE.md lists the other files that it changes.
 """
 
 from collections.abc import Mapping
