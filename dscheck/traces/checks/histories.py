@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
-from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -29,19 +28,10 @@ from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.drains import with_expanded_drains
-from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, MODELS, OBJECTS, detect_object, object_named
-from dscheck.traces.histories.models.containers import (
-    COUNTER,
-    DECREMENT,
-    DRAIN,
-    INCREMENT,
-    QUEUE,
-    ambiguous_echo,
-    is_numeric_echo,
-)
+from dscheck.traces.histories.models.containers import COUNTER, DECREMENT, DRAIN, INCREMENT, QUEUE, is_numeric_echo
 from dscheck.traces.histories.models.locks import Lock, unmatched_release
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, format_value
 from dscheck.traces.histories.models.registers import COMPARE, KEY_VALUE_STORE, WRITE, Cell, extended_scalar
@@ -57,7 +47,6 @@ from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
 _DEFAULT_SEARCH_SECONDS = 60.0
-_NODES_FOR_ECHOES = 100_000
 _MALFORMED = "malformed history"
 ONLY_NULL = "Every read returned null."
 
@@ -193,7 +182,11 @@ def prepare(
             operations = history.effective
         parts = partition(operations, chosen, assumed)
         groups = distinct_operations(operations, chosen)
-        evidence = _evidence(history, groups, parts, ignored, is_jepsen=is_jepsen)
+        evidence = _evidence(history, groups, parts, ignored)
+        # Jepsen echoes arguments by convention.
+        if echoing := [] if is_jepsen else _echoing_updates(groups, parts[0]):
+            doubts = _ambiguous_echoes(parts, in_real_time=in_real_time)
+            evidence = replace(evidence, omissions=(*evidence.omissions, *doubts))
     except ValueError as error:
         return TraceFinding(check, TraceOutcome.UNKNOWN, str(error), kind=_MALFORMED)
     counts = _counts(history, groups, parts, ignored)
@@ -202,7 +195,9 @@ def prepare(
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
     sentences = [chosen.ignored_fields(groups.representatives)]
-    sentences += header_caveats(trace, has_initial=assumed.given or isinstance(model, ObjectType))
+    sentences += header_caveats(trace, has_initial=assumed.given or chosen.has_variables)
+    if echoing:
+        sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for counts.")
     if counts.get("reads") == 0 and not evidence.omissions:
         sentences.append(ONLY_NULL)
     if chosen is MULTI_REGISTER:
@@ -284,9 +279,7 @@ def without_result(operation: Operation, ignored: frozenset[str]) -> Operation:
     return replace(operation, result=None) if drop else operation
 
 
-def _evidence(
-    history: OperationTable, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str], *, is_jepsen: bool
-) -> Evidence:
+def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition], ignored: frozenset[str]) -> Evidence:
     model = parts[0].object
     assumed = parts[0].assumed
     unchecked: dict[str, list[tuple[Operation, int]]] = {}
@@ -304,9 +297,6 @@ def _evidence(
     has_writes = any(name.lower() in WRITE | COMPARE for name in functions)
     if model is MULTI_REGISTER or (model is KEY_VALUE_STORE and (has_writes or assumed.value is not None)):
         omissions += islice(_extended_scalars(parts), 1)
-    # Jepsen echoes arguments by convention.
-    if model is COUNTER and not is_jepsen and any(is_numeric_echo(first, assumed) for first in groups.representatives):
-        omissions += islice(_ambiguous_echoes(parts), 1)
     if isinstance(model, Lock) and model.ignored_fields(groups.representatives):
         omissions += islice(_unmatched_releases(parts), 1)
     return Evidence(history.event_count, functions, tuple(omissions))
@@ -341,25 +331,23 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
             yield Omission(_MALFORMED, reason, "Write a list before appending, or define `append` in --model FILE.dsc.")
 
 
-def _ambiguous_echoes(parts: Sequence[Partition]) -> Iterator[Omission]:
-    for part in parts:
-        if (operation := ambiguous_echo(part.operations, part.assumed, partial(_may_be_counts, part))) is not None:
-            name = operation.function.lower()
-            yield Omission(
-                "unchecked result",
-                f"Every result of `{name}` equals its argument, as in {describe_with_location(operation)}. If these "
-                "are the new counts, updates may have been lost.",
-                f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
-            )
+def _echoing_updates(groups: Groups, part: Partition) -> list[str]:
+    """Return the names of a counter's updates whose numeric results are not checked."""
+    updates = groups.representatives if part.object is COUNTER else ()
+    return sorted({update.function.lower() for update in updates if is_numeric_echo(update, part.assumed)})
 
 
-def _may_be_counts(part: Partition, name: str, end: int) -> bool:
-    """Whether a counter may be linearizable up to a position if the echoes of one operation are taken as counts."""
-    assumed = replace(part.assumed, numeric_results=part.assumed.numeric_results | {name})
-    groups = part.operations.distinct
-    calls = [call for operation in groups.representatives if (call := COUNTER.call(operation, assumed))]
-    prefix, _ = replace(part, calls=calls, kinds=groups.codes).prefix(end)
-    return not len(prefix) or decide([prefix], nodes=_NODES_FOR_ECHOES)[0].linearizable is not False
+def _ambiguous_echoes(parts: Sequence[Partition], *, in_real_time: bool) -> Iterator[Omission]:
+    from dscheck.traces.histories.linearizability.echoes import ambiguous_echo
+
+    if (operation := ambiguous_echo(parts, in_real_time=in_real_time)) is not None:
+        name = operation.function.lower()
+        yield Omission(
+            "unchecked result",
+            f"Every result of `{name}` equals its argument, as in {describe_with_location(operation)}. If these "
+            "are the new counts, updates may have been lost.",
+            f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
+        )
 
 
 def _unmatched_releases(parts: Sequence[Partition]) -> Iterator[Omission]:

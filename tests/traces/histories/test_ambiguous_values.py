@@ -35,6 +35,10 @@ def read(value):
         (0, [("add", 5, 5), ("add", -5, None, "info"), ("add", 5, 5), read(5), ("add", 5, 5)], "unknown"),
         (0, [("add", 5, 5), ("add", 5, 5), read(10), ("increment", 5, 5)], "unknown"),
         (0, [*[("add", 5, 5)] * 40, read(200), ("add", 5, 5)], "accepted"),
+        (0, [("add", 5, 5), ("add", 5, 5), ("add", -5, None, "info"), read(5)], "unknown"),
+        (0, [("add", 5, 5), ("add", -5, -5), ("add", 3, 3), read(3)], "unknown"),
+        (0, [("add", 5, 5), ("dec", 1, 1), read(4), ("add", 5, 5), read(9)], "accepted"),
+        (0, [*[read(0)] * 300, ("add", 5, 5), ("add", 5, 5), read(10)], "accepted"),
         (True, [("add", 1, None), read(2)], "unknown"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.3)], "accepted"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.1 + 0.2)], "accepted"),
@@ -46,6 +50,50 @@ def read(value):
 )
 def test_counter_results(initial, calls, outcome):
     assert verify(calls, initial=initial).outcome == outcome
+
+
+@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
+def test_an_acceptance_names_the_results_that_it_took_for_echoes(check):
+    report = verify([("add", 5, 5), ("add", 3, 3), read(8)], checks=check)
+    assert report.outcome == "accepted"
+    assert "The results of add are taken for echoes" in report.traces[0].answered[0].reason
+
+
+@pytest.mark.parametrize(("stale", "outcome"), [(0, "unknown"), (10, "accepted")])
+def test_a_stale_read_does_not_confirm_echoes(stale, outcome):
+    calls = [("a", "add", 5, 5)] * 3 + [("b", "read", None, stale)]
+    events = [
+        {"node": node, "kind": kind, "f": function, "value": value}
+        for node, function, *values in calls
+        for kind, value in zip(("invoke", "ok"), values, strict=True)
+    ]
+    assert dscheck.verify(events, checks="sequential-consistency").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("returned", "recorded", "outcome"),
+    [
+        ({"a": [bytearray(b"a")]}, {"a": [[97]]}, "accepted"),
+        ({"a": [bytearray(b"a")]}, {"a": [b"a"]}, "accepted"),
+        ({"a": [bytearray(b"a")]}, {"a": [[98]]}, "rejected"),
+        ([{1, 2}], [[2, 1]], "accepted"),
+        ([{1, 2}], [[2, 1, 1]], "rejected"),
+        ([1], [1, 2], "rejected"),
+        ({"a": 1}, {"a": True}, "rejected"),
+        ({"a": 1}, {"a": 1, "b": None}, "rejected"),
+    ],
+)
+def test_a_returned_value_is_compared_alike_at_every_depth(returned, recorded, outcome):
+    model = type("Model", (), {"read": lambda self: returned})
+    assert verify([read(recorded)], model=model).outcome == outcome
+
+
+def test_a_class_says_that_it_ignores_the_variables_of_a_header(tmp_path):
+    lines = ['"format": "dscheck-trace/1", "init": {"balance": 100}']
+    lines += ['"node": "a", "kind": "invoke", "f": "read"', '"node": "a", "kind": "ok", "f": "read", "value": 0']
+    (tmp_path / "h.jsonl").write_text("".join(f"{{{line}}}\n" for line in lines))
+    report = dscheck.verify(tmp_path / "h.jsonl", model=type("Model", (), {"read": lambda self: 0}))
+    assert "`init` has no `value`" in report.traces[0].answered[0].reason
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 import random
 import threading
 from collections import Counter
+from types import SimpleNamespace
 
 import pytest
 
@@ -127,6 +128,25 @@ class SharedList:
         self.items.append(item)
 
 
+class OverriddenList(SharedList):
+    items = []  # noqa: RUF012
+
+
+class NestedList(SharedList):
+    lock = threading.Lock()
+    lists = ([],)
+
+    def add(self, item):
+        self.lists[0].append(item)
+
+
+class SharedObject:
+    state = SimpleNamespace(item=None)
+
+    def add(self, item):
+        self.state.item = item
+
+
 class SharedCount:
     count = 0
 
@@ -161,6 +181,9 @@ class NeedsArguments(SharedList):
     ("model", "text"),
     [
         (SharedList, "changed a class attribute"),
+        (OverriddenList, "changed a class attribute"),
+        (NestedList, "changed a class attribute"),
+        (SharedObject, "changed a class attribute"),
         (SharedCount, "changed a class attribute"),
         (Locked, "cannot be copied"),
         (Asynchronous, "without `async`"),

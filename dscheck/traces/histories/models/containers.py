@@ -35,7 +35,6 @@ READ = frozenset({"read", "get"})
 INCREMENT = frozenset({"add", "inc", "incr", "incrby", "increment", "fetch-add"})
 DECREMENT = frozenset({"dec", "decr", "decrby", "decrement", "subtract", "fetch-sub"})
 RETURNS_PREVIOUS = frozenset({"fetch-add", "fetch-sub"})
-_REDIS_COMMANDS = frozenset({"incr", "incrby", "decr", "decrby"})  # These normally return the new count.
 SET_ADD = frozenset({"add", "insert"})
 SET_REMOVE = frozenset({"remove", "delete", "discard"})
 SET_CONTAINS = frozenset({"contains", "has", "member"})
@@ -197,34 +196,6 @@ def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
     """Whether the operation is an update whose result is a number that counts as an echo of its argument."""
     is_update = operation.function.lower() not in READ
     return is_update and isinstance(operation.result, int | float) and not _has_numeric_result(operation, assumed)
-
-
-def ambiguous_echo(
-    operations: Sequence[Operation], assumed: Assumptions, may_be_counts: Callable[[str, int], bool]
-) -> Operation | None:
-    """Find an update of one counter whose result may be either an echo of its argument or a wrong count.
-
-    A counter that loses its updates returns each amount as the new count. A later read tells the two cases apart, and
-    does so for all echoes of an operation unless, by `may_be_counts`, its results up to that position can be counts.
-    It is not enough for a command that normally returns the count. An update that precedes all others may be valid
-    under both readings.
-    """
-    updates = [operation for operation in operations if operation.function.lower() not in READ]
-    reads = (one.call for one in operations if one.outcome == "ok" and one.function.lower() in READ)
-    last_read = max(reads, default=-1)
-    confirmed = set()
-    for echo in (update for update in updates if is_numeric_echo(update, assumed)):
-        name, end = echo.function.lower(), echo.returned or inf
-        is_alone = echo is updates[0] and all(end < following.call for following in updates[1:2])
-        if is_alone and echo.result == (assumed.value or 0) + _amount(echo):
-            continue
-        if name in _REDIS_COMMANDS:
-            return echo
-        if end > last_read and name not in confirmed:
-            if may_be_counts(name, last_read):
-                return echo
-            confirmed.add(name)
-    return None
 
 
 class _Set(_CountingContainer):

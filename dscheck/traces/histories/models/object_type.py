@@ -125,6 +125,7 @@ class ObjectType(ABC):
         noun: what `describe` calls the object.
         is_opaque: its states are not recorded values, and its calls have a user's names, so that an explanation can
             conclude nothing from either.
+        has_variables: it takes its initial state from the variables in a header's `init`.
         finite: few states are reachable, however often a call is repeated.
         needs_reads: a history tests nothing unless some operation has `observed` a value.
         is_native: it defines `transition`.
@@ -137,6 +138,7 @@ class ObjectType(ABC):
     updates: frozenset[str] = frozenset()
     noun = "value"
     is_opaque = False
+    has_variables = False
     finite = False
     needs_reads = False
     is_native = False

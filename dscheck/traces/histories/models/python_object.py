@@ -104,10 +104,17 @@ def _thawed(value: Any) -> Any:
 
 def _matches(returned: Any, recorded: Hashable) -> bool:
     """Compare a returned value with a recorded one. A set may be recorded as a list in any order."""
-    value = frozen(plain(returned) if isinstance(recorded, tuple) else returned)  # A file lists a `bytearray`.
+    value = frozen(returned)
+    if value == recorded:
+        return True
     if isinstance(value, frozenset) and isinstance(recorded, tuple):
         return len(recorded) == len(value) and frozenset(recorded) == value
-    return value == recorded
+    parts = plain(returned)  # A file lists a `bytearray`.
+    if isinstance(parts, list | tuple) and isinstance(recorded, tuple):
+        return len(parts) == len(recorded) and all(map(_matches, parts, recorded))
+    if isinstance(value, Map) and isinstance(recorded, Map) and value.keys() == recorded.keys():
+        return all(_matches(entry, recorded[frozen(key)]) for key, entry in parts.items())
+    return False
 
 
 class PythonObject(ObjectType):
@@ -129,12 +136,7 @@ class PythonObject(ObjectType):
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
         self._model = model
         self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
-        self._shared = {
-            name: value
-            for base in model.__mro__
-            for name, value in vars(base).items()
-            if isinstance(value, MutableSequence | MutableMapping | MutableSet) and not name.endswith("__")
-        }
+        self._shared: list[Any] = []  # the class attributes whose contents are watched
         self._class_state = self._pickled_class_state()
 
     def initial(self, assumed: Assumptions) -> State:
@@ -144,6 +146,7 @@ class PythonObject(ObjectType):
         except Exception as error:
             remedy = "Its constructor must take the initial value if one is given, and otherwise no argument."
             raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
+        self._shared = list(filter(self._is_watched, self._class_attributes()))
         self._class_state = self._pickled_class_state()
         return self._pickled(instance)
 
@@ -204,10 +207,22 @@ class PythonObject(ObjectType):
         text = ", ".join(f"{name} = {value!r}" for name, value in attributes.items()) if attributes else repr(instance)
         return text if len(text) <= _MAX_DESCRIPTION_LENGTH else f"{text[: _MAX_DESCRIPTION_LENGTH - 1]}…"
 
-    def _pickled_class_state(self) -> tuple[Any, ...]:
+    def _class_attributes(self) -> list[Any]:
         bases = self._model.__mro__[:-1]
-        attributes = [value for base in bases for name, value in vars(base).items() if not name.endswith("__")]
-        return (self._pickled(self._shared) if self._shared else b"", *attributes)
+        return [value for base in bases for name, value in vars(base).items() if not name.endswith("__")]
+
+    def _is_watched(self, value: Any) -> bool:
+        """Whether a class attribute may hold state. A collection must be copyable, unlike a lock or a property."""
+        if value is None or isinstance(value, FunctionType | str | int | float):
+            return False
+        try:
+            self._pickled(value)
+        except Exception:  # noqa: BLE001  (an object may refuse `pickle` with any error)
+            return isinstance(value, MutableSequence | MutableMapping | MutableSet)
+        return True
+
+    def _pickled_class_state(self) -> tuple[Any, ...]:
+        return (self._pickled(self._shared) if self._shared else b"", *self._class_attributes())
 
     def _pickled(self, value: Any) -> bytes:
         output = io.BytesIO()

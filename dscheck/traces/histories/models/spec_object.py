@@ -123,6 +123,7 @@ class _SpecObject(ObjectType):
     """The specification of one history. It remembers the clients and the exceeded bounds of that history."""
 
     is_opaque = True
+    has_variables = True
 
     def __init__(
         self,

@@ -1,0 +1,86 @@
+"""Decides whether a counter's results that equal their amounts may be taken for echoes.
+
+A counter that loses its updates also returns each amount, as its new count. Only a history that such a counter cannot
+produce tells the two apart.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.history import Operation
+from dscheck.traces.histories.linearizability.checker import decide
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep
+from dscheck.traces.histories.models.containers import COUNTER, Counter, count_after, is_numeric_echo
+from dscheck.traces.histories.models.object_type import Call, State
+
+_REDIS_COMMANDS = frozenset({"incr", "incrby", "decr", "decrby"})  # These normally return the new count.
+_NODES = 100_000
+_SEQUENTIAL_NODES = 5_000
+_FIRST_OPERATIONS = 256  # They usually suffice, and a search of a long history is slow.
+
+
+class _LossyCounter(Counter):
+    """A counter that may lose updates, but that holds any count which an update returns."""
+
+    is_native = False
+    looks_ahead = False
+
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        if call.function == "read":
+            return super().step(state, call)
+        if call.result is not None:
+            return (call.result,)
+        return count_after(state or 0, call.argument), count_after(0, call.argument)
+
+
+def ambiguous_echo(parts: Sequence[Partition], *, in_real_time: bool) -> Operation | None:
+    """Find an update whose result may be either an echo of its amount or a count that shows a lost update."""
+    by_part = [{echo.function.lower(): echo for echo in _echoes(part)} for part in parts]
+    used = sorted({name for echoes in by_part for name in echoes})
+    names = [name for name in used if name in _REDIS_COMMANDS or not _cannot_be_counts(parts, name, in_real_time)]
+    for part, echoes in zip(parts, by_part, strict=True):
+        doubtful = [echoes[name] for name in names if name in echoes]
+        if doubtful and not decide([_as_counts(part, names)], nodes=_NODES)[0].linearizable:
+            return doubtful[0]
+    return None
+
+
+def _echoes(part: Partition) -> Iterator[Operation]:
+    """Yield the different echoes of one counter, except a first update that precedes all others and is right."""
+    updates = part.select(np.flatnonzero(~part.where(COUNTER.keeps_state)))
+    operations = updates.operations
+    if operations and (updates.called[1:] > updates.ends[0]).all():
+        is_right = operations[0].result == count_after(part.initial or 0, updates.item(0).call.argument)
+        operations = operations[1:] if is_right else operations
+    if operations:
+        yield from (update for update in operations.distinct.representatives if is_numeric_echo(update, part.assumed))
+
+
+def _cannot_be_counts(parts: Sequence[Partition], name: str, in_real_time: bool) -> bool:
+    """Whether the reads of some key contradict the results of an operation, even if updates are lost."""
+    for part in filter(len, parts):
+        lossy = replace(_as_counts(part, [name]), object=_LossyCounter())
+        starts = [lossy.prefix(lossy.called.item(_FIRST_OPERATIONS))[0]] if len(lossy) > _FIRST_OPERATIONS else []
+        verdicts = (decide([one], nodes=_NODES + len(one))[0].linearizable for one in (*starts, lossy) if len(one))
+        if False in verdicts and (in_real_time or not _has_sequential_order(lossy)):
+            return True
+    return False
+
+
+def _has_sequential_order(part: Partition) -> bool:
+    """Whether a short search finds a legal order that respects only each process's own."""
+    programs: dict[str, list[ProgramStep]] = {}
+    for index, (operation, item) in enumerate(zip(part.operations, part.items, strict=True)):
+        step = ProgramStep(index, 0, item.call, item.returned is None, operation.process)
+        programs.setdefault(operation.process, []).append(step)
+    return bool(ProgramSearch(part.object, [part.initial], list(programs.values())).run(_SEQUENTIAL_NODES + len(part)))
+
+
+def _as_counts(part: Partition, names: Sequence[str]) -> Partition:
+    """Return the history with the results of some operations taken as counts."""
+    assumed = replace(part.assumed, numeric_results=part.assumed.numeric_results.union(names))
+    groups = part.operations.distinct
+    calls = [call for operation in groups.representatives if (call := COUNTER.call(operation, assumed))]
+    return replace(part, calls=calls, kinds=groups.codes)
