@@ -51,8 +51,9 @@ def is_leader(role: str) -> bool | None:
 
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:
-    """Rename a role. `words` has replacement names by their recorded names in lower case."""
-    return words.get(role.strip().lstrip(":").lower(), role)
+    """Rename a role, or the last one of a transition. `words` has the new names by the recorded ones in lower case."""
+    whole, last = (text.strip().lstrip(":") for text in (role, _ARROW.split(role)[-1]))
+    return words.get(whole.lower(), words.get(last.lower(), last))
 
 
 def is_resignation(role: str) -> bool:
@@ -94,7 +95,8 @@ class Leadership:
         records_term: one of its events has both the role and the term.
         confirmed: the last event that gives the node a leader's role.
         end: the event that gives it another role or term.
-        later_terms: terms that the node recorded without a role, and without stepping down afterwards.
+        later_terms: terms that the node recorded without a role.
+        steps_down: it ends with a role that is not a leader's.
     """
 
     node: str
@@ -104,6 +106,7 @@ class Leadership:
     confirmed: int
     end: int | None = None
     resigns: bool = False
+    steps_down: bool = False
     later_terms: list[Status] = field(default_factory=list)
 
 
@@ -224,8 +227,7 @@ class _Node:
             for ended in self._pop_leaderships(group, everywhere=group is None and resigns):
                 ended.end = status.at
                 ended.resigns = resigns
-                if not leads:
-                    ended.later_terms.clear()
+                ended.steps_down = not leads
             if leads:
                 self._leaderships[group] = Leadership(self.name, term, status.term is not None, status.at, status.at)
                 election.leaderships.append(self._leaderships[group])

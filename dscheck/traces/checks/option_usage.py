@@ -1,12 +1,15 @@
 """Relates options to a trace: the checks that they imply, and the options that have no effect on it."""
 
-from dscheck.traces.checks import checks_for, chosen_checks
+from dscheck.traces.causality.history_order import after_skipped_number
+from dscheck.traces.checks import causality, checks_for, chosen_checks
 from dscheck.traces.checks.workloads import is_built_in
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import operation_names
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import VerifyOptions
+
+_OF_SPECS = ("check", "set", "settings", "hidden", "ignore", "processes")  # header fields that need a spec
 
 
 def checks_implied_by_options(trace: Trace, options: VerifyOptions) -> tuple[str, ...]:
@@ -34,6 +37,9 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         for name, value, attribute, field in bounds
         if value and not marks_of(events, attribute).any()
     ]
+    has_delays = (header.delay_min or header.delay_max) and marks_of(events, "time").any()
+    if has_delays and not kinds_of(events, ("recv",)).any():
+        notes.append("The bounds on delays are not used, because no event has the kind `recv`.")
     spec_options = {
         "--sends-only": options.sends_only,
         "--hidden": options.hidden,
@@ -41,6 +47,7 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         "--word": options.words and not (kinds_of(events, ("invoke",)) | marks_of(events, "role")).any(),
         "--node": options.processes,
         "--set": options.constants,
+        **{f"the header's `{name}`": header.other.get(name) for name in _OF_SPECS},
     }
     unused = [option for option, value in spec_options.items() if value and not has_spec]
     if unused:
@@ -56,10 +63,16 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         given = {
             "delivery": options.delivery or header_value(header, "delivery"),
             "model": options.model or options.object,
+            "lease": header_value(header, "lease"),
             "delay_min": header.delay_min,
             "delay_max": header.delay_max is not None,
         }
-        read = {name for check in chosen_checks(options) for name in check.options}
+        chosen = chosen_checks(options)
+        read = {name for check in chosen for name in (*check.options, *check.header_fields)}
         if unread := [f"--{name.replace('_', '-')}" for name, value in given.items() if value and name not in read]:
             notes.append(f"{', '.join(unread)}: not checked, because --checks selects other checks.")
+        # The causality check rejects a skipped number, and the checks of histories mention it themselves.
+        is_reported = header.gaps or any(check.name == causality.CHECK or check.of_history for check in chosen)
+        if not is_reported and (event := after_skipped_number(trace)) is not None:
+            notes.append(f"`seq` skips a number before {event.place}, so events may be missing.")
     return tuple(notes)

@@ -17,14 +17,16 @@ from dscheck.traces.checks.elections import (
     Roles,
     Status,
     elections_in,
+    group_of,
     is_leader,
     is_resignation,
     meaning_of,
     statuses_in,
 )
 from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, exclusion
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
@@ -145,6 +147,10 @@ class _Checker:
         return {node: int(columns.index[end - 1]) for node, (start, end) in rows if start < end}
 
     @cached_property
+    def _has_before(self) -> Marks:
+        return marks_of(self._trace.events, "before")
+
+    @cached_property
     def _positions(self) -> Numbers:
         """The position of each event in a linear extension of the known order, or else in the file."""
         order = known_order(self._trace)
@@ -192,6 +198,11 @@ class _Checker:
         leaders = {leadership.node for election in self._checked for leadership in election.leaderships}
         return any(leaders - {node} for election in self.elections for node in election.resigning)
 
+    @cached_property
+    def _needs_early_step_downs(self) -> bool:
+        """Whether a leader enters the term of another one before it records that it has stepped down."""
+        return any(self._unclear_term(election, trusts_step_downs=False) for election in self._checked)
+
     def assumed(self) -> dict[str, bool]:
         """Return a flag for each assumption that an acceptance rests on."""
         flags = {
@@ -199,6 +210,7 @@ class _Checker:
             "by_crashes": self._needs_crashes,
             "by_last_terms": self._needs_last_terms,
             "by_idle_resignations": self._needs_idle_resignations,
+            "by_early_step_downs": self._needs_early_step_downs,
             "by_assumed_messages": self._needs_messages,
         }
         return {name: True for name, is_set in flags.items() if is_set}
@@ -282,7 +294,7 @@ class _Checker:
         leaderships = [leadership for leadership in election.leaderships if leadership.term is None]
         if len({leadership.node for leadership in leaderships}) < 2:
             return None
-        result = exclusion(self._trace, [self._section(leadership) for leadership in leaderships])
+        result = exclusion(self._trace, [self._section(leadership, election.group) for leadership in leaderships])
         if result.outcome is not TraceOutcome.ACCEPTED or not self._crashes:
             return result
         # Silence is evidence of a crash only if leaders repeat their role while they run.
@@ -299,13 +311,23 @@ class _Checker:
                 return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core, successor.start)
         return result
 
-    def _section(self, leadership: Leadership) -> Section:
+    def _section(self, leadership: Leadership, group: str | None) -> Section:
         """Return the period in which a node is known to lead."""
         end = leadership.end
         if self._crashes and not leadership.resigns:
             # The next role may be that of a restarted process. Without one, the node leads as long as it logs.
-            end = self._last_events[leadership.node] if end is None else leadership.confirmed
+            end = self._last_events[leadership.node] if end is None else self._last_sign(leadership, end, group)
         return Section(leadership.node, leadership.start, end)
+
+    def _last_sign(self, leadership: Leadership, end: int, group: str | None) -> int:
+        """Return the last event of a leadership that shows the leader's role, be it in `vars_before`."""
+        columns = columns_of(self._trace)
+        later = columns.index[columns.row[leadership.confirmed] + 1 : columns.row[end] + 1]
+        for at in later[self._has_before[later]][::-1].tolist():
+            event = self._trace.events[at]
+            if str(event.before.get("role")) in self._roles.leading and group in (None, group_of(event)[0]):
+                return int(at)
+        return leadership.confirmed
 
     def _in_succession(self, leaderships: Sequence[Leadership]) -> list[Leadership]:
         """Sort leaderships that do not conflict."""
@@ -342,6 +364,8 @@ class _Checker:
             parts.append("a leader without a term is assumed to lead the last term of its node")
         if self._needs_idle_resignations:
             parts.append("a node that resigns without a recorded leadership is assumed not to have led")
+        if self._needs_early_step_downs:
+            parts.append("a leader that enters a new term and later steps down is assumed not to lead it")
         if self._needs_crashes:
             parts.append("a leader that falls silent is assumed to have crashed")
         return "; ".join(parts) + (describe_assumed_messages(self._trace) if self._needs_messages else "")
@@ -415,13 +439,13 @@ class _Checker:
                 return Omission("unknown start", reason, "Include the earlier part of its log.")
         return None
 
-    def _unclear_term(self, election: Election) -> Omission | None:
+    def _unclear_term(self, election: Election, *, trusts_step_downs: bool = True) -> Omission | None:
         """Find a leader that enters the term of another leader, and does not say that it has stepped down."""
         leader_of = {term: node for node, term in election.reports}
         leader_of |= {leadership.term: leadership.node for leadership in election.leaderships}
         entered_by: dict[int | None, str] = {}
         for leadership in election.leaderships:
-            for status in leadership.later_terms:
+            for status in () if leadership.steps_down and trusts_step_downs else leadership.later_terms:
                 other = leader_of.get(status.term) or entered_by.setdefault(status.term, status.node)
                 if other != status.node:
                     does = "leads" if status.term in leader_of else "also enters as a leader"

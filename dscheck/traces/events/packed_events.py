@@ -46,10 +46,11 @@ CHECKED_OTHER_FIELDS = (
 )  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {
     "variables": (*CHECKED_VARIABLES, REPORTED_LEADER),
-    "before": tuple(CHECKED_VARIABLES),
+    "before": (*CHECKED_VARIABLES, REPORTED_LEADER),
     "other": CHECKED_OTHER_FIELDS,
 }
-_QUALIFIED = ("role", "hold", "term")  # the variables that are looked for under the name of a node
+_QUALIFIED = ("role", "hold", "term", REPORTED_LEADER)  # the variables that are looked for under the name of a node
+_QUALIFIED_ENDINGS = tuple(f".{name}" for name in _QUALIFIED)
 _GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
 _BATCH_SIZE = 4096
 _CHUNK_SIZE = 1 << 16  # events; bounds the size of temporary arrays
@@ -691,7 +692,7 @@ class PackedEvents(Sequence[Event]):
 
 
 def of_other_nodes(variables: Mapping[str, Any]) -> Iterator[tuple[str, str, Any]]:
-    """Yield the owner, name and value of each role, hold or term that names its owner.
+    """Yield the owner, name and value of each role, hold, term or reported leader that names its owner.
 
     The forms are `n1.role`, `{"n1": {"role": …}}` and `{"role": {"n1": …}}`.
     """
@@ -700,7 +701,7 @@ def of_other_nodes(variables: Mapping[str, Any]) -> Iterator[tuple[str, str, Any
             yield from ((key, name, value[name]) for name in _QUALIFIED if name in value)
             if key in _QUALIFIED:
                 yield from ((owner, key, own) for owner, own in value.items())
-        elif str(key).endswith((".role", ".hold", ".term")):
+        elif str(key).endswith(_QUALIFIED_ENDINGS):
             owner, _, name = key.rpartition(".")
             yield owner, name, value
 

@@ -21,7 +21,7 @@ from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Witness
 
 OverlapKind = Literal["overlap seen", "overlap possible"]
@@ -149,11 +149,16 @@ class LockUse:
 
 
 def acquires_and_releases(trace: Trace) -> list[int]:
-    """Return the indices of these events, by node and in program order. An operation that fails releases nothing."""
+    """Return the indices of these events, by node and in program order.
+
+    An operation that fails releases nothing, and an observation neither acquires nor releases.
+    """
     events = trace.events
     taken = marks_of(events, "lock") & marks_of(events, "holds")
     for index in (taken & kinds_of(events, ("fail",))).nonzero()[0].tolist():
         taken[index] = events[index].holds
+    for index in (taken & packed(events).with_other_fields(("observes",))).nonzero()[0].tolist():
+        taken[index] = not events[index].other["observes"]
     order = columns_of(trace).index
     indices: list[int] = order[taken[order]].tolist()
     return indices

@@ -225,14 +225,15 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
 def _shared_settings(part: Part) -> Iterator[tuple[str, Any]]:
     """Yield the header values on which all files must agree. Entries of objects have names such as `set.N`."""
     header = with_specs(part.trace.header, partial(resolve_spec_path, part.file))
-    if marks_of(part.trace.events, "time").any():
+    durations = (header.skew, header.delay_min, header.delay_max, header_value(header, "lease"))
+    if marks_of(part.trace.events, "time").any() or (part.trace.has_header and any(durations)):
         yield "unit", header.unit
     for name in _ONCE:
         if (value := getattr(header, name)) is not None:
             yield name, value
     yield from ((f"init.{name}", value) for name, value in header.initial.items())
     for name, value in header.other.items():
-        kind = HEADER_FIELDS[name].kind if name in HEADER_FIELDS else ""
+        kind = HEADER_FIELDS[name].kind if name in HEADER_FIELDS and value is not None else ""
         if kind.endswith("by name"):
             yield from ((f"{name}.{key}", entry) for key, entry in value.items())
         elif kind not in ("", "texts") and name not in _OF_ONE_FILE:
@@ -249,7 +250,7 @@ def _combined_fields(parts: Sequence[Part]) -> dict[str, Any]:
         if name not in HEADER_FIELDS:
             combined[name] = several[0] if all(entry == several[0] for entry in several) else values
         elif HEADER_FIELDS[name].kind == "texts":
-            combined[name] = list(dict.fromkeys(chain.from_iterable(several)))
+            combined[name] = list(dict.fromkeys(chain.from_iterable(filter(None, several))))
     if all(header_value(header, "sort") for header in headers.values()):
         combined["sort"] = "time"
     return combined

@@ -5,13 +5,15 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any
 
-from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.columns import columns_of, once_per_trace
+from dscheck.traces.causality.happens_before import NoOrder
+from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.checks.elections import group_of, has_falling_term, is_leader, meaning_of
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks
-from dscheck.traces.events.event import EVERYWHERE, NETWORK, REPORTED_LEADER, Event, Trace
+from dscheck.traces.events.event import EVERYWHERE, GROUP_SYNONYMS, NETWORK, REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.formats.header_fields import header_value, header_with_field
@@ -20,6 +22,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 _Variable = tuple[str, str, Any]  # its owner, name and value
+_GROUPS = ("group", *GROUP_SYNONYMS)
 
 
 def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
@@ -30,7 +33,7 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     """
     durations = options.durations()
     with_units = [duration for duration in durations.values() if has_unit(duration)]
-    if with_units and _unit_may_be_wrong(trace):
+    if _unit_may_be_wrong(trace, has_options=bool(with_units)):
         note = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
         trace = replace(trace, notes=(*trace.notes, note))
     if trace.has_header and (given := options.reading.times.unit) not in (None, trace.header.unit):
@@ -66,12 +69,20 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     return _map_events(replace(trace, time_bases=bases), lambda event: _rescale(event, factor))
 
 
-def _unit_may_be_wrong(trace: Trace) -> bool:
-    """Whether the unit is the default, and the timestamps do not confirm it by being dates."""
+def _unit_may_be_wrong(trace: Trace, *, has_options: bool) -> bool:
+    """Whether durations depend on the default unit, and the timestamps do not confirm it by being dates.
+
+    A header may mean nanoseconds, so its durations count only if the timestamps are dates in another unit.
+    """
+    header = trace.header
     timed = marks_of(trace.events, "time")
-    if trace.header.unit != "ns" or not timed.any():
+    if header.unit != "ns" or not timed.any():
         return False
-    return (trace.events[int(timed.argmax())].time or 0) // NANOSECONDS["s"] not in EPOCH_SECONDS
+    time = trace.events[int(timed.argmax())].time or 0
+    if has_options:
+        return time // NANOSECONDS["s"] not in EPOCH_SECONDS
+    has_durations = any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
+    return has_durations and any(time // per_second in EPOCH_SECONDS for per_second in (1, 10**3, 10**6))
 
 
 def _rescale(event: Event, factor: int) -> Event:
@@ -99,8 +110,6 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
     nodes = {*trace.header.nodes, *nodes_in(trace.events)}
     if trace.format == itf.NAME and nodes == {EVERYWHERE}:  # Only conformance can check such states.
         return trace
-    if (_observations(trace) & marks_of(trace.events, "holds")).any():
-        trace = _map_events(trace, _with_observed_lock)
     unread: dict[str, str] = {}  # the first example of each variable
 
     def add_unread(variables: Iterable[_Variable], where: str) -> None:
@@ -113,8 +122,9 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
     for index in (marks_of(trace.events, "variables") | marks_of(trace.events, "before")).nonzero()[0].tolist():
         event = trace.events[index]
         add_unread(_unread_variables(event, nodes, words), f"at {event.place}")
-        if "term" not in unread and event.before.get("term") is not None:
-            unread["term"] = f"The variable `term` in `vars_before` at {event.place} is not checked."
+        for name in ("term", REPORTED_LEADER):
+            if name not in unread and event.before.get(name) is not None:
+                unread[name] = f"The variable `{name}` in `vars_before` at {event.place} is not checked."
         for name, value in _checked_variables(event).items():
             if value is None:
                 unreadable.setdefault(name, event)
@@ -122,11 +132,12 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
                 names.add(name)
         if _has_reported_leader(event):
             names.add(REPORTED_LEADER)
+        names.update(_group_variables(event))
     if names:
         promoted = _map_events(trace, _promoted)
         # Terms without roles would make the result unknown, so they are read only if they show a violation.
-        if names != {"term"} or marks_of(trace.events, "role").any() or has_falling_term(promoted):
-            listed = ", ".join(f"`{name}`" for name in (*CHECKED_VARIABLES, REPORTED_LEADER) if name in names)
+        if names - {"term", *_GROUPS} or marks_of(trace.events, "role").any() or has_falling_term(promoted):
+            listed = ", ".join(f"`{name}`" for name in (*CHECKED_VARIABLES, REPORTED_LEADER, *_GROUPS) if name in names)
             trace = replace(promoted, notes=(*trace.notes, f"These variables are read as event fields: {listed}."))
     recorded = {name for name, field in CHECKED_VARIABLES.items() if marks_of(trace.events, field).any()}
     add_unread(_of_anyone(trace.header.initial, recorded - {"lock"}), "in the header's `init`")
@@ -136,24 +147,23 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
     }
     notes = [text for name, text in invalid.items() if name not in recorded]
     notes += [unread[name] for name in ("term", "lock") if name in unread and name in recorded]
+    notes += [unread[REPORTED_LEADER]] if REPORTED_LEADER in unread and "role" in recorded else []
     doubts = [f"{text} Correct it." for name, text in invalid.items() if name in recorded]
     claims = [text for name, text in unread.items() if name in ("role", "hold")]
     doubts += [f"{claim} Record it in the fields of an event of that node." for claim in claims[:1]]
-    doubts += (*islice(_unexplained_holders(trace), 1), *islice(_unexplained_leaders(trace, words), 1))
+    doubts += (
+        *islice(_unexplained_holders(trace, reads_variables=True), 1),
+        *islice(_unexplained_leaders(trace, words), 1),
+    )
     if not notes and not doubts:
         return trace
     return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
 
 
-def _observations(trace: Trace) -> Marks:
-    return packed(trace.events).with_other_fields(("observes",))
-
-
-def _with_observed_lock(event: Event) -> Event:
-    """Move `lock` and `hold` of an observation into its variables, where they neither acquire nor release."""
-    if event.holds is None or not event.other.get("observes"):
-        return event
-    return replace(event, lock=None, holds=None, variables={**event.variables, "lock": event.lock, "hold": event.holds})
+def with_observed_holders(trace: Trace) -> Trace:
+    """Keep a trace with a spec from being accepted if only the fields of an observation show a holder."""
+    doubts = tuple(islice(_unexplained_holders(trace, reads_variables=False), 1))
+    return replace(trace, unparsed=(*trace.unparsed, *doubts)) if doubts else trace
 
 
 def _of_anyone(variables: Mapping[str, Any], names: Iterable[str]) -> Iterator[_Variable]:
@@ -174,6 +184,8 @@ def _unread_variables(event: Event, nodes: Collection[str], words: Mapping[str, 
         is_shown = own is None or (name == "role" and _may_conflict(name, own, words))
         if not is_shown and _field_value(name, plain(value)) != own:
             yield event.node, name, value
+    if event.other.get(REPORTED_LEADER) not in (None, reported := event.variables.get(REPORTED_LEADER)):
+        yield event.node, REPORTED_LEADER, reported
 
 
 def _may_conflict(name: str, recorded: Any, words: Mapping[str, str]) -> bool:
@@ -204,42 +216,67 @@ def _has_reported_leader(event: Event) -> bool:
     return event.variables.get(REPORTED_LEADER) is not None and event.other.get(REPORTED_LEADER) is None
 
 
+def _group_variables(event: Event) -> dict[str, Any]:
+    """Return the variables that name the group of a role or term which is a variable too."""
+    found = {name: plain(event.variables[name]) for name in _GROUPS if event.variables.get(name) is not None}
+    is_needed = found and group_of(event)[0] is None and _checked_variables(event).keys() & {"role", "term"}
+    return found if is_needed else {}
+
+
 def _promoted(event: Event) -> Event:
     values = _checked_variables(event)
     changes: dict[str, Any] = {CHECKED_VARIABLES[name]: values[name] for name in values if _is_promoted(event, name)}
+    other = _group_variables(event)
     if _has_reported_leader(event):
-        changes["other"] = {**event.other, REPORTED_LEADER: plain(event.variables[REPORTED_LEADER])}
+        other[REPORTED_LEADER] = plain(event.variables[REPORTED_LEADER])
+    if other:
+        changes |= {"other": {**event.other, **other}, "group": other.get("group", event.group)}
     return replace(event, **changes)
 
 
-def _in_program_order(trace: Trace, chosen: Marks) -> Iterator[Event]:
+def _in_program_order(trace: Trace, chosen: Marks) -> list[int]:
     index = columns_of(trace).index
-    return map(trace.events.__getitem__, index[chosen[index]].tolist())
+    indices: list[int] = index[chosen[index]].tolist()
+    return indices
 
 
-def _unexplained_holders(trace: Trace) -> Iterator[str]:
+def _unexplained_holders(trace: Trace, *, reads_variables: bool) -> Iterator[str]:
     """Yield a sentence for each observation of a lock that its node has not acquired, or whose lease has expired."""
-    observes = (_observations(trace) & marks_of(trace.events, "variables")) | marks_of(trace.events, "before")
-    if not observes.any():
+    holds = marks_of(trace.events, "holds")
+    observations = packed(trace.events).with_other_fields(("observes",))
+    shows = observations & holds
+    if reads_variables:
+        shows |= ((observations | holds) & marks_of(trace.events, "variables")) | marks_of(trace.events, "before")
+    if not shows.any():
         return
     lease = header_value(trace.header, "lease")
-    held: dict[str, dict[str | int | None, int | None]] = {}  # the time of the last acquire, by node and lock
-    for event in _in_program_order(trace, marks_of(trace.events, "holds") | observes):
+    held: dict[str, dict[str | int | None, int]] = {}  # the last acquire, by node and lock
+
+    def doubts(at: int, event: Event, values: Mapping[str, Any], released: str | None = None) -> Iterator[str]:
+        lock = _field_value("lock", plain(values.get("lock"))) or event.lock
+        if not _field_value("hold", plain(values.get("hold"))) or (released is not None and lock == released):
+            return
+        since = [start for name, start in held[event.node].items() if lock in (None, name)]
+        subject = f"{event.node} is observed with a lock"
+        if not since:
+            yield f"{subject} without an acquire ({event.place}). Record the acquire."
+        elif lease is not None and all(_elapsed(trace, start, at) > lease for start in since):
+            yield f"{subject} beyond its lease ({event.place}). Record each renewal."
+
+    for at in _in_program_order(trace, holds | shows):
+        event = trace.events[at]
         locks = held.setdefault(event.node, {})
-        # A release itself shows that the lock was held before it.
-        for values in ({} if event.holds is False else event.before, event.variables if event.holds is None else {}):
-            if _field_value("hold", plain(values.get("hold"))):
-                lock = _field_value("lock", plain(values.get("lock"))) or event.lock
-                since = [time for name, time in locks.items() if lock in (None, name)]
-                subject = f"{event.node} is observed with a lock"
-                if not since:
-                    yield f"{subject} without an acquire ({event.place}). Record the acquire."
-                elif lease is not None and all(_elapsed(time, event.time) > lease for time in since):
-                    yield f"{subject} beyond its lease ({event.place}). Record each renewal."
-        if event.holds:
-            locks[event.lock] = event.time
+        observes = event.other.get("observes")
+        if reads_variables:  # A release itself shows that its lock was held before it.
+            yield from doubts(at, event, event.before, event.lock if event.holds is False and not observes else None)
+        if observes:
+            yield from doubts(at, event, {"hold": event.holds})
+        elif event.holds:
+            locks[event.lock] = at
         elif event.holds is not None:
             locks.pop(event.lock, None)
+        if reads_variables:
+            yield from doubts(at, event, event.variables)
 
 
 def _unexplained_leaders(trace: Trace, words: Mapping[str, str]) -> Iterator[str]:
@@ -248,7 +285,8 @@ def _unexplained_leaders(trace: Trace, words: Mapping[str, str]) -> Iterator[str
     if not has_before.any():
         return
     roles: dict[tuple[str, str | None], str] = {}  # by node and group
-    for event in _in_program_order(trace, marks_of(trace.events, "role") | has_before):
+    for at in _in_program_order(trace, marks_of(trace.events, "role") | has_before):
+        event = trace.events[at]
         member = event.node, group_of(event)[0]
         keeps_term = event.term is not None and event.before.get("term", event.term) == event.term
         known = (roles.get(member), event.role if keeps_term else None)
@@ -260,8 +298,21 @@ def _unexplained_leaders(trace: Trace, words: Mapping[str, str]) -> Iterator[str
             roles[member] = event.role
 
 
-def _elapsed(start: int | None, end: int | None) -> int:
-    return 0 if start is None or end is None else end - start
+@once_per_trace
+def _order_by_timestamps(trace: Trace) -> KnownOrder | NoOrder:
+    return known_order(replace(trace, header=replace(trace.header, order="per-node")))
+
+
+def _elapsed(trace: Trace, start: int, end: int) -> int:
+    """Return the time between two events of a node. One without a timestamp lies between its causes and effects."""
+    begins, ends = trace.events[start].time, trace.events[end].time
+    if begins is not None and ends is not None:
+        return ends - begins
+    order = _order_by_timestamps(trace)
+    if not isinstance(order, KnownOrder) or order.times is None:
+        return 0
+    row = order.columns.row
+    return int(order.times.earliest[row[end]]) - int(order.times.latest[row[start]])
 
 
 def _field_value(name: str, value: Any) -> str | int | None:

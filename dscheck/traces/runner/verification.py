@@ -50,7 +50,7 @@ from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.possible_runs import outline_of
-from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
+from dscheck.traces.runner.preparation import with_clock_options, with_observed_holders, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.separate_runs import (
     Log,
@@ -306,6 +306,8 @@ class _Verification:
             model = self._model_of(trace, file, spec)
             if spec in (None, model):
                 trace = with_promoted_variables(trace, words_of(trace, options))
+            else:
+                trace = with_observed_holders(trace)
             recorded, trace = trace, in_real_time_order(trace)
             # A causal order is declared of the lines, so only the checks of histories may see them sorted.
             lines = recorded if trace.header.order == "causal" and trace.events is not recorded.events else trace

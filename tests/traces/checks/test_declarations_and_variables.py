@@ -31,6 +31,10 @@ CAUSAL, TOTAL = {"order": "causal"}, {"order": "total"}
 ELECTED = [event("a", role="leader", term=1), event("b", role="follower", term=1)]
 TURNS = [event(node, lock="L", hold=hold) for node in "ab" for hold in (True, False)]
 WAS_LEADER, HAD_LOCK = {"role": "leader"}, {"lock": "L", "hold": True}
+SUCCESSION = [event(node, role="leader") for node in "aabb"]
+CRASHES = {"crashes": True, **TOTAL}
+FREE = event("a", lock="L", hold=False, observes=True)
+TWO_LOCKS = [*TURNS, TURNS[0], event("b", lock="M", hold=True)]
 
 VERDICTS = {
     "lines that causes sort": (CAUSAL, [RECV, *operation("b", "read"), *operation("a", "write"), SEND], 1),
@@ -58,6 +62,36 @@ VERDICTS = {
     "holder before a step": (TOTAL, [TURNS[0], event("b", vars_before=HAD_LOCK), *TURNS[1:]], 3),
     "known holder before a step": (TOTAL, [TURNS[0], event("a", vars_before=HAD_LOCK), *TURNS[1:]], 0),
     "holder before the first release": (TOTAL, [TURNS[1] | {"vars_before": HAD_LOCK}, *TURNS[2:]], 0),
+    "word in a transition": ({"words": {"on": "leader"}}, [ELECTED[0], event("b", role="off->on", term=1)], 1),
+    "resignation in a transition": (CRASHES, [*SUCCESSION, event("a", role="leader->resigned")], 1),
+    "resignation as a keyword": (CRASHES, [*SUCCESSION, event("a", role=":resigned")], 1),
+    "leader that had not crashed": (CRASHES, [*SUCCESSION, event("a", role="follower", vars_before=WAS_LEADER)], 1),
+    "leader that restarts": (CRASHES, [*SUCCESSION, event("a", role="follower")], 0),
+    "observation against its variable": (TOTAL, [TURNS[0], FREE | {"node": "b", "vars": {"hold": True}}], 3),
+    "observation of two locks": (TOTAL, [*TWO_LOCKS, TWO_LOCKS[-1] | {"observes": True, "vars": HAD_LOCK}], 3),
+    "acquire beside another lock": (TOTAL, [*TWO_LOCKS[:-1], TWO_LOCKS[-1] | {"vars": HAD_LOCK}], 3),
+    "release beside another lock": (TOTAL, [*TWO_LOCKS, event("b", lock="M", hold=False, vars_before=HAD_LOCK)], 3),
+    "late observation without a time": (
+        {"lease": 10},
+        [TURNS[0] | {"ts": 1}, event("a", ts=50), FREE | HAD_LOCK, TURNS[2] | {"ts": 45}],
+        3,
+    ),
+    "early observation without a time": (
+        {"lease": 10},
+        [TURNS[0] | {"ts": 1}, FREE | HAD_LOCK, TURNS[2] | {"ts": 45}],
+        0,
+    ),
+    **{
+        f"{name} in the variables": (
+            TOTAL,
+            [
+                event(node, vars={"role": role, name: group})
+                for node, role, group in (("a", "leader", 1), ("a", "follower", 2), ("b", "leader", 1))
+            ],
+            1,
+        )
+        for name in ("group", "shard")
+    },
 }
 
 
@@ -75,6 +109,30 @@ ASSUMPTIONS = {
     "only invalid roles": ({}, [SEND | {"vars": {"role": {"tag": "Leader"}}}, RECV], {}, "not a valid `role`"),
     "resigning follower": ({}, [*ELECTED, event("b", role="resigned")], {}, "resigns without a recorded leadership"),
     "two units": ({"clock": {"unit": "us"}}, [SEND, RECV], {"time_unit": "ms"}, "The unit ms is not used"),
+    "skipped number": ({}, [ELECTED[0] | {"seq": 3}, ELECTED[1]], {"checks": "single-leader"}, "`seq` skips a number"),
+    "settings without a spec": ({"settings": {"N": 1}, "set": {"N": 2}}, ELECTED, {}, "`set`, the header's `settings`"),
+    "lease of another check": ({"lease": 5}, [*ELECTED, TURNS[0]], {"checks": "single-leader"}, "--lease: not checked"),
+    "delay without deliveries": ({"delay": {"min": 9}}, [*ELECTED, event("a", ts=1)], {}, "no event has the kind"),
+    "Unix time in nanoseconds": (
+        {"delay": {"max": "5ms"}},
+        [SEND | {"ts": 1_700_000_000_000}, RECV | {"ts": 1_700_000_009_000}],
+        {},
+        "Timestamps are read as nanoseconds",
+    ),
+    "report beside the field": (
+        {},
+        [ELECTED[0], ELECTED[1] | {"reported_leader": "a", "vars": {"reported_leader": "c"}}],
+        {},
+        "`reported_leader` of b at",
+    ),
+    "report before a step": ({}, [*ELECTED, event("b", vars_before={"reported_leader": "c"})], {}, "`reported_leader`"),
+    "qualified report": ({"init": {"b.reported_leader": "c"}}, ELECTED, {}, "`reported_leader` of b in"),
+    "late step down": (
+        {},
+        [ELECTED[0], event("a", term=2), event("a", role="follower", term=5), event("b", role="leader", term=2)],
+        {},
+        "assumed not to lead it",
+    ),
 }
 
 
@@ -115,3 +173,29 @@ def test_states_of_a_model_checker_are_left_to_conformance(tmp_path):
     path = tmp_path / "run.itf.json"
     path.write_text(json.dumps({"vars": ["role"], "states": [{"role": "follower"}, {"role": "leader"}]}))
     assert not dscheck.verify(path).traces[0].answered
+
+
+@pytest.mark.parametrize(
+    ("events", "exit_code"),
+    [([TURNS[0], FREE, TURNS[2]], 1), ([TURNS[0], FREE | HAD_LOCK, *TURNS[1:]], 0), ([TURNS[2], FREE | HAD_LOCK], 3)],
+)
+def test_observations_neither_acquire_nor_release_in_a_trace_with_a_spec(verify, events, exit_code):
+    assert verify({"spec": "unused.dsc", **TOTAL}, events, checks="mutual-exclusion").exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("header", "exit_code"),
+    [
+        ({"clock": {"unit": "ms"}, "lease": 50}, 2),
+        ({"clock": {"unit": "us"}, "lease": 50}, 0),
+        ({"clock": {"unit": "ms", "skew": 0}, "lease": None, "words": None, "delivery": None}, 1),
+    ],
+)
+def test_bounds_of_a_file_without_timestamps_keep_their_unit(tmp_path, header, exit_code):
+    files = {
+        tmp_path / "idle.jsonl": (header, [event("c")]),
+        tmp_path / "locks.jsonl": ({"clock": {"unit": "us"}}, [TURNS[0] | {"ts": 1}, TURNS[2] | {"ts": 400}]),
+    }
+    for path, (fields, events) in files.items():
+        path.write_text("".join(f"{json.dumps(line)}\n" for line in [{"format": "dscheck-trace/1", **fields}, *events]))
+    assert dscheck.verify(list(files), merge=True).exit_code() == exit_code
