@@ -11,7 +11,8 @@ handler that accepts the message takes the obligation, as does a crashed receive
 torn delivery discharges it too, but does not enable it.
 
 A `fair` or `strong fair` handler has an additional obligation for each channel or message. A loss does not
-discharge that one, so a message that is sent infinitely often is eventually handled.
+discharge that one, so a message that is sent infinitely often is eventually handled. It ignores the timestamps that
+clocks attach, which differ with each send and are omitted unless some body, or a ghost, reads `now`.
 
 A quorum handler has one obligation for each process and set of field values, regardless of the senders.
 Redeliveries and Byzantine messages have none. A step that needs a Byzantine signature enables no obligation, but
@@ -32,6 +33,7 @@ properties are checked.
 
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from functools import partial
 from typing import Literal as OneOf
 
 from dscheck.model import domains
@@ -71,7 +73,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             return (Obligation(f"timeout {rule.about} of {rule.process}", "weak", (bound["self"],)),)
         case "hold":
             ends = bound["sender"], bound["receiver"]
-            return _delivery_obligations(*ends, bound["message"], fifo=fifo, condition=TRUE, enables=True)
+            return _delivery_obligations(*ends, bound["message"], fifo=fifo, enables=True)
         case "resume":
             return (Obligation(f"resume of {rule.process}", "weak", (bound["self"],)),)
         case _ if rule.fault_variant:
@@ -85,16 +87,17 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             sender = bound["sender"]
             receiver = bound["self"]
             message = bound["message"]
-            arrival = _delivery_obligations(sender, receiver, message, fifo=fifo, condition=TRUE, enables=enables)
+            delivery = partial(_delivery_obligations, sender, receiver, message, fifo=fifo, enables=enables)
+            arrival, unstamped = delivery(), delivery(ignored=(FIELD, "@"))
             # Each kind of persistent message has its own encoding.
             if rule.handles_persistent and isinstance(message.domain, domains.Message):
-                arrival = tuple(
+                arrival = unstamped = tuple(
                     replace(obligation, group=f"{obligation.group} {message.domain.kinds[0].name}")
                     for obligation in arrival
                 )
             if rule.kind == "discard" or rule.torn or not rule.fairness:
                 return arrival
-            return (*arrival, *(own for shared in arrival for own in _of_handler(rule, shared, has_come)))
+            return (*arrival, *(own for shared in unstamped for own in _of_handler(rule, shared, has_come)))
         case "loss" if fifo:
             place = bound["place"]
             head = Apply("==", (place, Literal(0, domains.Int(0, 0))), BOOL)
@@ -105,7 +108,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             sender = bound["sender"]
             receiver = bound["receiver"]
             message = bound["message"]
-            return _delivery_obligations(sender, receiver, message, fifo=False, condition=TRUE, enables=False)
+            return _delivery_obligations(sender, receiver, message, fifo=False, enables=False)
         case _:
             return ()
 
@@ -126,7 +129,14 @@ def _of_handler(rule: Rule, shared: Obligation, has_come: Expression) -> tuple[O
 
 
 def _delivery_obligations(
-    sender: Bound, receiver: Bound, message: Bound | None, *, fifo: bool, condition: Expression, enables: bool
+    sender: Bound,
+    receiver: Bound,
+    message: Bound | None,
+    *,
+    fifo: bool,
+    enables: bool,
+    condition: Expression = TRUE,
+    ignored: tuple[str, ...] = (FIELD,),
 ) -> tuple[Obligation, ...]:
     assert isinstance(sender.domain, domains.Id)
     assert isinstance(receiver.domain, domains.Id)
@@ -135,20 +145,20 @@ def _delivery_obligations(
         return (Obligation(group, "weak", (sender, receiver), condition, enables),)
     of = message.domain
     assert isinstance(of, domains.Message)
-    if not any(name.startswith(FIELD) for kind in of.kinds for name, _ in kind.fields):
+    if not any(name.startswith(ignored) for kind in of.kinds for name, _ in kind.fields):
         return (Obligation(group, "weak", (sender, receiver, message), condition, enables),)
     return tuple(
         Obligation(
-            group, "weak", (sender, receiver, *_declared_fields(message, kind)), is_kind(message, kind.name), enables
+            group, "weak", (sender, receiver, *_identity(message, kind, ignored)), is_kind(message, kind.name), enables
         )
         for kind in of.kinds
     )
 
 
-def _declared_fields(message: Bound, kind: domains.Record) -> tuple[Expression, ...]:
-    """Return the kind and fields of a message, without happens-before information."""
+def _identity(message: Bound, kind: domains.Record, ignored: tuple[str, ...]) -> tuple[Expression, ...]:
+    """Return the kind and fields of a message, except those whose names begin with an `ignored` prefix."""
     parts: list[Expression] = [Literal(kind.name, domains.Enum((kind.name,)))]
     for place, (name, field) in enumerate(kind.fields):
-        if not name.startswith(FIELD):
+        if not name.startswith(ignored):
             parts.append(Apply("payload", (message, Literal(place, domains.Int(place, place))), field))
     return tuple(parts)
