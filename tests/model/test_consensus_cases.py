@@ -418,3 +418,30 @@ check example: deadlock = false, {settings} expect holds
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert result.assumptions == ((f"a Byzantine `Vote` joins a tally even if {listed}",) if listed else ())
+
+
+@pytest.mark.parametrize(
+    ("header", "order", "is_listed"),
+    [
+        ("2 Vote", "unordered", True),
+        ("2 Vote from Q in Voter", "fifo", True),
+        ("2 Vote", "fifo", False),
+        ("3 Vote", "unordered", False),
+        ("2 Vote when not ran", "unordered", False),
+    ],
+)
+def test_a_quorum_that_uses_up_late_votes_is_a_stated_assumption(header, order, is_listed):
+    text = f"""protocol Late
+message Vote kept
+process Voter[3]:
+    on start:
+        send Vote to Leader
+process Leader:
+    var ran: bool = false
+    on {header}:
+        ran = true
+invariant over: Leader.ran implies quiet
+check late: network.order = {order} expect holds
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert any("leaves no new vote" in assumption for assumption in result.assumptions) is is_listed

@@ -176,6 +176,10 @@ class _Quorum:
         # Which votes were delivered is irrelevant if they form a quorum for every later step that counts them.
         is_reused = len(self.mail.quorums) > 1 or self.may_be_byzantine or bool(reads_in(self.threshold))
         if not is_read and not (self.mail.counted.stored and is_reused):
+            # A vote that is late, or outside the named senders, could run the handler again. Only `quiet` sees that.
+            may_omit = least < size and (self.mail.kept.stored or handler.sender is not None)
+            if may_omit and self.receipts.due.stored and self.lowering.uses_quiescence:
+                self.lowering.approximate(f"a quorum of `{self.kind}` leaves no new vote to disturb `quiet`")
             return None
         if size > MAX_SENDERS and not is_read:
             self.lowering.approximate(
