@@ -645,6 +645,21 @@ def test_an_accepted_trace_names_the_properties_that_only_leaves_out(write):
 
 
 @pytest.mark.parametrize(
+    ("check", "note"),
+    [
+        ("few", "The `constraint` of few is ignored."),
+        ("later", "Runs start in an initial state and need not follow the scenario `lit`."),
+        ("lit", "Runs start in an initial state and need not follow the scenario `lit`."),
+    ],
+)
+def test_an_accepted_trace_names_the_constraint_or_scenario_that_it_ignores(write, check, note):
+    checks = "check few: constraint not Lamp.lit expect holds\ncheck later: from lit expect holds\n"
+    spec = write("lamp.dsc", f"{LAMP}\nscenario lit:\n    Lamp toggle\n\n{checks}")
+    (trace,) = api.verify([HEADER, TOGGLE], spec, check=check).traces
+    assert trace.assumptions == (note,)
+
+
+@pytest.mark.parametrize(
     ("guard", "step", "is_stale"),
     [
         ("true", "Server on Ping from Client", False),

@@ -92,6 +92,14 @@ def _time_notes(configuration: Configuration, *, keeps_order: bool) -> Iterator[
         yield f"Properties with a deadline are not checked: {listed(names, _MAX_LISTED)}."
 
 
+def _search_notes(plan: Plan) -> Iterator[str]:
+    """Say that a trace or a test ignores the constraints and scenarios that steer the search of a check."""
+    if plan.configuration.constraints:
+        yield f"The `constraint` of {plan.name} is ignored."
+    if scenario := plan.scenario or next(reversed(plan.prefix), None):
+        yield f"Runs start in an initial state and need not follow the scenario `{scenario.name.name}`."
+
+
 def instance_notes(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> tuple[str, ...]:
     """Say what a run leaves out: other members of a sweep, other sizes for `every`, and properties outside `only`.
 
@@ -133,12 +141,12 @@ def run_notes(
 ) -> tuple[str, ...]:
     """Say where runs have other settings than `check` and `constants` ask for. None stands for the declared ones.
 
-    Unless the model checker judges the runs, which `is_checked` says, also say what they do not check about time.
+    Unless the model checker judges the runs, which `is_checked` says, also say what else of the check they ignore.
     """
-    configuration = _plan_or_declared(checked, check, constants).configuration
-    of_time = () if is_checked else _time_notes(configuration, keeps_order=True)
+    plan = _plan_or_declared(checked, check, constants)
+    ignored = () if is_checked else (*_time_notes(plan.configuration, keeps_order=True), *_search_notes(plan))
     overridden = override_notes(checked, check, constants) if check else ()
-    return (*instance_notes(checked, check, constants), *of_time, *overridden)
+    return (*instance_notes(checked, check, constants), *ignored, *overridden)
 
 
 def system_as_declared(checked: CheckedSpec, constants: Mapping[str, str]) -> System:
@@ -256,8 +264,9 @@ class TraceSpecs:
         """Return notes on the choice of settings for a trace. The check reports the errors of the spec."""
         try:
             settings = self._settings(path, trace, file)
-            of_time = _time_notes(_plan_or_declared(*settings).configuration, keeps_order=False)
-            return (*instance_notes(*settings), *of_time)
+            plan = _plan_or_declared(*settings)
+            of_time = _time_notes(plan.configuration, keeps_order=False)
+            return (*instance_notes(*settings), *of_time, *_search_notes(plan))
         except (OSError, SpecError):
             return ()
 
