@@ -57,7 +57,12 @@ from dscheck.model.system import Rule, System, Variable
 
 
 def lower(
-    checked: CheckedSpec, configuration: Configuration, probe: int | None = None, *, link_format_1: bool = False
+    checked: CheckedSpec,
+    configuration: Configuration,
+    probe: int | None = None,
+    *,
+    link_format_1: bool = False,
+    for_traces: bool = False,
 ) -> System:
     """Build the transition system of a spec under one configuration.
 
@@ -66,11 +71,12 @@ def lower(
         configuration: The settings of one check.
         probe: A branch outcome to replace by a failing assertion, in order to test whether it is reachable.
         link_format_1: Number the steps as format 1 of explorer links does. The result is unfit for verdicts.
+        for_traces: Keep the steps that a recorded trace may need although others have the same effect.
 
     Raises:
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
     """
-    lowering = Lowering(checked, configuration, probe, link_format_1)
+    lowering = Lowering(checked, configuration, probe, link_format_1, for_traces)
     traffic = [pair for pairs in checked.senders.values() for pair in pairs]
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.

@@ -26,11 +26,12 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration) -> Sy
     """
     durations = configuration.durations
     if not (durations.is_timed or configuration.pause):
-        return lower(checked, configuration)
+        return lower(checked, configuration, for_traces=True)
     only = configuration.only
     if durations.within:
         only = frozenset(checked.properties if only is None else only).difference(durations.within)
-    system = lower(checked, replace(configuration, durations=durations.without_bounds(), pause={}, only=only))
+    untimed = replace(configuration, durations=durations.without_bounds(), pause={}, only=only)
+    system = lower(checked, untimed, for_traces=True)
     timers_only = replace(durations, delay=None)  # This and the omitted properties could be refused with time.
     timed = lower(checked, replace(configuration, durations=timers_only, only=frozenset(), assumptions=frozenset()))
     for rule in timed.rules:

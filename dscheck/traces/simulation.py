@@ -150,6 +150,11 @@ class _Recorder:
         self._in_flight: dict[int, list[tuple[Value, str | None]]] = {}
         self._persistent_ids: dict[tuple[str, str, Value], str] = {}  # the latest id of each persistent message
         self._counted: set[tuple[str, str, Value, str | None]] = set()
+        self._tallies = {
+            (rule.name, rule.parameters[1].domain, rule.parameters[0].domain)
+            for rule in (*system.rules, *system.receipts)
+            if rule.name.startswith(TALLY)
+        }
         self._repeatable = persistent_kinds(system)
         self._messages = 0
         self._steps = 0
@@ -207,7 +212,7 @@ class _Recorder:
         """Record the delivery of a message that a quorum counts, unless it was recorded before."""
         sender, node, message = key = self._key(observed)
         msg = self._persistent_ids.get(key)
-        if any(rule.name == TALLY + message[0] for rule in (*self._system.rules, *self._system.receipts)):
+        if (TALLY + message[0], observed.note.sender.domain, observed.note.receiver.domain) in self._tallies:
             action = TALLY + message[0]
         if (*key, msg) not in self._counted:
             self._counted.add((*key, msg))

@@ -4,8 +4,8 @@ It compares all pairs of events to find their order, and enumerates every interl
 Each message of a run is a separate object, which a send event names and a delivery with that id must consume. Events
 are compared with steps field by field, as JSON values. Nodes, actions and messages must have the names of the spec.
 
-A quorum needs an unordered network, honest senders and a process that receives nothing else. `step_of` is not
-supported.
+A quorum needs an unordered network, honest senders and a process that receives nothing else. Its links must not
+fail, and an event cannot record both an ordinary handler and a quorum step. `step_of` is not supported.
 """
 
 from dataclasses import replace
@@ -162,7 +162,8 @@ class _Oracle:
                 continue  # Its delivery would be recorded.
             if rule in self.system.receipts and first.kind != "recv":
                 continue
-            if rule.kind == "discard" and first.kind == "recv" and first.action is None:
+            is_unhandled = rule.kind == "discard" or rule.name.startswith("tally ")
+            if first.kind == "recv" and (first.action is None if is_unhandled else self.skips_handler(run.state, step)):
                 continue
             if self.describes(events, run.state, step):
                 for after, taken in self.after(run, step, number):
@@ -172,6 +173,20 @@ class _Oracle:
                     if self.has_quorum(run.state, step, delivered):
                         named = self.naming(after, first, taken)._replace(delivered=delivered)
                         yield from self.recording(named, first.node, sends)
+
+    def skips_handler(self, state, step):
+        """Return whether a step only counts a vote that an ordinary handler accepts."""
+
+        def received(one):
+            return [self.message_of(note) for note in one.notes if note.note.kind == "received"]
+
+        def is_ordinary(one):
+            rule = self.system.rules[one.rule]
+            return rule.kind == "arrival" and rule not in self.system.receipts
+
+        if is_ordinary(step) or not received(step):
+            return False
+        return any(is_ordinary(one) and received(one) == received(step) for one in transitions(self.system, state))
 
     def has_quorum(self, state, step, delivered):
         rule = self.system.rules[step.rule]

@@ -41,6 +41,7 @@ class Lowering:
         message_domains: A cache of the message domain for each pair of process sets.
         settled: The conditions that are constant in some call. Their branches are not reported as dead.
         listeners: For each variable of pending messages, the handlers that could receive them.
+        for_traces: Whether a quorum may count Byzantine votes where honest ones suffice, which may not have arrived.
         link_format_1: Whether to divide the steps into rules as format 1 of explorer links does. Such a system has
             the same steps, but is unfit for verdicts; see `verdicts.link_formats`.
         broadcasting_hooks: The process sets whose `on start` or `on recover` can send several messages.
@@ -57,6 +58,7 @@ class Lowering:
     configuration: Configuration
     probe: int | None = None
     link_format_1: bool = False
+    for_traces: bool = False
     branches: list[tuple[Span, Span | None]] = field(default_factory=list)
     branch_numbers: dict[int, int] = field(default_factory=dict)
     counters: frozenset[str] = frozenset()

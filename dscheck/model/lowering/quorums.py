@@ -351,7 +351,7 @@ class _Quorum:
             is_byzantine = Apply("in", (self.voter, speaking), BOOL)
         is_willing = disjunction(self._has_sent(), is_byzantine)
         # The step is redundant while honest messages suffice and can still arrive, unless `said` records the liars.
-        is_distinct = bool(recorded) or lowering.keeps_redundant_steps
+        is_distinct = bool(recorded) or lowering.keeps_redundant_steps or lowering.for_traces
         matters = TRUE if is_distinct else negation(self._can_repeat())
         if is_distinct or self.receipts.spent.stored:
             matters = conjunction(matters, self._some(is_byzantine))

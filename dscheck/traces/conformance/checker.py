@@ -31,6 +31,7 @@ from dscheck.traces.conformance.name_matching import (
     rules_named,
 )
 from dscheck.traces.conformance.properties import Properties
+from dscheck.traces.conformance.quorum_deliveries import unmarked_tallies
 from dscheck.traces.conformance.send_times import assumed_send_times
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between
@@ -173,7 +174,8 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     trace = problem.trace
     system = matcher.system
     send_of = matching_of(trace).send_of
-    grouped = group_steps(problem.classes, matcher, problem.chosen, send_of, ungrouped=problem.sends_only)
+    tallies = unmarked_tallies(trace, problem.steps)
+    grouped = group_steps(problem.classes, matcher, problem.chosen, send_of, tallies, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
@@ -190,6 +192,9 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
         assert validation.execution is not None
         is_fifo = moves.tags.is_fifo
         notes += assumed_send_times(grouped, validation.execution, sends_only=problem.sends_only, is_fifo=is_fifo)
+        if tallies:
+            place = trace.events[min(tallies)].place
+            notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")
         if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
             notes.append("assumed that a message is `signed` or `said` from its step on, even if it is never sent")
         if bounds := [f"`{declared.name}`" for declared in system.properties if declared.kind == "bound"]:
@@ -229,7 +234,7 @@ def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, p
         return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="nothing checked")
     skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
     plain = f"{finding.reason}\n{coverage.describe(properties.count)}"
-    assumed = moves.assumed_deliveries()
+    assumed = sorted(moves.deliveries.assumed)
     caveats = uncovered(moves.steps.system, moves.hidden, skipped=skipped, blank=coverage.blank, assumed=assumed)
     by_timestamps = finding.data.get("by_timestamps")
     return replace(finding, reason="; ".join((plain, *caveats)), unconditional="" if by_timestamps else plain)

@@ -54,7 +54,7 @@ class SendLedger:
             elif message in released and not rule.handles_persistent and rule.fault_variant != "repeat":
                 released.remove(message)
         pending, lost = self.pending, self.lost
-        if rule.kind == "crash" or rule.torn:
+        if rule.kind in ("crash", "recover") or rule.torn:  # The sends of a torn step are pending until the recovery.
             crashed = (rule.process, step.bindings[0].value)
             lost = _sorted((*lost, *(entry for entry in pending if entry[0] == crashed)))
             pending = tuple(entry for entry in pending if entry[0] != crashed)

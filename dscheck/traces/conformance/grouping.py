@@ -39,12 +39,19 @@ class GroupedSteps:
 
 
 def group_steps(
-    classes: EventClasses, matcher: StepMatcher, chosen: Sequence[int], send_of: SendOf, *, ungrouped: bool
+    classes: EventClasses,
+    matcher: StepMatcher,
+    chosen: Sequence[int],
+    send_of: SendOf,
+    tallies: Mapping[int, frozenset[int]],
+    *,
+    ungrouped: bool,
 ) -> GroupedSteps:
     """Group events into steps, which keep the order of their first events.
 
     Args:
         chosen: the indices of the events to validate, in program order.
+        tallies: further candidate rules for some deliveries.
         ungrouped: ignore the fields that tie an event to a step, so that each event is a step.
     """
     class_of = classes.class_of
@@ -56,10 +63,12 @@ def group_steps(
     maybe_torn = _before_torn_sends(classes, groups, labels)
     late_sends = set(late)
     interrupted = {index for index, group in groups.items() if group[-1] in late_sends} if late else set()
+    key_of = keys.__getitem__
     first_equal: dict[Hashable, int] = {}
     originals = [
         first_equal.setdefault(
-            (labels[index] is None, index in maybe_torn, index in interrupted, *map(keys.__getitem__, group)), index
+            (labels[index] is None, index in maybe_torn, index in interrupted, index in tallies, *map(key_of, group)),
+            index,
         )
         for index, group in groups.items()
     ]
@@ -79,6 +88,8 @@ def group_steps(
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
     for index, step in distinct.items():
+        if index in tallies:
+            step.first = replace(step.first, rules=tallies[index].union(step.first.rules or ()))
         step.rules = candidates.of(step, may_be_torn=index in maybe_torn)
         step.is_interrupted = index in interrupted
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))

@@ -64,7 +64,7 @@ class Moves:
         self._hides_recoveries = any(rules[at].kind == "recover" and not rules[at].torn for at in hidden)
         self._follows_ids = grouped.links.constrain
         self._keeps_origins = any(step.is_lone_send and step.first.before for step in grouped.steps.values())
-        self.deliveries = RecordedDeliveries(steps.system, grouped.steps.values(), hidden)
+        self.deliveries = RecordedDeliveries(steps, grouped.steps.values(), hidden)
         self._configurations: dict[Hashable, Configuration] = {}
         self._matches: dict[Hashable, tuple[Move, ...]] = {}
         self._hidden_transitions: dict[State, list[tuple[Actor, Transition]]] = {}
@@ -218,10 +218,6 @@ class Moves:
             for between in self.tags.after_step(tags, state, arrival, delivery, marks=False)
             for after in self.tags.after_step(between, arrival.successor, step, None, marks=marks)
         ]
-
-    def assumed_deliveries(self) -> list[str]:
-        """Return the message kinds that a quorum handler may have counted without any recorded delivery."""
-        return [] if self.steps.queued_quorums else sorted(self.deliveries.assumed)
 
     def _matching_deferred(self, item: RecordedStep, state: State, ledger: SendLedger) -> Iterator[Move]:
         """Yield the moves that match an action or a send, which may belong to any earlier step of its process."""

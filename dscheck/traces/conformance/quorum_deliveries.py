@@ -9,11 +9,12 @@ from collections.abc import Iterable
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
-from dscheck.model.system import TALLY, System
+from dscheck.model.system import TALLY
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_of
 from dscheck.traces.conformance.steps import Actor, Process, Steps, process_set
+from dscheck.traces.events.event import Trace
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
 Votes = frozenset[tuple[Process, Process, Value]]
@@ -42,6 +43,33 @@ def is_bypassed(steps: Steps, rule: int, note: EvaluatedNote, state: State) -> b
     return only_counts != {True}
 
 
+def unmarked_tallies(trace: Trace, steps: Steps) -> dict[int, frozenset[int]]:
+    """Return the deliveries that may only join a tally although their action does not say so, with the rules for that.
+
+    A generated run has `settings` in its header. If it has no `TALLY` action, it names such deliveries after their
+    quorum handler, and lists them directly before its step and without variables.
+    """
+    if not steps.contested_votes or "settings" not in trace.header.other:
+        return {}
+    rules = steps.system.rules
+    tallies = {
+        f"on {kind}": frozenset(at for at, rule in enumerate(rules) if rule.name == TALLY + kind)
+        for kind in steps.contested_votes
+    }
+    found = {}
+    handler: tuple[str, str] | None = None
+    for index in reversed(range(len(trace.events))):
+        event = trace.events[index]
+        action = event.action or ""
+        if action.startswith(TALLY):
+            return {}
+        if event.kind == "recv" and not event.variables and (event.node, action) == handler:
+            found[index] = tallies[action]
+        else:
+            handler = (event.node, action) if event.kind == "internal" and action in tallies else None
+    return found
+
+
 class RecordedDeliveries:
     """Relates quorum handlers to the recorded deliveries. Hidden handlers are exempt.
 
@@ -50,12 +78,14 @@ class RecordedDeliveries:
             or at a process that crashes, which erases its tally and needs the votes delivered again.
     """
 
-    def __init__(self, system: System, items: Iterable[RecordedStep], hidden: frozenset[int]) -> None:
+    def __init__(self, steps: Steps, items: Iterable[RecordedStep], hidden: frozenset[int]) -> None:
         """Find the handlers whose messages the recorded steps certainly deliver."""
-        self._system = system
+        self._system = system = steps.system
         self._layout = layout_of(system)
         rules = system.rules
         self._quorums = {at for at, rule in enumerate(rules) if rule.kind == "quorum"} - hidden
+        # Without a Byzantine vote, a quorum in a FIFO network counts only what earlier steps have delivered.
+        self._exact = {at for at in steps.queued_quorums if rules[at].fault_variant != "lie"}
         self._handlers = {(rules[at].process, rules[at].about) for at in self._quorums}
         self._recorded: set[tuple[str | None, str]] = set()
         self._crashing: set[Actor] = set()
@@ -87,14 +117,15 @@ class RecordedDeliveries:
         if (rule.process, rule.about) not in self._recorded and not any(
             receiver == actor and message[0] == rule.about for _, receiver, message in votes
         ):
-            self.assumed.add(rule.about)
+            if step.rule not in self._exact:
+                self.assumed.add(rule.about)
             return None
         heard = {ends_of(note)[0]: note.message for note in step.notes if note.note.kind == "heard"}
         senders = [sender for sender, message in heard.items() if sender == actor or (sender, actor, message) in votes]
         scope = scope_of(self._system, before, layout=self._layout).bind("self", actor[1])
         needed = len(heard) if rule.threshold is None else evaluate(rule.threshold, scope)
         if len(senders) >= needed:
-            if actor in self._crashing or rule.process in self._hides_crashes:
+            if step.rule not in self._exact and (actor in self._crashing or rule.process in self._hides_crashes):
                 self.assumed.add(f"{rule.about} again after a crash")
             return None
         names = ", ".join(self._system.process_name(*entry) for entry in sorted(senders))

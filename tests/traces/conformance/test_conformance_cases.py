@@ -5,6 +5,7 @@ from functools import cache
 
 import pytest
 
+import dscheck
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -141,6 +142,7 @@ network:
 check all: expect holds
 """
 LOOSE_TALLY = TALLY.replace("order fifo", "order unordered")
+CLERK = "process Clerk:\n    var done: bool = false\n\n    on 2 Vote when not done:\n        done = true"
 CRASHES = "crash up to 1 of Reader\n    recover up to 1 of Reader\n    crash up to 1 of Writer"
 SPECS = {
     "pipe": PIPE,
@@ -173,6 +175,16 @@ SPECS = {
     "choosy tally": LOOSE_TALLY.replace("on Vote:", "on Vote when heard == 0:"),
     "small loose tally": LOOSE_TALLY.replace("check all", "invariant few: Chair.heard < 2\n\ncheck all"),
     "cut poll": POLL.replace("check all", "network:\n    cut up to 1\n\ncheck all"),
+    "two tallies": LOOSE_TALLY.replace("process Voter", f"{CLERK}\n\nprocess Voter").replace(
+        "send Vote to Chair", "send Vote to Chair\n        send Vote to Clerk"
+    ),
+    "lying tally": TALLY.replace("check all", "faults:\n    byzantine up to 2 of Voter\n\ncheck all"),
+    "lying poll": POLL.replace("Voter[2]", "Voter[3]").replace(
+        "check all", "faults:\n    byzantine up to 1 of Voter\n\ncheck all"
+    ),
+    "torn pipe": PIPE.replace(
+        "network:", "faults:\n    crash up to 1 of Writer\n    recover up to 1 of Writer\n    torn\n\nnetwork:"
+    ),
     "reset pipe": PIPE.replace("order fifo", "reset\n\nfaults:\n    crash up to 1 of Writer"),
     "shifted pipe": PIPE.replace("stop(code in {0, 1}) when n == 2", "stop(v in {0, 1})").replace(
         "send Stop to Reader", "send Stop to Reader\n        send Put(v + 1) to Reader"
@@ -226,6 +238,8 @@ ONE, TWO = ({"message": "Put", "args": {"v": v}} for v in (1, 2))
 SWAPPED = [act("put", step=1), act("put", step=2), send("m2", step=2), send("m1", step=1)]
 TALLIED = [TOTAL, VOTES[0], VOTES[2], recv("v01", "Chair"), recv("v11", "Chair")]
 CUT = act("cut", "network", args={"a": "Chair", "b": "Voter[1]"})
+GENERATED = TOTAL | {"settings": {}}
+COUNTED = [event | {"action": "on Vote"} for event in (*TALLIED[3:], WON | {"vars": {}})]
 CRASH = act("crash", "Reader")
 OVERLAP = [(0, "enter", 1000), (1, "enter", 2000), (1, "leave", 3000), (0, "leave", 4000)]
 
@@ -421,6 +435,26 @@ CASES = {
     ),
     "vote over a failed link": ("cut poll", [*TALLIED[:3], CUT, *TALLIED[3:]], "rejected", "link"),
     "vote before its link fails": ("cut poll", [*TALLIED, CUT], "accepted", ""),
+    "generated votes without `tally`": (
+        "small loose tally",
+        [GENERATED, *TALLIED[1:3], *COUNTED],
+        "accepted",
+        "assumed that a delivery",
+    ),
+    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted", "assumed that"),
+    "generated votes without a quorum step": (
+        "small loose tally",
+        [GENERATED, *TALLIED[1:3], *COUNTED[:2]],
+        "rejected",
+        "",
+    ),
+    "logged votes before a quorum step": ("small loose tally", [*TALLIED[:3], *COUNTED], "rejected", "few"),
+    "Byzantine votes in a FIFO network": (
+        "lying tally",
+        [act("Vote", "Chair", vars={"won": True})],
+        "accepted",
+        "may be unrecorded: deliveries of Vote",
+    ),
     # Crashes
     "reset that may follow a delivery": (
         "reset pipe",
@@ -629,13 +663,26 @@ def test_sends_only_compares_an_event_without_an_action(fields, outcome):
     assert verdict("pipe", records, sends_only=True).outcome == outcome
 
 
-@pytest.mark.parametrize("spec", ["loose tally", "cut poll"])
+@pytest.mark.parametrize("spec", ["loose tally", "cut poll", "two tallies"])
 @pytest.mark.second_tier
 def test_simulated_votes_that_only_join_a_tally_are_accepted(spec):
-    traces = list(simulate(steps_of(spec).system, runs=10, steps=12, seed=1, of=steps_of(spec)))
+    traces = list(simulate(steps_of(spec).system, runs=10, steps=20, seed=1, of=steps_of(spec)))
     assert any(event.action == "tally Vote" for trace in traces for event in trace.events)
     for trace in traces:
         assert conforms(trace, steps_of(spec).system, steps=steps_of(spec)).outcome == "accepted"
+
+
+@pytest.mark.parametrize(("peer", "outcome"), [("Voter[2]", "accepted"), ("Voter[0]", "rejected")])
+def test_byzantine_vote_completes_a_quorum_before_an_honest_one_arrives(tmp_path, peer, outcome):
+    (spec := tmp_path / "poll.dsc").write_text(SPECS["lying poll"])
+    records = [*TALLIED[:4], recv(None, "Chair", peer=peer, message="Vote"), WON]
+    assert dscheck.verify(records, spec, checks="conformance").traces[0].outcome == outcome
+
+
+def test_sends_only_loses_the_messages_of_a_torn_step_at_the_recovery():
+    torn, recover, sent = act("twice", torn=True), act("recover"), send(None, action="twice", torn=True)
+    assert verdict("torn pipe", [torn, sent, recover], sends_only=True).outcome == "accepted"
+    assert verdict("torn pipe", [torn, recover, sent], sends_only=True).outcome == "rejected"
 
 
 def test_acceptance_names_the_crashes_that_hidden_steps_allow():

@@ -93,6 +93,10 @@ final: true
 
 check all: expect holds
 """
+# An ordinary handler counts the votes too, until it has seen two.
+COUNTED_BALLOT = BALLOT.replace(
+    "    on 2 Vote", "    var seen: 0..2 = 0\n\n    on Vote(round) when seen < 2:\n        seen += 1\n\n    on 2 Vote"
+)
 STREAMS = {
     "fifo": ("", "order fifo"),
     "unordered": ("", "order unordered"),
@@ -119,7 +123,7 @@ def steps_of(name):
         kept, network = STREAMS[name]
         (system,) = systems_of(STREAM.replace("KEPT", kept).replace("NETWORK", network))
     else:
-        own = {"free": FREE, "ballot": BALLOT}
+        own = {"free": FREE, "ballot": BALLOT, "counted ballot": COUNTED_BALLOT}
         system = systems_of(own[name])[0] if name in own else system_of(*name.split(":"))
     return Steps(system, GeneratedStepper)
 
@@ -299,6 +303,23 @@ def test_unrelated_events_do_not_change_a_rejection(name, seeds):
         last = max(event.seq for event in trace.events if event.node == node)
         padding = [Event(node, last + 1 + at, other={"observes": True}) for at in range(30)]
         assert verdict(with_events(trace, [*padding, *trace.events]), name).outcome is verdict(trace, name).outcome
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seeds", seed_blocks(20, 300))
+def test_verdict_on_votes_with_an_ordinary_handler_agrees_with_oracle(seeds):
+    outcomes = set()
+    for seed in seeds:
+        random = Random(seed)
+        trace = simulated("counted ballot", 10, seed)
+        events = [
+            replace(event, action=None) if event.kind == "recv" and random.random() < 0.6 else event
+            for event in trace.events
+        ]
+        trace = replace(with_events(trace, events), header=replace(trace.header, other={}))
+        outcomes.add(outcome := verdict(trace, "counted ballot").outcome)
+        assert outcome is expected_outcome(trace, "counted ballot", (), invariants=True), seed
+    assert outcomes == {ACCEPTED, REJECTED}
 
 
 def timed_sections(seed, skew):
