@@ -17,6 +17,7 @@ from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER
 from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import READERS
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.tagged_values import decode
 from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
 
 _FORMATS = ", ".join(reader.name for reader in READERS)
@@ -111,12 +112,12 @@ def initial_value(text: str) -> Any:
     """Parse an initial value: JSON as in a trace, `nil`, or else a plain string.
 
     Raises:
-        UserError: the JSON gives a key two values, or has too large a number.
+        UserError: the JSON gives a key two values, or has a malformed tag or too large a number.
     """
     if text == "nil":
         return None
     try:
-        return STRICT_RECORD_DECODER.decode(text)
+        return decode(STRICT_RECORD_DECODER.decode(text))
     except json.JSONDecodeError:
         return text
     except ValueError as error:

@@ -120,6 +120,8 @@ def test_the_initial_value_and_the_model(trace, dscheck):
     [
         (['{"x": 0, "x": "NaN"}'], 2, "`x` has two values"),
         (['{"x": NaN, "x": NaN}'], 0, ""),
+        (['{"#map": [["x", "NaN"]]}'], 0, ""),
+        (['{"x": {"#set": 1}}'], 2, "#set must hold an array"),
         (['{"x": 0}', '{"x": "NaN"}'], 0, "--initial is given more than once"),
     ],
 )

@@ -225,6 +225,8 @@ def in_known_order(trace: Trace) -> Trace | None:
     Each invocation moves to just before the first return that is not known to precede it. Operations of one process
     may then overlap, which only allows more.
     """
+    if trace.overlap:
+        return None
     order = known_order(trace)
     # Clocks are not assumed to agree against causes, or against the lines that order the untimed operations.
     if isinstance(order, KnownOrder) and (order.contradiction is not None or not _is_timed(trace)):
@@ -283,7 +285,7 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
     """
     if trace.header.order == "total":
         return ""
-    if reason := _why_causes_are_unusable(trace):
+    if reason := why_files_overlap(trace) or _why_causes_are_unusable(trace):
         return reason
     if BY_CAUSES in trace.notes:
         return _why_causes_do_not_suffice(trace)
@@ -299,6 +301,11 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
             "clock, or pass --order total if one file has all lines in real-time order."
         )
     return ""
+
+
+def why_files_overlap(trace: Trace) -> str:
+    """Return a sentence and a remedy if the operations of a process in several files have no order."""
+    return trace.overlap and f"{trace.overlap} Give each process its own name, or continue `seq` across its files."
 
 
 def _why_causes_are_unusable(trace: Trace) -> str:

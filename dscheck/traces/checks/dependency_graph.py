@@ -11,6 +11,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.history_order import (
     in_program_order,
     order_is_uncertain,
+    why_files_overlap,
     why_order_is_refuted,
     why_unordered,
 )
@@ -259,8 +260,10 @@ def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: Iso
         lines = [summary, finding.reason, *([_ASSUMED_ORIGINS] if verdicts.assumes_origins else [])]
         return replace(finding, reason="\n".join(lines), data={**data, **finding.data})
     if level == STRICT and lacks_real_time:
-        reason = f"The real-time order is uncertain. Record timestamps from one clock in `ts`.\n{summary}"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="order", data=data)
+        reason = (
+            why_files_overlap(trace) or "The real-time order is uncertain. Record timestamps from one clock in `ts`."
+        )
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, f"{reason}\n{summary}", kind="order", data=data)
     reason = f"The search ran out of time. Raise --timeout, or append unique values to lists.\n{summary}"
     return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="budget", data=data)
 

@@ -11,7 +11,12 @@ from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.record import record
-from dscheck.traces.causality.history_order import OF_LINES, rests_on_timestamps, why_numbers_are_ambiguous
+from dscheck.traces.causality.history_order import (
+    OF_LINES,
+    rests_on_timestamps,
+    why_files_overlap,
+    why_numbers_are_ambiguous,
+)
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.checks import (
     CHECKS,
@@ -173,7 +178,7 @@ def require_evidence(
         required: the names of the checks that the user requested.
     """
     scales = _scales(trace)
-    reviewed = [_review(trace, _review_times(trace, finding, scales)) for finding in findings]
+    reviewed = [_review(trace, _review_overlap(trace, _review_times(trace, finding, scales))) for finding in findings]
     for position, finding in enumerate(reviewed):
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
@@ -273,6 +278,20 @@ def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]
     if finding.outcome is TraceOutcome.REJECTED:
         reason += f"\nTaken at face value, they show a violation: {finding.reason}"
     return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+
+
+def _review_overlap(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Make a verdict unknown if it uses the order of a node's operations, and their files overlap in time."""
+    has_verdict = finding.outcome in (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
+    if not (trace.overlap and has_verdict and finding.check in (*_HISTORY_CHECKS, CONFORMANCE)):
+        return finding
+    data = finding.data
+    if "levels" in data:  # An invalid read has no cycle, and the isolation check itself doubts real time.
+        is_invalid_read = data["levels"]["read-committed"] is False and "cycle" not in data
+        if is_invalid_read or not data["session_order"]:
+            return finding
+    reason = why_files_overlap(trace)
+    return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts)
 
 
 def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:

@@ -223,6 +223,7 @@ class Trace:
         spellings: for each noun and value that was read, its first text and location, to compare with other files.
         claims: the lines that announce a leader in a file without roles, and their words.
         execution_of: the input that the API read it from, if that holds several executions; otherwise empty.
+        overlap: a sentence if the operations of a node are in several files, whose timestamps overlap.
     """
 
     name: str
@@ -244,6 +245,7 @@ class Trace:
     execution_of: str = field(default="", compare=False)
     spellings: Mapping[tuple[str, Any], tuple[str, Place]] = field(default_factory=dict, compare=False, repr=False)
     claims: tuple[tuple[Place, str], ...] = field(default=(), compare=False, repr=False)
+    overlap: str = field(default="", compare=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

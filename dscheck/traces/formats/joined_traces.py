@@ -3,9 +3,6 @@
 Events keep their locations and their order within each file. Files are interleaved by timestamp if all events
 have one, and concatenated otherwise; neither implies an order between nodes. The headers are combined and must
 agree.
-
-A node may appear in several files, after a restart or a log rotation. Its sequence numbers order its events
-unless they restart. Vector clocks that restart are ambiguous, so they are dropped in favour of the messages.
 """
 
 from collections import Counter
@@ -18,11 +15,12 @@ from typing import Any, Literal
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
 from dscheck.traces.formats.reading import NO_OPTIONS
+from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
@@ -77,6 +75,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "has_header": all(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
+        "overlap": max(trace.overlap for trace in traces),
     }
     spellings = Spellings()
     unread |= _compared_readings(traces, spellings, doubts)
@@ -108,12 +107,9 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     elif several and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
-    is_history = any(kinds_of(trace.events, _CALLS).any() for trace in traces)
-    order = _program_order(traces) if several and is_history and not (by_time or rotated) else None
-    events = _events(traces, by_time=by_time, rotated=rotated)
-    if several:
-        events, assumed = resolve_restarts(events, several, rotated=rotated, order=order)
-        notes = (*notes, *assumed)
+    events, assumed, overlap = _events(traces, several, by_time=by_time, rotated=rotated)
+    notes = (*notes, *assumed)
+    unread["overlap"] = unread["overlap"] or overlap
     header = replace(header, nodes=tuple(nodes))
     return doubts.attach_to(Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread))
 
@@ -150,46 +146,26 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
     return Part(part.file, replace(part.trace, events=events))
 
 
-def _events(traces: list[Trace], *, by_time: bool, rotated: bool) -> Sequence[Event]:
-    """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort."""
+def _events(
+    traces: list[Trace], several: Collection[str], *, by_time: bool, rotated: bool
+) -> tuple[Sequence[Event], tuple[str, ...], str]:
+    """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
+
+    Returns:
+        The events, notes on the nodes that are in `several` files, and the value of `Trace.overlap`.
+    """
     timed = by_time or not any(
         rotated or kinds_of(trace.events, _CALLS).any() or not marks_of(trace.events, "time").all() for trace in traces
     )
     latest = [np.maximum.accumulate(times_of(trace.events)) for trace in traces] if timed else []
+    sizes = [len(trace.events) for trace in traces]
     events = packed(traces.pop(0).events)
     while traces:
         events.absorb(packed(traces.pop(0).events))
+    notes, overlap = resolve_restarts(events, sizes, several, by_time=by_time, rotated=rotated) if several else ((), "")
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
-    return events
-
-
-def _program_order(traces: Sequence[Trace]) -> Numbers:
-    """Return the positions of the events of concatenated histories, with those of each node in program order.
-
-    Within a file, that is the order of the sequence numbers unless they repeat. The files of a node are interleaved by
-    timestamp if all its events have one, unless that would separate a completion from the event before it.
-    """
-    untimed: set[str] = set()
-    spans: dict[str, list[Numbers]] = {}  # by node: for each of its files, the positions, times and sort keys
-    offset = 0
-    for trace in traces:
-        events = packed(trace.events)
-        (names, node), seq, times = events.nodes(), events.numbers("seq"), times_of(events)
-        untimed.update(names[at] for at in np.unique(node[~events.marks("time")]))
-        completes = kinds_of(events, ("ok", "fail", "info"))
-        by_node = np.argsort(node, kind="stable")
-        for own in filter(len, np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1)):
-            by_seq = own if _has_duplicates(node[own], seq[own]) else own[np.argsort(seq[own])]
-            latest = np.maximum.accumulate(np.where(completes[by_seq], times[by_seq[0]], times[by_seq]))
-            spans.setdefault(names[node[own[0]]], []).append(np.stack([by_seq + offset, times[by_seq], latest]))
-        offset += len(node)
-    order = []
-    for name, of_node in spans.items():
-        positions, times, keys = np.concatenate(of_node, axis=1)
-        by_time = np.argsort(keys, kind="stable")
-        order.append(positions if name in untimed or (np.diff(times[by_time]) < 0).any() else positions[by_time])
-    return np.concatenate(order)
+    return events, notes, overlap
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:
@@ -259,47 +235,3 @@ def _combined_fields(parts: Sequence[Part]) -> dict[str, Any]:
 def _place(part: Part) -> Place:
     """Return the location of a part's header."""
     return Place(part.file, 1 if part.trace.format == "native" else 0)
-
-
-def resolve_restarts(
-    events: Sequence[Event], nodes: Collection[str], *, rotated: bool = False, order: Numbers | None = None
-) -> tuple[Sequence[Event], tuple[str, ...]]:
-    """Resolve restarted sequence numbers and clocks of the nodes that span several files; return events and notes.
-
-    The new numbers follow the positions in `order`, or else the order of the events.
-    """
-    events = packed(events)
-    (names, node) = events.nodes()
-    own = events.own_entries()
-    seq = events.numbers("seq")
-    notes: tuple[str, ...] = ()
-    several = np.isin(node, [at for at, name in enumerate(names) if name in nodes])
-    if _has_duplicates(node[several], seq[several]):
-        order = np.argsort(node, kind="stable") if order is None else order[np.argsort(node[order], kind="stable")]
-        starts = np.searchsorted(node[order], np.arange(len(names)))
-        rank = np.empty(len(node), np.int64)
-        rank[order] = np.arange(1, len(node) + 1) - starts[node[order]]
-        seq[:] = np.where(several, rank, seq)
-        notes = (
-            ()
-            if rotated
-            else (f"Events of {_shown(nodes)} span several files, and are ordered by timestamp, or else by file.",)
-        )
-    clocked = several & (own > 0)
-    if _has_duplicates(node[clocked], own[clocked]):
-        events.forget_clocks()
-        notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")
-    return events, notes
-
-
-def _shown(nodes: Collection[str]) -> str:
-    names = sorted(nodes)
-    return ", ".join(names[:3]) + (", …" if len(names) > 3 else "")
-
-
-def _has_duplicates(node: Numbers, value: Numbers) -> bool:
-    """Return whether some node has the same value twice."""
-    order = np.lexsort((value, node))
-    node = node[order]
-    value = value[order]
-    return bool(((node[1:] == node[:-1]) & (value[1:] == value[:-1])).any())

@@ -459,7 +459,10 @@ def test_key_of_any_type_takes_the_initial_value_of_its_text(key, name, level):
         ("w y 1; r x 1; w x 1", (0, 20, 10), "causal", "accepted"),
         ("w y 1; r x null; w x 1", (20, 30, 10), "causal", "rejected"),
         ("w y 1; r x 1; w x 1", (0, 11, 10), "serializable", "accepted"),
-        ("w y 1; r x null; w x 1", (0, 11, 10), "causal", "accepted"),
+        ("w y 1; r x null; w x 1", (0, 11, 10), "causal", "unknown"),
+        ("w x 1; w y 1; r x null", (0, 20, 2), "causal", "unknown"),
+        ("r x null; w y 1; w x 1", (20, 30, 29), "strict-serializable", "unknown"),
+        ("w y 1; r x 2; w x 1", (0, 11, 10), "causal", "rejected"),
     ],
 )
 def test_session_in_two_files_follows_its_timestamps(tmp_path, text, times, level, outcome, has_untimed_event):

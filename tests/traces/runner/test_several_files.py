@@ -124,6 +124,12 @@ RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node"
          {"a": ["a:1", "a:2", "a2:1", "a2:2"]}, "messages determine the order"),
         ({"a": [{"node": "a", "vc": {"a": 1}}], "a2": [{"node": "a", "vc": {"a": 2}}]},
          {"a": ["a:1", "a2:1"]}, "span several"),
+        ({"a": [{"node": "a", "seq": 2}, {"node": "a", "seq": 1}], "a2": [{"node": "a", "seq": 1}]},
+         {"a": ["a:2", "a:1", "a2:1"]}, "span several"),
+        ({"a": [{"node": "a", "seq": 2}, {"node": "b"}], "a2": [{"node": "a", "seq": 1}, {"node": "b"}]},
+         {"a": ["a2:1", "a:1"], "b": ["a:2", "a2:2"]}, "Events of b span"),
+        ({"a": [{"node": "a", "seq": seq} for seq in (1, 2)], "a2": [{"node": "a", "seq": seq} for seq in (3, 1)]},
+         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}, "span several"),
     ],
 )  # fmt: skip
 def test_node_may_continue_in_another_file(files, numbers, note, limit, written, monkeypatch):
@@ -156,6 +162,33 @@ def operation(node, function, value, begins, ends):
         {**call, "kind": "invoke", "value": argument, **times[0]},
         {**call, "kind": "ok", "value": result, **times[1]},
     ]
+
+
+WRITTEN = operation("a", "write", 7, 1, 9)
+
+
+@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency", "session-guarantees"])
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"a": operation("a", "read", 7, 1, 2) + operation("a", "write", 7, 3, 9), "b": operation("a", "read", 7, 0, 8)},
+        {"a": [{"node": "a"}, *operation("a", "write", 7, 5, 6)], "b": operation("a", "read", 7, 1, 2)},
+        {
+            "a": [WRITTEN[0], {"node": "a", "ts": 5}, WRITTEN[1], *operation("a", "read", 7, 10, 11)],
+            "b": operation("a", "write", 8, 3, 4)[:1],
+        },
+    ],
+)
+def test_verdict_does_not_rest_on_files_that_timestamps_cannot_order(files, check, written):
+    report = dscheck.verify(written(**files), merge=True, checks=check)
+    assert (report.outcome, "files of a cannot be ordered" in str(report)) == ("unknown", True)
+
+
+@pytest.mark.parametrize("numbers", [(1, 2, 3), (1, 3, 4), (1, 2, 2)])
+def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
+    first = [{"node": "a", "seq": seq, "lc": clock} for clock, seq in enumerate(numbers, 1)]
+    names = written(a=first, b=[{"node": "a", "seq": 1, "lc": 9}])
+    assert dscheck.verify(names, merge=True).outcome == dscheck.verify(names[0]).outcome
 
 
 @pytest.mark.parametrize(

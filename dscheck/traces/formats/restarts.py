@@ -1,0 +1,106 @@
+"""The program order of a node that appears in several files of one run, after a restart or a log rotation.
+
+Its sequence numbers order its events unless they restart. Then they order each file, and timestamps order the files.
+Vector clocks that restart are ambiguous, so they are dropped in favour of the messages.
+"""
+
+from collections.abc import Collection, Sequence
+
+from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
+from dscheck.traces.formats.numbering import OPERATION_KINDS
+
+_MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
+
+
+def resolve_restarts(
+    events: PackedEvents, sizes: Sequence[int], nodes: Collection[str], *, by_time: bool, rotated: bool
+) -> tuple[tuple[str, ...], str]:
+    """Renumber the events of the nodes whose sequence numbers restart, and drop vector clocks that restart.
+
+    Args:
+        events: the concatenated files.
+        sizes: the number of events in each file.
+        nodes: those that appear in several files.
+        by_time: the user asked to sort by timestamp.
+        rotated: the files are the rotations of one log, oldest first.
+
+    Returns:
+        Notes, and a sentence if timestamps contradict the order that the operations of a node were given.
+    """
+    names, node = events.nodes()
+    seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
+    of_operation, invokes = kinds_of(events, OPERATION_KINDS), kinds_of(events, ("invoke",))
+    file = np.repeat(np.arange(len(sizes)), sizes)
+    restarted, overlapping = [], []
+    clocks_restart = False
+    for own in _runs(np.argsort(node, kind="stable"), node):
+        if (name := names[node[own[0]]]) not in nodes:
+            continue
+        clocks_restart |= _has_duplicates(clocks[own][clocks[own] > 0])
+        if not _has_duplicates(seq[own]):
+            continue
+        restarted.append(name)
+        parts = _in_numbered_order(_runs(own, file), seq)
+        order = np.concatenate(parts)
+        steps = np.concatenate([_steps(seq[part], seq[own]) for part in parts])
+        must_pair = not (by_time or rotated) and of_operation[own].any()
+        if not rotated and timed[own].all():
+            starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
+            ranks = np.argsort(np.concatenate(starts), kind="stable")
+            if not (must_pair and _falls_between_files(order[ranks], times, file)):
+                order, steps = order[ranks], steps[ranks]
+        if must_pair and _falls_between_files(order[timed[order]], times, file):
+            overlapping.append(name)
+        seq[order] = steps.cumsum()
+    notes: tuple[str, ...] = ()
+    if restarted and not rotated:
+        notes = (f"Events of {_shown(restarted)} span several files, and are ordered by timestamp, or else by file.",)
+    if clocks_restart:
+        events.forget_clocks()
+        notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")
+    return notes, f"The files of {_shown(overlapping)} cannot be ordered by timestamp." if overlapping else ""
+
+
+def _runs(positions: Numbers, column: Numbers) -> list[Numbers]:
+    """Split positions wherever their value in a column changes."""
+    return np.split(positions, np.flatnonzero(np.diff(column[positions])) + 1)
+
+
+def _in_numbered_order(parts: Sequence[Numbers], seq: Numbers) -> list[Numbers]:
+    """Sort the positions of a node in each file by their sequence numbers, unless these restart within that file."""
+    ordered: list[Numbers] = []
+    for part in parts:
+        continues = bool(ordered) and seq[part[0]] - 1 == seq[ordered[-1][-1]]
+        restarts = _has_duplicates(seq[np.concatenate([*ordered, part]) if continues else part])
+        ordered.append(part if restarts else part[np.argsort(seq[part])])
+    return ordered
+
+
+def _steps(numbers: Numbers, of_all_files: Numbers) -> Numbers:
+    """Return how far each number of a file advances, so that skipped and repeated ones stay visible."""
+    steps = np.diff(numbers, prepend=of_all_files[of_all_files < numbers[0]].max(initial=0))
+    steps[0] = max(1, steps[0])
+    return np.where(steps < 0, 1, np.minimum(steps, _MAX_STEP))
+
+
+def _start_times(times: Numbers, of_operation: Marks, invokes: Marks) -> Numbers:
+    """Return ascending sort keys for the events of a file. No other file can come between an operation's events."""
+    operations = np.flatnonzero(of_operation)
+    is_inside = np.append(~invokes[operations], False)[np.searchsorted(operations, np.arange(len(times)))]
+    return np.maximum.accumulate(np.where(is_inside, times[0], times))
+
+
+def _falls_between_files(order: Numbers, times: Numbers, file: Numbers) -> bool:
+    """Return whether the timestamps decrease across a point at which the file changes."""
+    latest, earliest = np.maximum.accumulate(times[order]), np.minimum.accumulate(times[order][::-1])[::-1]
+    return bool((latest[:-1] > earliest[1:])[np.diff(file[order]) != 0].any())
+
+
+def _shown(nodes: Collection[str]) -> str:
+    names = sorted(nodes)
+    return ", ".join(names[:3]) + (", …" if len(names) > 3 else "")
+
+
+def _has_duplicates(values: Numbers) -> bool:
+    return bool((np.diff(np.sort(values)) == 0).any())
