@@ -7,8 +7,8 @@ Vector clocks that restart are ambiguous, so they are dropped in favour of the m
 from collections.abc import Collection, Sequence
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
-from dscheck.traces.formats.numbering import OPERATION_KINDS
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
 
@@ -44,7 +44,9 @@ def resolve_restarts(
         parts = _in_numbered_order(_runs(own, file), seq)
         order = np.concatenate(parts)
         steps = np.concatenate([_steps(seq[part], seq[own]) for part in parts])
-        must_pair = not (by_time or rotated) and of_operation[own].any()
+        must_pair = not rotated and bool(of_operation[own].any())
+        if must_pair and by_time:  # Sorted operations may overlap if their ids pair them.
+            must_pair = len({events[at].op for at in own[invokes[own]].tolist()}) < invokes[own].sum()
         if not rotated and timed[own].all():
             starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
             ranks = np.argsort(np.concatenate(starts), kind="stable")

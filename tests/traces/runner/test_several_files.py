@@ -184,6 +184,15 @@ def test_verdict_does_not_rest_on_files_that_timestamps_cannot_order(files, chec
     assert (report.outcome, "files of a cannot be ordered" in str(report)) == ("unknown", True)
 
 
+@pytest.mark.parametrize(("ids", "outcome"), [((None, None), "unknown"), (("w1", "w2"), "rejected")])
+def test_sorted_files_pair_overlapping_operations_only_by_their_ids(ids, outcome, written):
+    writes = (WRITTEN, operation("a", "write", 8, 3, 4)[:1])
+    a, b = ([{**event, "op": op} for event in write] for write, op in zip(writes, ids, strict=True))
+    c = operation("c", "read", 8, 10, 11) + operation("c", "read", 7, 12, 13)
+    names = written(a=[header(sort="time"), *a], b=[header(sort="time"), *b], c=[header(sort="time"), *c])
+    assert dscheck.verify(names, merge=True).outcome == outcome
+
+
 @pytest.mark.parametrize("numbers", [(1, 2, 3), (1, 3, 4), (1, 2, 2)])
 def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
     first = [{"node": "a", "seq": seq, "lc": clock} for clock, seq in enumerate(numbers, 1)]
