@@ -23,7 +23,7 @@ from dscheck.asyncio_simulation.isolation import Escape, escape, is_user_code
 from dscheck.asyncio_simulation.jobs import Jobs, is_job_thread
 from dscheck.asyncio_simulation.sockets import SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
-from dscheck.host.watched_task import WatchedTask, guard_exception
+from dscheck.host.watched_task import WatchedTask, guard_exception, is_shield
 
 CLOCK_RESOLUTION = 1e-9
 _MAX_CLEANUP_TURNS = 50
@@ -231,7 +231,7 @@ class SteppedLoop(BaseSelectorEventLoop):
 
     def create_future(self) -> asyncio.Future[Any]:
         future = super().create_future()
-        if sys._getframe(1).f_code is asyncio.shield.__code__:  # It takes over the exception of a task.
+        if is_shield(sys._getframe(1)):
             self.watch_future(future)
         return future
 

@@ -1,6 +1,7 @@
 """An asyncio task whose exception survives the usual cleanup."""
 
 import asyncio
+from types import FrameType
 from typing import Any
 
 
@@ -21,6 +22,11 @@ def guard_exception(future: asyncio.Future[Any]) -> None:
 
     if not isinstance(future, WatchedTask):
         future.cancel = guarded  # type: ignore[method-assign]
+
+
+def is_shield(caller: FrameType) -> bool:
+    """Return whether a future is being created by `asyncio.shield`, so that it takes over the exception of a task."""
+    return caller.f_code is asyncio.shield.__code__
 
 
 def _keeps_exception(future: asyncio.Future[Any]) -> bool:

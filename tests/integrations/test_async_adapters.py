@@ -1,6 +1,7 @@
 """Driving an asynchronous adapter by labels, by a counterexample and by generated cases."""
 
 import asyncio
+import sys
 import threading
 from contextlib import nullcontext
 from unittest.mock import MagicMock
@@ -328,6 +329,19 @@ def start_after_a_message(loop):
     return loop.call_soon(lose_key)
 
 
+def start_with_own_handler(loop):
+    loop.set_exception_handler(lambda loop, context: None)
+    return loop.call_soon(lose_key)
+
+
+def start_eagerly(loop):
+    async def fail():
+        lose_key()
+
+    loop.set_task_factory(asyncio.eager_task_factory)
+    return loop.create_task(fail())
+
+
 @pytest.mark.parametrize("is_cancelled", [False, True])
 @pytest.mark.parametrize(
     "start",
@@ -337,6 +351,8 @@ def start_after_a_message(loop):
         lambda loop: loop.call_soon(lose_key),
         start_with_own_factory,
         start_after_a_message,
+        start_with_own_handler,
+        pytest.param(start_eagerly, marks=pytest.mark.skipif(sys.version_info < (3, 12), reason="needs eager tasks")),
     ],
 )
 def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, start, is_cancelled):
@@ -347,13 +363,22 @@ def test_an_unhandled_exception_of_a_task_or_callback_fails_the_test(spec, start
         dscheck.drive(counter, spec, ["Counter add"])
 
 
-@pytest.mark.parametrize("is_job", [False, True])
-def test_an_unretrieved_exception_of_a_job_or_of_gather_fails_the_test(spec, is_job):
+@pytest.mark.parametrize("is_cancelled", [False, True])
+@pytest.mark.parametrize(
+    "start",
+    [
+        lambda: asyncio.get_running_loop().run_in_executor(None, lose_key),
+        lambda: asyncio.gather(discarded_assertions.fail_later(lose_key)),
+        lambda: asyncio.shield(discarded_assertions.fail_later(lose_key)),
+    ],
+    ids=["job", "gather", "shield"],
+)
+def test_an_unretrieved_exception_of_a_future_fails_the_test(spec, start, is_cancelled):
     async def stop():
-        loop = asyncio.get_running_loop()
-        task = None if is_job else discarded_assertions.fail_later(lose_key)
-        counter.work = loop.run_in_executor(None, lose_key) if is_job else asyncio.gather(task)
+        counter.work = start()
         await asyncio.wait([counter.work])
+        if is_cancelled:
+            counter.work.cancel()
 
     counter = Counter()
     counter.stop = stop

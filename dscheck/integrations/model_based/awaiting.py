@@ -14,7 +14,7 @@ from typing import Any
 
 from dscheck.host.assumption_log import log_assumptions
 from dscheck.host.failed_assertions import AssertionWatch, assertion_hooks, module_names
-from dscheck.host.watched_task import WatchedTask, guard_exception
+from dscheck.host.watched_task import guard_exception, is_shield
 from dscheck.integrations.model_based.roles import WrongAdapter
 
 _THREAD_GRACE_SECONDS = 0.05  # for threads that `stop` has told to end, but has not joined
@@ -26,7 +26,7 @@ class AdapterLoop:
     def __init__(self, create: Callable[[], Any]) -> None:
         """Obtain an adapter from `create`, and prepare to call its methods. `stop` must follow."""
         self._runner = asyncio.Runner(loop_factory=self._new_loop)
-        self._futures: dict[asyncio.Future[Any], None] = {}  # the tasks and executor jobs
+        self._futures: dict[asyncio.Future[Any], None] = {}  # the tasks, executor jobs and shields
         self._unhandled: list[BaseException] = []
         self._loops: set[asyncio.AbstractEventLoop] = set()
         self._threads = AssertionWatch(())
@@ -83,28 +83,35 @@ class AdapterLoop:
 
     def _new_loop(self) -> asyncio.AbstractEventLoop:
         loop = asyncio.new_event_loop()
-        loop.set_task_factory(self._new_task)
-        loop.set_exception_handler(self._handle_exception)
-        vars(loop)["call_soon"] = partial(self._call_soon, loop.call_soon)
-        vars(loop)["run_in_executor"] = partial(self._new_job, loop.run_in_executor)
+        # The methods are wrapped, because the implementation may set its own task factory and exception handler.
+        for name, wrapper in (
+            ("call_exception_handler", self._handle_exception),
+            ("call_soon", self._call_soon),
+            ("create_future", self._create_future),
+            ("create_task", self._start),
+            ("run_in_executor", self._start),
+        ):
+            vars(loop)[name] = partial(wrapper, getattr(loop, name))
         self._loops.add(loop)
         return loop
 
-    def _new_task(self, loop: asyncio.AbstractEventLoop, coroutine: Any, /, **options: Any) -> WatchedTask:
-        self._futures[task := WatchedTask(coroutine, loop=loop, **options)] = None
-        return task
+    def _keep(self, future: asyncio.Future[Any]) -> asyncio.Future[Any]:
+        if future not in self._futures:
+            guard_exception(future)
+            self._futures[future] = None
+        return future
 
     def _call_soon(self, schedule: Callable[..., Any], /, callback: Any, *args: Any, **kwargs: Any) -> Any:
-        """Keep the tasks that bypass `_new_task`, such as those of the implementation's own task factory."""
-        owner = getattr(callback, "__self__", None)
-        if isinstance(owner, asyncio.Task) and owner not in self._futures:
-            guard_exception(owner)
-            self._futures[owner] = None
+        """Keep the tasks that bypass `create_task`."""
+        if isinstance(owner := getattr(callback, "__self__", None), asyncio.Task):
+            self._keep(owner)
         return schedule(callback, *args, **kwargs)
 
-    def _new_job(self, start: Callable[..., asyncio.Future[Any]], /, *args: Any, **kwargs: Any) -> asyncio.Future[Any]:
-        self._futures[job := start(*args, **kwargs)] = None
-        return job
+    def _create_future(self, create: Callable[[], asyncio.Future[Any]]) -> asyncio.Future[Any]:
+        return self._keep(create()) if is_shield(sys._getframe(1)) else create()
+
+    def _start(self, start: Callable[..., asyncio.Future[Any]], /, *args: Any, **kwargs: Any) -> asyncio.Future[Any]:
+        return self._keep(start(*args, **kwargs))
 
     def _unretrieved(self) -> list[BaseException]:
         """Return the exceptions of tasks and jobs that nothing has looked at, even if `gather` has moved them."""
@@ -116,10 +123,10 @@ class AdapterLoop:
         ]
         return [future.exception() for future in futures if future._log_traceback]
 
-    def _handle_exception(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    def _handle_exception(self, handle: Callable[[dict[str, Any]], None], context: dict[str, Any]) -> None:
         if context.get("exception") is not None:
             self._unhandled.append(context["exception"])
-        loop.default_exception_handler(context)
+        handle(context)
 
     def stop(self) -> None:
         """Call the adapter's `stop` method, if it has one. Then cancel the remaining tasks and close the loop.
