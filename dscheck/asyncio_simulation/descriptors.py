@@ -13,7 +13,7 @@ from typing import Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.isolation import escape
-from dscheck.asyncio_simulation.network import FIRST_DESCRIPTOR
+from dscheck.asyncio_simulation.network import FIRST_DESCRIPTOR, require_duration
 from dscheck.asyncio_simulation.sockets import Socket, os_error
 
 # The values of Linux, which the `select` module of Windows lacks.
@@ -76,6 +76,8 @@ def _select(
             raise os_error(errno.EBADF)
         return [file for file, found in events if found & wanted]
 
+    if timeout is not None:
+        require_duration(timeout)
     result = ready(readers, _IN | _HANG_UP | _ERROR), ready(writers, _OUT | _ERROR), ready(others, _PRIORITY)
     if not any(result) and timeout != 0:
         escape("a select() that blocks")
@@ -101,6 +103,8 @@ class _Poll:
         del self._wanted[_descriptor_of(file)]
 
     def poll(self, timeout: float | None = None, /) -> list[tuple[int, int]]:
+        if timeout is not None:
+            require_duration(abs(timeout))  # A negative one means no limit.
         result = [
             (descriptor, events)
             for descriptor, wanted in self._wanted.items()

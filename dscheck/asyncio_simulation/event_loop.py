@@ -257,8 +257,9 @@ class SteppedLoop(BaseSelectorEventLoop):
         owner = getattr(callback, "__self__", None)
         if isinstance(owner, asyncio.Task):
             self._keep(owner)
+        handle = super().call_soon(callback, *args, context=context)
         self._unannounced += is_job_thread(self.table)
-        return super().call_soon(callback, *args, context=context)
+        return handle
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
         self.table.require_current("an event loop")

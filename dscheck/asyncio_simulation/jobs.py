@@ -20,7 +20,7 @@ from queue import SimpleQueue
 from typing import Any
 
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
-from dscheck.asyncio_simulation.network import Packet
+from dscheck.asyncio_simulation.network import Packet, require_duration
 from dscheck.asyncio_simulation.sockets import SocketTable
 from dscheck.record import mutable
 
@@ -315,8 +315,7 @@ def sleep(_run: object, seconds: float) -> None:
     """Simulate `time.sleep`, which only a job may call."""
     if _state.worker is None:
         escape("time.sleep() outside an executor job")
-    if not seconds >= 0:
-        raise ValueError("sleep length must be non-negative")
+    require_duration(seconds)
     _state.worker.suspend(seconds)
 
 
@@ -356,6 +355,8 @@ def _cooperative(original: Callable[..., bool]) -> Callable[..., bool]:
         run = active_run()
         if run is None or not blocking or timeout == 0:
             return original(lock, blocking, timeout)
+        if timeout != -1:
+            require_duration(timeout)
         if original(lock, False):
             return True
         if not run.suspended_jobs:

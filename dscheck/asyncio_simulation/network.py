@@ -1,10 +1,12 @@
 """The hosts, the virtual time and the packets in flight of one run."""
 
 import math
+import operator
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import field
 from itertools import count
+from threading import TIMEOUT_MAX
 from typing import Any, Literal
 
 from dscheck.asyncio_simulation.isolation import escape
@@ -15,6 +17,14 @@ LOCALHOST = "127.0.0.1"
 LOCAL_NAMES = (None, "", ANY_ADDRESS, "localhost", LOCALHOST)
 PacketKind = Literal["udp", "tcp", "control", "job"]
 FIRST_DESCRIPTOR = 1 << 30  # above every real file descriptor
+
+
+def require_duration(seconds: Any) -> None:
+    """Raise the errors of the standard library for an invalid timeout or length of a sleep."""
+    if not (seconds if isinstance(seconds, float) else operator.index(seconds)) >= 0:
+        raise ValueError("a duration must be non-negative")
+    if seconds > TIMEOUT_MAX:
+        raise OverflowError("the duration is too large")
 
 
 @mutable

@@ -104,7 +104,7 @@ def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield os, "getrandom", lambda run, size, flags=0: run.random_bytes(size)  # noqa: ARG005 - may be a keyword
     yield socket, "gethostname", Cluster.host_name
     yield platform, "node", Cluster.host_name
-    yield socket, "gethostbyname", Cluster.address_of
+    yield socket, "gethostbyname", lambda run, host: NotImplemented if host is None else run.address_of(host)
     yield socket, "getaddrinfo", _getaddrinfo
 
 

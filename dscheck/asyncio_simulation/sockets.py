@@ -13,7 +13,7 @@ from typing import Any, Self
 
 from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.isolation import active_run, escape
-from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet, require_duration
 
 Address = tuple[str, int]
 _MAX_DATAGRAM = 65_507
@@ -127,6 +127,9 @@ class Socket:
             raise AttributeError(name)
         return lambda *_, **__: escape(f"socket.{name}()")
 
+    def __getstate__(self) -> object:
+        raise TypeError("cannot pickle 'socket' object")
+
     def __enter__(self) -> Self:
         return self
 
@@ -163,8 +166,8 @@ class Socket:
         return self.timeout != 0
 
     def settimeout(self, seconds: float | None) -> None:
-        if seconds is not None and not seconds >= 0:
-            raise ValueError("Timeout value out of range")
+        if seconds is not None:
+            require_duration(seconds)
         self._require_open()
         self.timeout = None if seconds is None else float(seconds)
 
@@ -273,6 +276,8 @@ class Socket:
 
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
         view = memoryview(buffer).cast("B")
+        if view.readonly:
+            raise TypeError("recv_into() needs a writable buffer")
         if not 0 <= nbytes <= len(view):
             raise ValueError("buffer too small for requested bytes")
         data = self.recv(nbytes or len(view), flags)
@@ -464,7 +469,7 @@ class StreamSocket(Socket):
         self._route(("", 0))
         if self._remote is not None:
             raise os_error(errno.EINVAL)
-        self._backlog = min(max(backlog, 0), _MAX_BACKLOG)
+        self._backlog = min(max(operator.index(backlog), 0), _MAX_BACKLOG)
         self._listening = True
         self._table.log.traffic |= {"listen", f"listen {self._host.name}"}
 

@@ -1,16 +1,20 @@
 """Each program runs on real loopback sockets and in the simulation, and must behave in the same way."""
 
 import asyncio
+import copy
 import errno
 import inspect
+import math
 import platform
 import select
 import signal
 import socket
 import struct
 import sys
+import threading
 import time
 from contextlib import ExitStack, nullcontext
+from decimal import Decimal
 from functools import partial
 
 import pytest
@@ -378,6 +382,47 @@ def test_a_message_for_the_exception_handler_is_no_failure():
         asyncio.get_running_loop().call_exception_handler({"message": "a peer has left", "exception": None})
 
     assert explore_node(main).runs
+
+
+def poll_for_ever(sock):
+    poller = select.poll()
+    poller.register(sock)
+    poller.poll(math.inf)
+
+
+@pytest.mark.parametrize(
+    ("call", "error"),
+    [
+        (lambda _: threading.Lock().acquire(timeout=-0.5), ValueError),
+        (lambda _: threading.RLock().acquire(timeout=None), TypeError),
+        (lambda _: threading.Lock().acquire(timeout=math.inf), OverflowError),
+        (lambda _: time.sleep(math.inf), OverflowError),
+        (lambda sock: sock.settimeout(Decimal(1)), TypeError),
+        (lambda sock: select.select([], [sock], [], -0.5), ValueError),
+        (poll_for_ever, OverflowError),
+        (lambda sock: sock.listen(1.5), TypeError),
+        (lambda sock: sock.recv_into(b"x"), TypeError),
+        (copy.deepcopy, TypeError),
+        (lambda _: socket.gethostbyname(None), TypeError),
+    ],
+)
+def test_an_invalid_argument_raises_the_real_error(call, error):
+    async def main(node):
+        with socket.socket() as sock, pytest.raises(error):
+            await asyncio.to_thread(call, sock)
+
+    asyncio.run(main(None))
+    assert not explore_node(main).unfinished
+
+
+def test_debug_mode_refuses_a_call_from_a_job():
+    async def main(node):
+        loop = asyncio.get_running_loop()
+        loop.set_debug(True)
+        await asyncio.to_thread(loop.call_soon, int)
+
+    with pytest.raises(dscheck.SimulationFailure, match="Non-thread-safe"):
+        explore_node(main)
 
 
 def send_from_localhost(sock):
