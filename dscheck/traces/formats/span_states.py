@@ -6,10 +6,11 @@ interval, and its name decides which moment counts: a lock is held only after `a
 """
 
 import re
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
+from itertools import pairwise
 from math import inf
 from typing import Any, NamedTuple
 
@@ -45,11 +46,15 @@ _WORD = lazy_pattern(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 _ACQUIRES = frozenset({"acquire", "acquired", "obtain", "obtained", "trylock", "try", "locked", "granted"})
 _RELEASES = frozenset({"release", "released", "unlock", "unlocked"})
 _ONLY_MENTIONS = frozenset({"wait", "waiting", "renew", "renewed", "extend", "refresh", "acquiring", "failed"})
+_DENIES = frozenset({"not", "cannot", "unable", "failed", "failure", "error", "denied", "skipped"})
+_PREPOSITIONS = frozenset({"for", "to"})
 _NAMES_OF_LOCKS = frozenset({"lock", "locks", "mutex", "lease"})
 _HOLDS = frozenset({"hold", "held", "holding", "with", "critical", "section"})
 _CHANGES_ROLE = frozenset(
     {"acquire", "become", "became", "campaign", "change", "changed", "elect", "elected", "election", "promote", "won"}
 )
+_GENERAL_VERBS = frozenset({"acquire", "change", "changed", "promote"})  # These may have any object.
+_OF_ELECTIONS = lazy_pattern(r"lead|role|state|term|lease|lock")
 _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
 _MAX_LISTED = 10
 _ERROR_CODES = (2, "STATUS_CODE_ERROR")
@@ -156,6 +161,7 @@ class SpanStates:
         self.fields.setdefault(moment, {}).update(fields)
 
     def _read_locks(self, records: Sequence[_Record], spans: Sequence[Span]) -> None:
+        records = _without_repeated_steps(_without_vain_steps(records))
         released = {record.fields["lock"] for record in records if _releases(record)}
         # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
         spanned = {_use(record) for record in records if record.first != record.last and record.words & _HOLDS}
@@ -169,8 +175,7 @@ class SpanStates:
                 self._set(record.first, hold=False)
                 explicit.setdefault(_use(record), []).append((_time(record.span, record.first), False))
             elif _acquires(record, is_released=lock in released):
-                succeeds = record.fields.get("hold", record.first == record.last or not _failed(record.span))
-                if succeeds and (lock in released or _use(record) not in spanned or record.words & _HOLDS):
+                if _succeeds(record) and (lock in released or _use(record) not in spanned or record.words & _HOLDS):
                     self._set(record.last, lock=lock, hold=True)
                     explicit.setdefault(_use(record), []).append((_time(record.span, record.last), True))
             elif record.first != record.last and record.words.isdisjoint(_ONLY_MENTIONS):
@@ -179,8 +184,7 @@ class SpanStates:
                 unclear.append(record)
         for changes in explicit.values():
             changes.sort()
-        acquired = {use for use, changes in explicit.items() if any(hold for _, hold in changes)}
-        self._doubt_verb(records, acquired, released)
+        self._doubt_verb(records, released)
         own = [record for record in sections if _is_own_section(record, explicit.get(_use(record), ()))]
         if len(own) < len(sections):
             self._assumptions["Where a node records acquires or releases, only these say when it holds a lock."] = None
@@ -193,16 +197,33 @@ class SpanStates:
                 "the attribute in a mapping file: `lock = NAME`."
             )
 
-    def _doubt_verb(self, records: Sequence[_Record], acquired: Container[object], released: Container[str]) -> None:
-        """Report a span such as `publish release` or `try payment`, which may name the work done under the lock."""
+    def _doubt_verb(self, records: Sequence[_Record], released: Container[str]) -> None:
+        """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
+
+        It is an acquire if a node that uses this name releases the lock. It is a release if its node acquires the lock,
+        and either no release has a plain name or the names match, as in `Redlock.acquire` and `Redlock.release`.
+        """
+        releases = [record for record in records if _releases(record)]
+        releasing = set(map(_use, releases))
+        plainly_released = {record.fields["lock"] for record in releases if not _is_vague(record)}
+        paired = {record.words for record in records if _use(record) in releasing}
+        acquires: dict[tuple[str, str], set[str]] = {}  # the words in their names
         for record in records:
-            if record.first == record.last or record.fields.get("hold") is False or not _has_other_object(record):
-                continue
-            verb, opposite = ("release", "acquire") if _releases(record) else ("acquire", "release")
-            if not (_use(record) in acquired if _releases(record) else record.fields["lock"] in released):
+            if not _releases(record) and _acquires(record, is_released=record.fields["lock"] in released):
+                acquires.setdefault(_use(record), set()).update(record.words)
+        for record in filter(_is_vague, records):
+            lock = record.fields["lock"]
+            if _releases(record):
+                verb, opposite = "release", "acquire"
+                words = acquires.get(_use(record))
+                is_settled = words is not None and (lock not in plainly_released or not words.isdisjoint(record.words))
+            else:
+                verb, opposite = "acquire", "release"
+                is_settled = record.words in paired if lock in released else not _has_other_object(record)
+            if not is_settled:
                 self._doubt_once(
                     f"The span {shortened(record.span.name)} ({record.span.place}) may hold its lock or {verb} it. "
-                    f"Record the {opposite}s of its node, or use a name such as `hold lock` or `{verb} lock`."
+                    f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node."
                 )
 
     def _read_sections(self, records: Sequence[_Record], unclear: Sequence[_Record], spans: Sequence[Span]) -> None:
@@ -253,6 +274,11 @@ class SpanStates:
                 tenures.setdefault((record.span.node, str(group)), []).append(record._replace(fields=group))
         if not any("term" in record.fields for record in records):
             self._doubt_unread_term(records)
+            if span := next((record.span for record in records if _may_change_role(record)), None):
+                self._doubt_once(
+                    f"The span {shortened(span.name)} ({span.place}) may have its role or only lead to it. Record "
+                    "terms, or use a name such as `lead` or `become leader`."
+                )
             self.doubts += filter(None, map(_contested_leader_span, elections.values()))
         for of_node in tenures.values():
             self._assumptions["A span with a leader's role leads from its start to its end."] = None
@@ -345,7 +371,81 @@ def _has_other_object(record: _Record) -> bool:
     rest = record.words - _ACQUIRES - _RELEASES
     # In the name of a span, that of the lock may also describe the work: `deploy release` under the lock `deploy`.
     of_lock = _NAMES_OF_LOCKS | _words(record.fields["lock"] if record.first == record.last else "")
-    return rest != record.words and bool(rest - _ONLY_MENTIONS) and rest.isdisjoint(of_lock)
+    return rest != record.words and bool(rest - _ONLY_MENTIONS - _DENIES - _PREPOSITIONS) and rest.isdisjoint(of_lock)
+
+
+def _is_vague(record: _Record) -> bool:
+    """Whether a span may be an acquire or a release, or else the work done under its lock."""
+    if record.first == record.last or record.fields.get("hold") is False:
+        return False
+    if _releases(record):
+        return _has_other_object(record) or not record.words.isdisjoint(("and", "acquire", "obtain"))
+    has_no_verb = record.words.isdisjoint(_ACQUIRES | _ONLY_MENTIONS) and not record.words <= _NAMES_OF_LOCKS
+    return _has_other_object(record) or (has_no_verb and _acquires(record, is_released=True))
+
+
+def _without_vain_steps(records: Sequence[_Record]) -> list[_Record]:
+    """Omit steps that did not happen: `release failed`, `wait for unlock`, or a job whose `lock.acquired` is false."""
+    successful = {record.words for record in records if record.fields.get("hold")}
+
+    def is_vain(record: _Record) -> bool:
+        if not record.words.isdisjoint(_RELEASES):
+            return not (record.words.isdisjoint(_DENIES | {"wait", "waiting"}) or _has_other_object(record))
+        if record.fields.get("hold") is False:
+            is_attempt = record.first != record.last and any(key.endswith("acquired") for key in record.span.attributes)
+            return is_attempt and record.words in successful
+        is_denied = not (record.words.isdisjoint(_ACQUIRES) or record.words.isdisjoint(_DENIES))
+        return is_denied and "hold" not in record.fields and not _has_other_object(record)
+
+    return [record for record in records if not is_vain(record)]
+
+
+def _without_repeated_steps(records: Sequence[_Record]) -> list[_Record]:
+    """Omit what only repeats a plain acquire or release.
+
+    That is a vague span or a failed release between a plain acquire and its release, and the later of a span such as
+    `acquire lock` and its own event `lock acquired`.
+    """
+    unsure = []
+    plain: dict[tuple[str, str], list[tuple[int, bool, _Record]]] = {}
+    for record in records:
+        releases = _releases(record)
+        if _is_vague(record) or (releases and record.first != record.last and _failed(record.span)):
+            unsure.append(record)
+        elif releases or (_acquires(record, is_released=True) and _succeeds(record)):
+            time = _time(record.span, record.first if releases else record.last)
+            plain.setdefault(_use(record), []).append((time, releases, record))
+    omitted = set()
+    by_event = set()  # the spans with an event that acquires, and its lock
+    for steps in plain.values():
+        steps.sort(key=lambda step: step[0])
+        by_event |= {(one.first[0], *_use(one)) for _, releases, one in steps if not releases and one.first == one.last}
+        for (_, released, before), (_, releases, record) in pairwise(steps):
+            if released and releases and before.first == (record.first[0], "start"):
+                omitted.add(record.first)
+    for record in records:
+        is_acquire = record.first != record.last and not _releases(record) and _acquires(record, is_released=True)
+        if is_acquire and (record.first[0], *_use(record)) in by_event and record.words.isdisjoint(_HOLDS):
+            omitted.add(record.first)
+    for record in unsure:
+        steps = plain.get(_use(record), [])
+        at = bisect_right(steps, record.span.start, key=lambda step: step[0])
+        if 0 < at < len(steps) and not steps[at - 1][1] and steps[at][1] and _end(record.span) <= steps[at][0]:
+            omitted.add(record.first)
+    return [record for record in records if record.first not in omitted]
+
+
+def _succeeds(record: _Record) -> bool:
+    return bool(record.fields.get("hold", record.first == record.last or not _failed(record.span)))
+
+
+def _may_change_role(record: _Record) -> bool:
+    """Whether the verb of a span with a role may have another object, as in `apply config change`."""
+    verbs = record.words & _CHANGES_ROLE
+    rest = record.words - verbs
+    is_of_role = any(is_role(word) or _OF_ELECTIONS.match(word) for word in rest)
+    is_general = bool(verbs and rest) and verbs <= _GENERAL_VERBS and not is_of_role
+    return is_general and "role" in record.fields and record.first != record.last
 
 
 def _is_own_section(record: _Record, changes: Sequence[tuple[int, bool]]) -> bool:
@@ -461,6 +561,8 @@ def _unread_part(span: Span, mapped: Container[str]) -> str:
     subject = f"The span {shortened(span.name)} ({span.place})"
     if span.is_truncated:
         return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
+    if _end(span) < span.start and any(map(_meaning, span.attributes)):
+        return f"{subject} ends before it starts. Record it again, with a clock that is not set back."
     for attributes in _attribute_sets(span):
         roles = _roles_in(attributes)
         if "role" not in roles and len(set(map(mentions_leader, roles.values()))) > 1:

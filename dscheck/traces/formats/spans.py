@@ -253,11 +253,15 @@ def maps_attributes(mapping: FieldMapping) -> bool:
 def _with_mapped_attributes(span: Span, mapping: FieldMapping) -> Span:
     """Add the fields that a mapping computes from the name and the attributes of a span, and of its events."""
 
-    def mapped(name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
-        return {**attributes, **mapping.record({"name": name, **attributes}, span.place, of_texts=False, defaults={})}
+    def mapped(name: str, attributes: Mapping[str, Any], by: FieldMapping) -> dict[str, Any]:
+        return {**attributes, **by.record({"name": name, **attributes}, span.place, of_texts=False, defaults={})}
 
-    events = tuple((time, name, mapped(name, attributes)) for time, name, attributes in span.events)
-    return replace(span, attributes=mapped(span.name, span.attributes), events=events)
+    of_events = mapping
+    if span.events and [rule.value({}, "") for rule in mapping.rules if rule.name == "hold"] == [True]:
+        # `hold = true` makes the span a critical section. It must not make each of its events an acquire.
+        of_events = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.name != "hold"))
+    events = tuple((time, name, mapped(name, attributes, of_events)) for time, name, attributes in span.events)
+    return replace(span, attributes=mapped(span.name, span.attributes, mapping), events=events)
 
 
 def _with_replicas_as_nodes(spans: list[Span]) -> list[Span]:

@@ -440,6 +440,8 @@ def _rule(name: str, value: str, place: Place) -> Rule:
         names = [*FIELDS, *_SETTINGS, *parts]
         help_text = hint(target, names, f"the fields are {', '.join(FIELDS)}; other.NAME for the rest")
         raise TraceError(place, f"there is no field `{target}`", help_text)
+    if kind and (part or target == "keep"):
+        raise TraceError(place, f"`{target}` cannot be restricted to a kind of event", f"remove `{kind}.`")
     if not value:
         raise TraceError(place, f"`{name}` has no value")
     path = _SEGMENT.match(value.partition("(")[2] or value)

@@ -17,7 +17,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, object_or_none
 from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, date_of_unix_time, message_lines
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -33,6 +33,8 @@ _JSON = lazy_pattern(
 _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
 _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
+_STATES = frozenset({"role", "hold", "kind"})
+_STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
 _EVENT_LISTS = ("events", "logEvents", "results")
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
 # the size, hence the margin.
@@ -55,7 +57,9 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of the messages in order of time, with their log stream. A repeated event counts once."""
     is_json = source.head.lstrip().startswith(("{", "["))
     messages: dict[object, LoggedLine] = {}
+    is_query = False
     for line, event in _json_events(source, skipped) if is_json else _csv_events(source):
+        is_query = "@timestamp" in event
         identity = event.get("eventId") or event.get("@ptr") or (event.get("id") if "logStream" in event else None)
         message = _, envelope, text = _message(event, Place(source.name, line))
         # A query may extract an `eventId` of the service's own, so the id alone does not identify an event.
@@ -63,10 +67,31 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         messages.setdefault(key, message)
     ordered = list(messages.values())
     times = [envelope[TIME] for _, envelope, _ in ordered]
-    if len(set(times)) > 1 and times == sorted(times, reverse=True):
+    falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
+    if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
+    is_unordered = not falls and times != sorted(times) if is_query else falls
+    _doubt_ties(ordered, skipped, is_unordered=is_unordered)
     for message in sorted(ordered, key=lambda entry: entry[1][TIME]):
         yield from message_lines(*message, skipped)
+
+
+def _doubt_ties(messages: list[LoggedLine], skipped: SkippedLines, *, is_unordered: bool) -> None:
+    """Report two events of one stream and millisecond, unless they are in one stretch of rising timestamps.
+
+    Args:
+        is_unordered: not even such a stretch shows their order.
+    """
+    last: dict[object, tuple[int, LoggedLine]] = {}  # by stream and time, with the number of its stretch
+    stretch = 0
+    for at, message in enumerate(messages):
+        line, envelope, text = message
+        stretch += is_unordered or (at > 0 and envelope[TIME] < messages[at - 1][1][TIME])
+        if resembles_event(text) or not _STATES.isdisjoint(envelope) or _STATE.search(text):
+            key = envelope.get(CONTAINER), envelope[TIME]
+            if key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]:
+                skipped.doubt(line, "has an event whose order within its millisecond the export does not show")
+            last[key] = stretch, message
 
 
 def _message(event: dict[str, Any], place: Place) -> LoggedLine:

@@ -31,7 +31,8 @@ _SEPARATORS = (",", "\t", ";", "|")
 _FOR_EXCEL = lazy_pattern(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)
 _MAX_TITLE_LINES = 20  # lines of title and comments above the header row
 _UNIT = lazy_pattern(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
-_TIME_UNIT = lazy_pattern(r"[(\[]([nuµm]?s)[)\]]\Z")
+_TIME_UNIT = lazy_pattern(r"[(\[](?:in )?([nuµμm]?|nano|micro|milli)(?:s|secs?|seconds?)[)\]]\Z", re.IGNORECASE)
+_PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _ENDING = lazy_pattern(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")
 
@@ -132,7 +133,7 @@ def _field(name: str) -> str:
     plain = _plain(outer)
     if dot:
         return f"{plain}.{inner}" if plain in _PARTS else name
-    return plain if plain in FIELDS else name
+    return plain if plain in FIELDS or plain == "result" else name
 
 
 def _plain(name: str) -> str:
@@ -205,12 +206,13 @@ def _times_of_columns(table: Table, mapping: FieldMapping) -> TimeDefaults:
 
 def _time_units(table: Table) -> list[str]:
     """Return the distinct units in the names of the columns with timestamps, as in `start (ms)`."""
-    fields = ("call", "return") if "call" in table.fields else ("ts",)
+    fields = ("call", "return") if "call" in table.fields else ("ts", "ts_err")
     return _units_in([name for name, field in zip(table.names, table.fields, strict=True) if field in fields])
 
 
 def _units_in(names: Sequence[str]) -> list[str]:
-    return sorted({unit[1].replace("µ", "u") for name in names if (unit := _TIME_UNIT.search(name))})
+    prefixes = {unit[1].lower() for name in names if (unit := _TIME_UNIT.search(name))}
+    return sorted({f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes})
 
 
 def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
@@ -245,7 +247,7 @@ def _rows(
     if twice is not None:
         raise TraceError(place, f"two columns have the same name: {twice}")
     if len(_time_units(table)) > 1:
-        raise TraceError(place, "the columns of start and end have different units", "convert one of them")
+        raise TraceError(place, "the columns of times have different units", "convert one of them")
     unnamed = [at for at, name in enumerate(table.names) if not name]
     lines = islice(source.lines(), table.above, None)
     reader = csv.reader(
