@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from dscheck.traces.events.event import Event
+from dscheck.traces.events.event import Event, is_observation
 from dscheck.traces.finding import Witness
 from dscheck.wording import counted, listed
 
@@ -12,7 +12,7 @@ _MAX_LENGTH = 60  # Two values of this length fit on one line of an explanation.
 
 def described(event: Event) -> str:
     """Describe an event, as in `n1 sends m3 to n2` or `n2 acquires L`."""
-    if event.other.get("observes") in (True, "quiet"):
+    if is_observation(event):
         return "an observation of the variables"
     return f"{event.node} {_verb_phrase(event)}"
 

@@ -6,12 +6,13 @@ from dataclasses import field
 from typing import NamedTuple
 
 from dscheck.record import mutable, record
-from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, RESIGNED, Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.formats.mapping.field_mapping import as_text
 from dscheck.traces.lazy_pattern import lazy_pattern
 
+GROUP_NAMES = ("group", *GROUP_SYNONYMS)
 LEADER_WORDS = ("leader", "leading", "master", "primary")
 _NEGATIONS = (
     "no", "non", "not", "pre", "ex", "former", "lost", "stopped", "standby", "backup", "deputy", "candidate",
@@ -21,7 +22,7 @@ _NEUTRAL = (
     "state", "role", "status", "mode", "raft", "node", "server", "cluster", "is", "the", "now", "new", "current",
     "active", "became", "elected",
 )  # fmt: skip
-_ARROW = lazy_pattern(r"[-=]>|→")
+ARROW = lazy_pattern(r"[-=]>|→")
 _LEADER = "|".join(LEADER_WORDS)
 _FILLER = f"(?:{'|'.join(_NEUTRAL)})*"
 _PLAIN_LEADER = lazy_pattern(f"{_FILLER}(?:{_LEADER}){_FILLER}")
@@ -35,7 +36,7 @@ def is_leader(role: str) -> bool | None:
         True for `leader`, `StateLeader`, `Role.MASTER` and the like; False for `pre-leader` and for unrelated names;
         None for a name that mentions leadership in another way, such as `LEADER_ELECTION`.
     """
-    role = _ARROW.split(role)[-1]  # candidate->leader
+    role = ARROW.split(role)[-1]  # candidate->leader
     letters = re.sub(r"[^a-z]", "", role.casefold())
     if not any(word in letters for word in LEADER_WORDS):
         return False
@@ -52,8 +53,13 @@ def is_leader(role: str) -> bool | None:
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:
     """Rename a role, or the last one of a transition. `words` has the new names by the recorded ones in lower case."""
-    whole, last = (text.strip().lstrip(":") for text in (role, _ARROW.split(role)[-1]))
+    whole, last = (text.strip().lstrip(":") for text in (role, ARROW.split(role)[-1]))
     return words.get(whole.lower(), words.get(last.lower(), last))
+
+
+def may_lead(role: str, words: Mapping[str, str]) -> bool:
+    """Return whether a recorded role denotes a leader, or is unclear."""
+    return is_leader(meaning_of(role, words)) is not False
 
 
 def is_resignation(role: str) -> bool:
@@ -81,10 +87,11 @@ class Status(NamedTuple):
 
 @record
 class Roles:
-    """The recorded roles that denote a leader, and those that denote its resignation."""
+    """The recorded roles that denote a leader, those that denote its resignation, and those that may do the first."""
 
     leading: Collection[str]
     resigning: Collection[str]
+    unclear: Collection[str] = ()
 
 
 @mutable
@@ -131,6 +138,7 @@ class Election:
     resigning: set[str] = field(default_factory=set)
 
 
+@once_per_trace
 def statuses_in(trace: Trace) -> list[Status]:
     """Return the events with a role or a term, node by node and in the order of each node."""
     relevant = marks_of(trace.events, "role") | marks_of(trace.events, "term")
@@ -139,6 +147,22 @@ def statuses_in(trace: Trace) -> list[Status]:
     order = columns_of(trace).index
     events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
     return [Status(at, event.node, event.role, event.term, *group_of(event), _reported(event)) for at, event in events]
+
+
+def roles_in(statuses: Sequence[Status], words: Mapping[str, str]) -> Roles:
+    """Classify the recorded roles. `words` is as for `meaning_of`."""
+    recorded = {status.role for status in statuses if status.role is not None}
+    meanings = {role: meaning_of(role, words) for role in sorted(recorded)}
+    return Roles(
+        {role for role, meaning in meanings.items() if is_leader(meaning)},
+        {role for role, meaning in meanings.items() if is_resignation(meaning)},
+        [role for role, meaning in meanings.items() if is_leader(meaning) is None],
+    )
+
+
+def has_several_groups(statuses: Sequence[Status]) -> bool:
+    """Return whether there are several elections. Otherwise the events without a group belong to the only one."""
+    return len({status.group for status in statuses} - {None}) > 1
 
 
 def _reported(event: Event) -> str | None:
@@ -151,14 +175,28 @@ def group_of(event: Event) -> tuple[str | None, str]:
     group = event.group
     lists_members = isinstance(group, list) and event.node in group
     if group not in (None, "") and not isinstance(group, bool) and not lists_members:
-        return as_text(group), ""
+        return _group_name(group), ""
     for name in GROUP_SYNONYMS if event.other else ():
         if event.other.get(name) is None:
             continue
-        value = as_text(event.other[name])
+        value = _group_name(event.other[name])
         if name != "partition" or any(map(str.isdecimal, value)):  # `partition=minority` is a network partition
             return value, name
     return None, ""
+
+
+def group_labels(event: Event) -> Iterator[tuple[str, str]]:
+    """Yield the name and value of everything that may tell the group of an event, even if `group_of` ignores it."""
+    has_group = event.group is not None and group_of(event) == (_group_name(event.group), "")
+    for prefix, values in (("", {**event.other, "group": event.group}), ("vars.", event.variables)):
+        for name in ("group",) if has_group else GROUP_NAMES:
+            value = values.get(name)
+            if isinstance(value, str | int | float) and value != "":
+                yield prefix + name, _group_name(value)
+
+
+def _group_name(value: object) -> str:
+    return as_text(int(value) if isinstance(value, float) and value.is_integer() else value)
 
 
 def elections_in(statuses: Sequence[Status], roles: Roles, *, by_group: bool) -> list[Election]:
@@ -182,7 +220,9 @@ def elections_in(statuses: Sequence[Status], roles: Roles, *, by_group: bool) ->
 
 def has_falling_term(trace: Trace) -> bool:
     """Return whether the term of some node decreases in some group."""
-    return any(election.falls for election in elections_in(statuses_in(trace), Roles((), ()), by_group=True))
+    statuses = statuses_in(trace)
+    elections = elections_in(statuses, Roles((), ()), by_group=has_several_groups(statuses))
+    return any(election.falls for election in elections)
 
 
 class _Node:

@@ -10,17 +10,18 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.causality.unknown_senders import describe_assumed_messages
+from dscheck.traces.checks.claims import claims_of, group_in, may_conflict
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.elections import (
     Election,
     Leadership,
-    Roles,
     Status,
     elections_in,
-    group_of,
-    is_leader,
+    group_labels,
+    has_several_groups,
     is_resignation,
     meaning_of,
+    roles_in,
     statuses_in,
 )
 from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
@@ -56,15 +57,12 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     """
     statuses = statuses_in(trace)
     roles = Counter(status.role for status in statuses if status.role is not None)
-    meanings = {role: meaning_of(role, words) for role in sorted(roles)}
-    leads = {role: is_leader(meaning) for role, meaning in meanings.items()}
-    resigning = {role for role, meaning in meanings.items() if is_resignation(meaning)}
-    checker = _Checker(trace, statuses, Roles({role for role in roles if leads[role]}, resigning))
+    checker = _Checker(trace, statuses, words)
     result = checker.result()
     if not roles and result.outcome is not TraceOutcome.REJECTED:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles")
-    omissions = (*_role_omissions(leads, checker.elections), *checker.omissions())
-    others = [role for role, verdict in leads.items() if not verdict]
+    omissions = (*_role_omissions(sorted(roles), checker), *checker.omissions())
+    others = [role for role in sorted(roles) if role not in checker.roles.leading]
     if result.outcome is TraceOutcome.ACCEPTED and others:
         result = replace(result, reason=f"{result.reason}; other roles: {listed_values(others)}")
     leaders = dict.fromkeys(
@@ -78,7 +76,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
     assumed = checker.assumed() if result.outcome is TraceOutcome.ACCEPTED else {}
-    if result.outcome is TraceOutcome.ACCEPTED and not all(_is_common(meanings[role]) for role in others):
+    if result.outcome is TraceOutcome.ACCEPTED and not all(_is_common(meaning_of(role, words)) for role in others):
         assumed["by_role_names"] = True
     is_plain = result.outcome is TraceOutcome.ACCEPTED and not (result.by_timestamps or any(assumed.values()))
     return TraceFinding(
@@ -90,7 +88,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         kind=result.kind,
         counts=counts | ({"groups": len(checker.groups)} if checker.by_group else {}),
         data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **assumed},
-        evidence=Evidence(roles.total(), tuple(leads), omissions),
+        evidence=Evidence(roles.total(), tuple(sorted(roles)), omissions),
         unconditional=result.reason if is_plain else "",
     )
 
@@ -100,19 +98,18 @@ def _is_common(role: str) -> bool:
     return is_role(role) or is_resignation(role)
 
 
-def _role_omissions(leads: Mapping[str, bool | None], elections: Sequence[Election]) -> Iterator[Omission]:
-    unclear = [role for role, verdict in leads.items() if verdict is None]
-    if unclear:
+def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omission]:
+    if unclear := list(checker.roles.unclear):
         role = shell_command([unclear[0].strip()])
         yield Omission(
             "unclear role",
             f"It is unclear whether these roles denote a leader: {listed_values(unclear)}.",
             f"Pass --word {role}=leader or --word {role}=follower.",
         )
-    elif not any(election.leaderships for election in elections):
+    elif not any(election.leaderships for election in checker.elections):
         yield Omission(
             "no leader",
-            f"No role was recognised as a leader (seen: {listed_values(list(leads))}).",
+            f"No role was recognised as a leader (seen: {listed_values(roles)}).",
             "If one of them is, pass --word ROLE=leader. Otherwise include the log of the leader.",
         )
 
@@ -125,15 +122,16 @@ class _Checker:
         by_group: there are several. Otherwise the events without a group belong to the only election.
     """
 
-    def __init__(self, trace: Trace, statuses: Sequence[Status], roles: Roles) -> None:
+    def __init__(self, trace: Trace, statuses: Sequence[Status], words: Mapping[str, str]) -> None:
         self._trace = trace
         self._statuses = statuses
-        self._roles = roles
+        self._words = words
+        self.roles = roles_in(statuses, words)
         self._crashes = bool(header_value(trace.header, "crashes"))
         self._synonym = next((status.synonym for status in statuses if status.synonym), "")
         self.groups = {status.group for status in statuses if status.group is not None}
-        self.by_group = len(self.groups) > 1
-        self.elections = elections_in(statuses, roles, by_group=self.by_group)
+        self.by_group = has_several_groups(statuses)
+        self.elections = elections_in(statuses, self.roles, by_group=self.by_group)
         # Events without a group may belong to different groups, so they cannot refute each other.
         self._ungrouped = next(
             (election for election in self.elections if self.by_group and election.group is None), None
@@ -163,7 +161,7 @@ class _Checker:
         """Whether the trace would not be accepted as a single election."""
         if not self.by_group:
             return False
-        (whole,) = elections_in(self._statuses, self._roles, by_group=False)
+        (whole,) = elections_in(self._statuses, self.roles, by_group=False)
         result = self._result_of(whole)
         return result is not None and result.outcome is not TraceOutcome.ACCEPTED
 
@@ -320,13 +318,15 @@ class _Checker:
         return Section(leadership.node, leadership.start, end)
 
     def _last_sign(self, leadership: Leadership, end: int, group: str | None) -> int:
-        """Return the last event of a leadership that shows the leader's role, be it in `vars_before`."""
+        """Return the last event of a leadership that shows the leader's role, be it as an earlier one."""
         columns = columns_of(self._trace)
         later = columns.index[columns.row[leadership.confirmed] + 1 : columns.row[end] + 1]
-        for at in later[self._has_before[later]][::-1].tolist():
+        for at in later[self._has_before[later] | (later == end)][::-1].tolist():
             event = self._trace.events[at]
-            if str(event.before.get("role")) in self._roles.leading and group in (None, group_of(event)[0]):
-                return int(at)
+            for owner, name, value, is_before, state in claims_of(event):
+                is_own_role = (owner, name, is_before) == (None, "role", True)
+                if is_own_role and may_conflict(name, value, self._words) and group in (None, group_in(state, event)):
+                    return int(at)
         return leadership.confirmed
 
     def _in_succession(self, leaderships: Sequence[Leadership]) -> list[Leadership]:
@@ -375,8 +375,7 @@ class _Checker:
         for find in (self._missing_term, self._unclear_term, self._unrecorded_leader):
             if omission := next(filter(None, map(find, self._checked)), None):
                 yield omission
-        if omission := self._leadership_before_trace():
-            yield omission
+        yield from filter(None, (self._leadership_before_trace(), self._unread_group()))
         if (ungrouped := min(self._ungrouped_claims(), default=None)) is not None:
             event = self._trace.events[ungrouped]
             reason = f"{placed(event)} without a group, but other events have one."
@@ -390,6 +389,20 @@ class _Checker:
         elif (self.by_group or self._crashes) and all(len(election.nodes) < 2 for election in self._checked):
             reason = "No election has the roles or terms of more than one node, so the trace cannot show a conflict."
             yield Omission("one node", reason, "Pass the complete logs of all nodes together.")
+
+    def _unread_group(self) -> Omission | None:
+        """Find a leader without a term whose roles may belong to several elections, and so not end each other."""
+        if not self._needs_order:
+            return None
+        leaders = {one.node for election in self._checked for one in election.leaderships if one.term is None}
+        seen: dict[tuple[str, str | None, str], str] = {}
+        for status in self._statuses:
+            event = self._trace.events[status.at]
+            for name, value in group_labels(event) if status.node in leaders and status.role is not None else ():
+                if seen.setdefault((status.node, status.group if self.by_group else None, name), value) != value:
+                    reason = f"The roles of {status.node} differ in `{name}` ({event.place}), but not in their group."
+                    return Omission("unclear group", reason, "Name the election of each role in `group` alone.")
+        return None
 
     def _ungrouped_claims(self) -> Iterator[int]:
         """Yield the events without a group that may violate a rule in some group."""
@@ -434,7 +447,7 @@ class _Checker:
         first_roles = {(status.node, status.group if self.by_group else None): status for status in roles}
         first_roles |= {(status.node, None): status for status in roles}  # A resignation without a group ends any.
         for status in first_roles.values():
-            if status.role in self._roles.resigning and not others <= {status.node}:
+            if status.role in self.roles.resigning and not others <= {status.node}:
                 reason = f"{placed(self._trace.events[status.at])}, but the trace does not show since when it had led."
                 return Omission("unknown start", reason, "Include the earlier part of its log.")
         return None

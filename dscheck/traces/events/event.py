@@ -19,9 +19,9 @@ EVERYWHERE = "system"  # the node of an event that records a global state withou
 NETWORK = "network"  # the node of message loss, duplication and link failures
 REPORTED_LEADER = "reported_leader"  # the entry of `Event.other` in which a node names the leader that it follows
 RESIGNED = "resigned"  # the role that marks the very moment at which a node stops leading
-# Fields of `Event.other` that stand for `group`, best first.
 ALIKE = "alike_values"  # like CONFUSED, for values under different keys or fields, which only a user's model compares
 CONFUSED = "confused_values"  # in `Event.other`: why the values of a history do not compare as in the recorded program
+# Fields of `Event.other` that stand for `group`, best first.
 GROUP_SYNONYMS = (
     "group_id", "groupId", "raft_group", "shard", "shard_id", "shardId", "shardID", "partition", "partition_id",
     "partitionId", "range", "range_id", "rangeId", "rangeID", "region_id", "tablet", "tablet_id",
@@ -110,6 +110,12 @@ class Event:
     place: Place = Place("-", 0)
     other: Mapping[str, Any] = field(default_factory=dict)
     group: Any = None
+
+
+def is_observation(event: Event) -> bool:
+    """Return whether an event only observes a state. A text log has `false` as a string."""
+    value = event.other.get("observes")
+    return bool(value) and str(value).lower() not in ("false", "0")
 
 
 NOTHING: Mapping[str, Any] = {}  # All events share this empty mapping.

@@ -45,12 +45,13 @@ CHECKED_OTHER_FIELDS = (
     "observes",
 )  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {
-    "variables": (*CHECKED_VARIABLES, REPORTED_LEADER),
+    "variables": (*CHECKED_VARIABLES, REPORTED_LEADER, "group", *GROUP_SYNONYMS),
     "before": (*CHECKED_VARIABLES, REPORTED_LEADER),
     "other": CHECKED_OTHER_FIELDS,
 }
 _QUALIFIED = ("role", "hold", "term", REPORTED_LEADER)  # the variables that are looked for under the name of a node
 _QUALIFIED_ENDINGS = tuple(f".{name}" for name in _QUALIFIED)
+_MAX_QUALIFIERS = 4
 _GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
 _BATCH_SIZE = 4096
 _CHUNK_SIZE = 1 << 16  # events; bounds the size of temporary arrays
@@ -691,19 +692,22 @@ class PackedEvents(Sequence[Event]):
         return np.frombuffer(values, values.typecode) if values else np.zeros(0, values.typecode)
 
 
-def of_other_nodes(variables: Mapping[str, Any]) -> Iterator[tuple[str, str, Any]]:
+def of_other_nodes(variables: Mapping[str, Any], path: tuple[str, ...] = ()) -> Iterator[tuple[str, str, Any]]:
     """Yield the owner, name and value of each role, hold, term or reported leader that names its owner.
 
-    The forms are `n1.role`, `{"n1": {"role": …}}` and `{"role": {"n1": …}}`.
+    The forms are `n1.role`, `{"n1": {"role": …}}` and `{"role": {"n1": …}}`, also inside objects and lists.
     """
     for key, value in variables.items():
-        if isinstance(value, Mapping):
-            yield from ((key, name, value[name]) for name in _QUALIFIED if name in value)
+        if str(key).endswith(_QUALIFIED_ENDINGS) or (path and key in _QUALIFIED):
+            *owners, name = key.split(".")
+            yield ".".join((*path, *owners)), name, value
+        elif isinstance(value, Mapping):
             if key in _QUALIFIED:
-                yield from ((owner, key, own) for owner, own in value.items())
-        elif str(key).endswith(_QUALIFIED_ENDINGS):
-            owner, _, name = key.rpartition(".")
-            yield owner, name, value
+                yield from ((str(owner), key, own) for owner, own in value.items())
+            elif len(path) < _MAX_QUALIFIERS:
+                yield from of_other_nodes(value, (*path, str(key)))
+        elif isinstance(value, list) and value and isinstance(value[0], dict) and {"role", "hold"} & value[0].keys():
+            yield from of_other_nodes({f"{key}[{at}]": one for at, one in enumerate(value)}, path)
 
 
 def _checked_entries(field: str, entries: Mapping[str, Any]) -> dict[str, Any]:

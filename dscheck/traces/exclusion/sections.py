@@ -20,7 +20,7 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import Event, Trace, is_observation
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Witness
 
@@ -158,7 +158,7 @@ def acquires_and_releases(trace: Trace) -> list[int]:
     for index in (taken & kinds_of(events, ("fail",))).nonzero()[0].tolist():
         taken[index] = events[index].holds
     for index in (taken & packed(events).with_other_fields(("observes",))).nonzero()[0].tolist():
-        taken[index] = not events[index].other["observes"]
+        taken[index] = not is_observation(events[index])
     order = columns_of(trace).index
     indices: list[int] = order[taken[order]].tolist()
     return indices

@@ -20,6 +20,7 @@ from dscheck.traces.causality.history_order import in_real_time_order, with_know
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
+from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import (
     INPUT,
@@ -50,7 +51,7 @@ from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.possible_runs import outline_of
-from dscheck.traces.runner.preparation import with_clock_options, with_observed_holders, with_promoted_variables
+from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.separate_runs import (
     Log,
@@ -307,7 +308,7 @@ class _Verification:
             if spec in (None, model):
                 trace = with_promoted_variables(trace, words_of(trace, options))
             else:
-                trace = with_observed_holders(trace)
+                trace = with_unchecked_claims(trace, words_of(trace, options), reads_variables=False)
             recorded, trace = trace, in_real_time_order(trace)
             # A causal order is declared of the lines, so only the checks of histories may see them sorted.
             lines = recorded if trace.header.order == "causal" and trace.events is not recorded.events else trace

@@ -35,6 +35,16 @@ SUCCESSION = [event(node, role="leader") for node in "aabb"]
 CRASHES = {"crashes": True, **TOTAL}
 FREE = event("a", lock="L", hold=False, observes=True)
 TWO_LOCKS = [*TURNS, TURNS[0], event("b", lock="M", hold=True)]
+FAILED_RELEASE = [
+    event("b", kind="invoke", f="release"),
+    event("b", kind="fail", f="release", lock="L", hold=False, vars_before=HAD_LOCK),
+]
+
+
+def following_elsewhere(fields):
+    roles = (("a", "leader", "east"), ("a", "follower", "west"), ("b", "leader", "east"))
+    return [event(node, role=role, **fields(group)) for node, role, group in roles]
+
 
 VERDICTS = {
     "lines that causes sort": (CAUSAL, [RECV, *operation("b", "read"), *operation("a", "write"), SEND], 1),
@@ -81,6 +91,68 @@ VERDICTS = {
         [TURNS[0] | {"ts": 1}, FREE | HAD_LOCK, TURNS[2] | {"ts": 45}],
         0,
     ),
+    "leader only in a transition": (TOTAL, [SUCCESSION[0], event("b", role="leader->follower")], 3),
+    "known leader in a transition": (TOTAL, [SUCCESSION[0], event("a", role="leader->follower"), SUCCESSION[2]], 0),
+    "transition after a follower": ({}, [*ELECTED, event("b", role="leader->follower", term=2)], 3),
+    "transition that is no restart": (CRASHES, [*SUCCESSION, event("a", role="leader->follower")], 1),
+    "other spelling before a step": (
+        CRASHES,
+        [*SUCCESSION, event("a", role="follower", vars_before={"role": "Leader"})],
+        1,
+    ),
+    "leader before a new term": ({}, [*ELECTED, event("b", role="leader", term=2, vars_before=WAS_LEADER)], 3),
+    "leader of another term before a step": (
+        {},
+        [*ELECTED, event("b", role="leader", term=2), event("a", vars_before=WAS_LEADER | {"term": 2})],
+        3,
+    ),
+    "leader of another group before a step": (
+        {},
+        [
+            *(one | {"group": 1} for one in ELECTED),
+            event("b", role="leader", term=1, group=2),
+            event("a", group=1, vars_before=WAS_LEADER | {"group": 2, "term": 1}),
+        ],
+        3,
+    ),
+    "leader after its resignation": (
+        TOTAL,
+        [
+            event("a", role="leader", group=1),
+            event("a", role="resigned"),
+            event("b", role="leader", group=1),
+            event("a", group=1, vars_before=WAS_LEADER),
+        ],
+        3,
+    ),
+    "variant before a step": ({}, [*ELECTED, event("b", vars_before={"role": {"tag": "Leader"}})], 3),
+    "qualified variant": ({"init": {"b.role": {"Leader": {}}}}, ELECTED, 3),
+    "initial roles in a list": ({"init": {"role": ["leader", "leader"]}}, ELECTED, 3),
+    "initial followers in a list": ({"init": {"role": ["follower", "follower"]}}, ELECTED, 0),
+    "invalid hold before a step": (TOTAL, [TURNS[0], event("b", vars_before={"hold": "yes"}), *TURNS[1:]], 3),
+    "nested global state": ({}, [*ELECTED, event("system", vars={"nodes": {"b": WAS_LEADER}})], 3),
+    "global state in a list": ({}, [*ELECTED, event("system", vars={"nodes": [WAS_LEADER] * 2})], 3),
+    "synonym beside a group": (
+        {},
+        [one | {"group": group, "vars": {"role": one["role"], "range": 7}} for group in (1, 2) for one in ELECTED],
+        0,
+    ),
+    "initial leaders without later roles": ({"init": WAS_LEADER}, [SEND, RECV], 3),
+    "release that observes nothing": (TOTAL, [*TURNS, TURNS[3] | {"observes": "false"}], 1),
+    "falling term in the only group": (
+        {},
+        [SEND, RECV, event("a", vars={"term": 5, "group": 1}), event("a", vars={"term": 3})],
+        1,
+    ),
+    "group in the variables of a field": (TOTAL, following_elsewhere(lambda name: {"vars": {"group": name}}), 1),
+    "second synonym": (TOTAL, following_elsewhere(lambda name: {"region_id": 1, "tablet": name}), 3),
+    "partition with a name": (TOTAL, following_elsewhere(lambda name: {"partition": name}), 3),
+    "group against its variable": (TOTAL, following_elsewhere(lambda name: {"group": 1, "vars": {"group": name}}), 3),
+    "group as a float": (
+        {},
+        [ELECTED[0] | {"group": 1}, ELECTED[1] | {"group": 1}, ELECTED[1] | WAS_LEADER | {"group": 1.0}],
+        1,
+    ),
     **{
         f"{name} in the variables": (
             TOTAL,
@@ -104,7 +176,12 @@ def test_verdict(verify, header, events, exit_code):
 ASSUMPTIONS = {
     "initial term": ({"init": {"b.term": 5}}, ELECTED, {}, "`term` of b in the header's `init` is not checked"),
     "term beside the field": ({}, [*ELECTED, event("b", term=1, vars={"term": 0})], {}, "`term` of b at"),
-    "term before a step": ({}, [*ELECTED, event("b", term=1, vars_before={"term": 5})], {}, "`term` in `vars_before`"),
+    "term before a step": (
+        {},
+        [*ELECTED, event("b", term=1, vars_before={"term": 5})],
+        {},
+        "`term` of b in `vars_before`",
+    ),
     "lock beside the field": (TOTAL, [TURNS[0] | {"vars": {"lock": "M"}}, *TURNS[1:]], {}, "`lock` of a at"),
     "only invalid roles": ({}, [SEND | {"vars": {"role": {"tag": "Leader"}}}, RECV], {}, "not a valid `role`"),
     "resigning follower": ({}, [*ELECTED, event("b", role="resigned")], {}, "resigns without a recorded leadership"),
@@ -127,6 +204,9 @@ ASSUMPTIONS = {
     ),
     "report before a step": ({}, [*ELECTED, event("b", vars_before={"reported_leader": "c"})], {}, "`reported_leader`"),
     "qualified report": ({"init": {"b.reported_leader": "c"}}, ELECTED, {}, "`reported_leader` of b in"),
+    "leader without events": ({}, [*ELECTED, event("b", vars={"c.role": "leader"})], {}, "`role` of c at"),
+    "only qualified terms": ({}, [SEND | {"vars": {"a.term": 5}}, RECV], {}, "`term` of a at"),
+    "first transition": ({}, [ELECTED[0], event("b", role="leader->follower", term=1)], {}, "b has led before"),
     "late step down": (
         {},
         [ELECTED[0], event("a", term=2), event("a", role="follower", term=5), event("b", role="leader", term=2)],
@@ -199,3 +279,11 @@ def test_bounds_of_a_file_without_timestamps_keep_their_unit(tmp_path, header, e
     for path, (fields, events) in files.items():
         path.write_text("".join(f"{json.dumps(line)}\n" for line in [{"format": "dscheck-trace/1", **fields}, *events]))
     assert dscheck.verify(list(files), merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("events", "exit_code"),
+    [([TURNS[0], *FAILED_RELEASE, TURNS[1]], 3), ([*TURNS[:3], *FAILED_RELEASE, FREE | HAD_LOCK | {"node": "b"}], 0)],
+)
+def test_failed_release_neither_explains_nor_ends_a_holder(verify, events, exit_code):
+    assert verify(TOTAL, events, checks="mutual-exclusion").exit_code() == exit_code

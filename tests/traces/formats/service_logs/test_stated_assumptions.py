@@ -199,7 +199,7 @@ ELECTION = ["INFO node=b role=leader term=1", "INFO node=b role=follower term=2"
     ("line", "outcome"),
     [
         ("INFO node=b role=candidate->leader term=2", "rejected"),
-        ("INFO node=b role=leader->follower term=2", "accepted"),
+        ("INFO node=b role=leader->follower term=2", "unknown"),
         ("INFO node=b role=CandidateToLeader term=2", "unknown"),
         ('INFO node=b msg="won election for term 2"', "unknown"),
         ("INFO node=b term=2 transitioning to leader", "unknown"),

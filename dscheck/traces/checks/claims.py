@@ -1,0 +1,263 @@
+"""Finds what a trace says about roles, terms and holders, wherever it is written, and what the checks do not cover.
+
+The checks compare leaderships and critical sections, which they build from the fields of events. Any other claim of a
+leader or a holder is checked only if it lies within one of those.
+"""
+
+from bisect import bisect_right
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.happens_before import NoOrder
+from dscheck.traces.causality.known_order import KnownOrder, known_order
+from dscheck.traces.checks.elections import (
+    ARROW,
+    GROUP_NAMES,
+    Leadership,
+    elections_in,
+    group_of,
+    has_several_groups,
+    may_lead,
+    roles_in,
+    statuses_in,
+)
+from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_LEADER, Event, Trace, is_observation
+from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in, of_other_nodes, packed
+from dscheck.traces.events.recorded_values import plain
+from dscheck.traces.exclusion.sections import acquires_and_releases
+from dscheck.traces.formats.header_fields import header_value
+
+_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
+_Unchecked = tuple[bool, str, str]  # whether a claim prevents an acceptance, its name, and a sentence about it
+
+
+class Claim(NamedTuple):
+    """A recorded value of one of `_NAMES`.
+
+    Attributes:
+        owner: the name that qualifies it; None for the node of its event, or for all nodes in a global state.
+        is_before: it describes the state before its event.
+        state: the values beside it, which may say to which lock, term or group it refers.
+    """
+
+    owner: str | None
+    name: str
+    value: Any
+    is_before: bool
+    state: Mapping[str, Any]
+
+
+def claims_of(event: Event, *, reads_variables: bool = True) -> Iterator[Claim]:
+    """Yield the claims of an event, other than an acquire or a release, and the term and report in its fields."""
+    yield from _claims_in({"role": event.role, "hold": event.holds if is_observation(event) else None})
+    if reads_variables:
+        yield from _claims_in(event.before, is_before=True)
+        yield from _claims_in(event.variables)
+
+
+def _claims_in(state: Mapping[str, Any], *, is_before: bool = False) -> Iterator[Claim]:
+    own = ((None, name, state.get(name)) for name in _NAMES)
+    for owner, name, recorded in (*of_other_nodes(state), *own):
+        value = plain(recorded)
+        if name == "role" and isinstance(value, str):
+            *earlier, _ = ARROW.split(value)
+            yield from (Claim(owner, name, role, True, NOTHING) for role in earlier)
+        if value is not None:
+            yield Claim(owner, name, value, is_before, state)
+
+
+def group_in(state: Mapping[str, Any], event: Event) -> str | None:
+    """Return the group that a state of an event refers to. It overrides the event's only under the same name."""
+    own, name = group_of(event)
+    if not any(one in state for one in GROUP_NAMES):
+        return own
+    stated, stated_name = group_of(replace(event, group=plain(state.get("group")), other=state))
+    return stated if stated is not None and (own is None or stated_name == name) else own
+
+
+def may_conflict(name: str, value: Any, words: Mapping[str, str]) -> bool:
+    """Return whether a value can be part of a violation. That of a follower or a free lock cannot."""
+    if name not in ("role", "hold"):
+        return field_value(name, value) not in (None, "")
+    if isinstance(value, Mapping):  # by node, or a variant such as `{"Leader": {…}}`
+        value = [one if isinstance(one, str) or name == "hold" else key for key, one in value.items()]
+    if isinstance(value, list | tuple | set | frozenset):
+        return any(may_conflict(name, plain(one), words) for one in value)
+    if name == "hold":
+        return bool(value) and field_value(name, value) is not False
+    return may_lead(str(field_value(name, value) or value), words)
+
+
+def field_value(name: str, value: Any) -> str | int | None:
+    """Convert a variable to the value of the field with its name. Return None if it is not valid there."""
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
+    if not isinstance(value, str | int):
+        return None
+    text = str(value).strip()
+    if name == "hold":
+        return {"true": True, "1": True, "false": False, "0": False}.get(text.lower())
+    if name == "term":
+        return int(text) if text.removeprefix("-").isdecimal() else None
+    return str(value) if name == "lock" else text
+
+
+def with_unchecked_claims(trace: Trace, words: Mapping[str, str], *, reads_variables: bool) -> Trace:
+    """Keep a trace from being accepted if the checks miss a leader or a holder. Other missed claims get a note.
+
+    Args:
+        words: replacement names for roles, by their recorded names in lower case.
+        reads_variables: false if the variables mean what a spec says.
+    """
+    first: dict[tuple[bool, str], str] = {}
+    for is_doubt, name, text in _Coverage(trace, words, reads_variables).unchecked():
+        first.setdefault((is_doubt, name), text)
+    if not first:
+        return trace
+    notes = [text for (is_doubt, _), text in first.items() if not is_doubt]
+    doubts = [text for (is_doubt, _), text in first.items() if is_doubt]
+    return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
+
+
+class _Coverage:
+    """Compares each claim with the leaderships and sections that the checks see."""
+
+    def __init__(self, trace: Trace, words: Mapping[str, str], reads_variables: bool) -> None:
+        self._trace = trace
+        self._words = words
+        self._reads_variables = reads_variables
+        self._held: dict[str, dict[str | None, int]] = {}  # the last acquire so far, by node and lock
+        self._terms: dict[tuple[str, str | None], int] = {}  # the last term so far, by node and group
+
+    def unchecked(self) -> Iterator[_Unchecked]:
+        """Yield the claims that they do not account for."""
+        trace = self._trace
+        events = trace.events
+        chosen = packed(events).with_other_fields(("observes",)) & marks_of(events, "holds")
+        if self._reads_variables:
+            chosen |= marks_of(events, "variables") | marks_of(events, "before")
+            for claim in _claims_in(trace.header.initial):
+                if claim.name != "lock" and may_conflict(claim.name, claim.value, self._words):
+                    yield self._unread(claim, "the nodes", "in the header's `init`", is_of_node=True)
+        roles = marks_of(events, "role")
+        if roles.any() and any(role and ARROW.search(role) for role in set(column_of(events, "role"))):
+            chosen |= roles
+        if not chosen.any():
+            return
+        uses = set(acquires_and_releases(trace))
+        order = columns_of(trace).index
+        for at in order[(chosen | marks_of(events, "holds") | marks_of(events, "term"))[order]].tolist():
+            event = events[at]
+            claims = list(claims_of(event, reads_variables=self._reads_variables)) if chosen[at] else []
+            held = self._held.setdefault(event.node, {})
+            if at in uses and not event.holds:  # A release itself shows that its lock was held before it.
+                held.setdefault(event.lock, at)
+            yield from filter(None, [self._judge(at, event, claim) for claim in claims if claim.is_before])
+            if at in uses and event.holds:
+                held[event.lock] = at
+            elif at in uses:
+                del held[event.lock]
+            yield from filter(None, [self._judge(at, event, claim) for claim in claims if not claim.is_before])
+            if event.term is not None:
+                self._terms[self._member(event, NOTHING)] = event.term
+
+    def _judge(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
+        name = claim.name
+        if not may_conflict(name, claim.value, self._words):
+            return None
+        where = f"{'in `vars_before` ' if claim.is_before and claim.state else ''}at {event.place}"
+        if claim.owner is not None or (event.node == EVERYWHERE and name != "lock" and name in event.variables):
+            # Other owners may be part of the node's own state, such as the sender of a request.
+            is_of_node = claim.owner in self._nodes or event.node in (EVERYWHERE, NETWORK)
+            is_relevant = is_of_node or name in ("role", "hold")
+            return self._unread(claim, "the nodes", where, is_of_node=is_of_node) if is_relevant else None
+        if name == "role":
+            return self._judge_leader(at, event, claim)
+        if name == "hold":
+            return self._judge_holder(at, event, claim)
+        own = event.other.get(name) if name == REPORTED_LEADER else getattr(event, name)
+        if claim.is_before:
+            is_read = name == "lock"
+        else:
+            is_read = own is None or field_value(name, own) == field_value(name, claim.value)
+        return None if is_read else self._unread(claim, event.node, where, is_of_node=True)
+
+    @staticmethod
+    def _unread(claim: Claim, default_owner: str, where: str, *, is_of_node: bool) -> _Unchecked:
+        text = f"The variable `{claim.name}` of {claim.owner or default_owner} {where} is not checked."
+        is_doubt = is_of_node and claim.name in ("role", "hold")
+        return is_doubt, claim.name, text + (" Record it in the fields of an event of that node." if is_doubt else "")
+
+    def _judge_holder(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
+        recorded = plain(claim.state.get("lock"))
+        lock = event.lock if recorded in (None, "") else field_value("lock", recorded) or str(recorded)
+        since = [start for name, start in self._held[event.node].items() if lock in (None, name)]
+        lease = header_value(self._trace.header, "lease")
+        subject = f"{event.node} is observed with a lock"
+        if not since:
+            is_doubt = field_value("hold", claim.value) is not None or marks_of(self._trace.events, "holds").any()
+            return bool(is_doubt), "hold", f"{subject} without an acquire ({event.place}). Record the acquire."
+        if lease is not None and all(self._elapsed(start, at) > lease for start in since):
+            return True, "hold", f"{subject} beyond its lease ({event.place}). Record each renewal."
+        return None
+
+    def _judge_leader(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
+        member = self._member(event, claim.state)
+        term = field_value("term", plain(claim.state.get("term")))
+        last_term = self._terms.get(member, self._terms.get((event.node, None)))
+        row = columns_of(self._trace).row
+        leaderships = self._leaderships.get(member, [])
+        started = bisect_right(leaderships, row[at], key=lambda leadership: row[leadership.start])
+        for one in leaderships[max(started - 2, 0) : started]:
+            if claim.is_before and one.start == at:  # It does not matter since when a node has led its term.
+                is_within = one.term is not None and (term is not None or last_term in (None, one.term))
+            else:
+                is_within = one.end is None or row[at] < row[one.end] + claim.is_before
+            if is_within and (term is None or one.term in (None, term)):
+                return None
+        if claim.state is NOTHING and last_term is None and event.term is not None:
+            return False, "role", f"{event.node} has led before {event.place}, in a term that is not checked."
+        text = f"{event.node} is a leader at {event.place} outside its recorded leaderships. Record when it became one."
+        return bool(field_value("role", claim.value) is not None or self._leaderships), "role", text
+
+    def _member(self, event: Event, state: Mapping[str, Any]) -> tuple[str, str | None]:
+        """Return the node of an event, and the election that a state of it belongs to."""
+        return event.node, group_in(state, event) if self._by_group else None
+
+    @cached_property
+    def _nodes(self) -> set[str]:
+        return {*self._trace.header.nodes, *nodes_in(self._trace.events)}
+
+    @cached_property
+    def _by_group(self) -> bool:
+        return has_several_groups(statuses_in(self._trace))
+
+    @cached_property
+    def _leaderships(self) -> dict[tuple[str, str | None], list[Leadership]]:
+        """The leaderships of each node and group, in order. The check itself reports the unclear roles among them."""
+        statuses = statuses_in(self._trace)
+        roles = roles_in(statuses, self._words)
+        roles = replace(roles, leading={*roles.leading, *roles.unclear})
+        found: dict[tuple[str, str | None], list[Leadership]] = {}
+        for election in elections_in(statuses, roles, by_group=self._by_group):
+            for leadership in election.leaderships:
+                found.setdefault((leadership.node, election.group), []).append(leadership)
+        return found
+
+    @cached_property
+    def _order_by_timestamps(self) -> KnownOrder | NoOrder:
+        return known_order(replace(self._trace, header=replace(self._trace.header, order="per-node")))
+
+    def _elapsed(self, start: int, end: int) -> int:
+        """Return the time between two events of a node. An untimed one lies between its causes and effects."""
+        begins, ends = self._trace.events[start].time, self._trace.events[end].time
+        if begins is not None and ends is not None:
+            return ends - begins
+        order = self._order_by_timestamps
+        if not isinstance(order, KnownOrder) or order.times is None:
+            return 0
+        row = order.columns.row
+        return int(order.times.earliest[row[end]]) - int(order.times.latest[row[start]])
