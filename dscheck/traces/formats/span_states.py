@@ -200,12 +200,10 @@ class SpanStates:
     def _doubt_verb(self, records: Sequence[_Record], released: Container[str]) -> None:
         """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
 
-        It is an acquire if a node that uses this name releases the lock. It is a release if its node acquires the lock,
-        and either no release has a plain name or the names match, as in `Redlock.acquire` and `Redlock.release`.
+        It is an acquire if a node that uses this name releases the lock. It is a release if it shares a word with an
+        acquire of its node, as in `Redlock.acquire` and `Redlock.release`.
         """
-        releases = [record for record in records if _releases(record)]
-        releasing = set(map(_use, releases))
-        plainly_released = {record.fields["lock"] for record in releases if not _is_vague(record)}
+        releasing = {_use(record) for record in records if _releases(record)}
         paired = {record.words for record in records if _use(record) in releasing}
         acquires: dict[tuple[str, str], set[str]] = {}  # the words in their names
         for record in records:
@@ -215,14 +213,15 @@ class SpanStates:
             lock = record.fields["lock"]
             if _releases(record):
                 verb, opposite = "release", "acquire"
-                words = acquires.get(_use(record))
-                is_settled = words is not None and (lock not in plainly_released or not words.isdisjoint(record.words))
+                is_settled = not (record.words.isdisjoint(acquires.get(_use(record), ())) or _is_denied(record))
             else:
                 verb, opposite = "acquire", "release"
                 is_settled = record.words in paired if lock in released else not _has_other_object(record)
             if not is_settled:
+                _, part = record.first
+                name = record.span.events[part][1] if isinstance(part, int) else record.span.name
                 self._doubt_once(
-                    f"The span {shortened(record.span.name)} ({record.span.place}) may hold its lock or {verb} it. "
+                    f"{shortened(name)} ({record.span.place}) may hold its lock or {verb} it. "
                     f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node."
                 )
 
@@ -375,13 +374,19 @@ def _has_other_object(record: _Record) -> bool:
 
 
 def _is_vague(record: _Record) -> bool:
-    """Whether a span may be an acquire or a release, or else the work done under its lock."""
-    if record.first == record.last or record.fields.get("hold") is False:
+    """Whether a span may be an acquire or a release, or an event a release, or else work done under the lock."""
+    if record.fields.get("hold") is False:
         return False
     if _releases(record):
         return _has_other_object(record) or not record.words.isdisjoint(("and", "acquire", "obtain"))
+    if record.first == record.last:
+        return False
     has_no_verb = record.words.isdisjoint(_ACQUIRES | _ONLY_MENTIONS) and not record.words <= _NAMES_OF_LOCKS
     return _has_other_object(record) or (has_no_verb and _acquires(record, is_released=True))
+
+
+def _is_denied(record: _Record) -> bool:
+    return not record.words.isdisjoint(_DENIES | {"wait", "waiting"})
 
 
 def _without_vain_steps(records: Sequence[_Record]) -> list[_Record]:
@@ -390,7 +395,7 @@ def _without_vain_steps(records: Sequence[_Record]) -> list[_Record]:
 
     def is_vain(record: _Record) -> bool:
         if not record.words.isdisjoint(_RELEASES):
-            return not (record.words.isdisjoint(_DENIES | {"wait", "waiting"}) or _has_other_object(record))
+            return _is_denied(record) and not _has_other_object(record)
         if record.fields.get("hold") is False:
             is_attempt = record.first != record.last and any(key.endswith("acquired") for key in record.span.attributes)
             return is_attempt and record.words in successful
@@ -429,8 +434,9 @@ def _without_repeated_steps(records: Sequence[_Record]) -> list[_Record]:
             omitted.add(record.first)
     for record in unsure:
         steps = plain.get(_use(record), [])
-        at = bisect_right(steps, record.span.start, key=lambda step: step[0])
-        if 0 < at < len(steps) and not steps[at - 1][1] and steps[at][1] and _end(record.span) <= steps[at][0]:
+        start, end = (_time(record.span, moment) for moment in (record.first, record.last))
+        at = bisect_right(steps, start, key=lambda step: step[0])
+        if 0 < at < len(steps) and not steps[at - 1][1] and steps[at][1] and end <= steps[at][0]:
             omitted.add(record.first)
     return [record for record in records if record.first not in omitted]
 

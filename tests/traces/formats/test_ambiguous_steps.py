@@ -25,7 +25,9 @@ def span(node, name, start, end, values=JOBS, events=(), **more):
         return [{"key": key, "value": {"boolValue" if type(of[key]) is bool else "stringValue": of[key]}} for key in of]
 
     body = {"name": name, "startTimeUnixNano": start, "endTimeUnixNano": end, "attributes": attributes(values), **more}
-    body["events"] = [{"timeUnixNano": time, "name": text} for time, text in events]
+    body["events"] = [
+        {"timeUnixNano": time, "name": text, "attributes": attributes(dict(*own))} for time, text, *own in events
+    ]
     resource = {"attributes": attributes({"service.name": node})}
     return json.dumps({"resourceSpans": [{"resource": resource, "scopeSpans": [{"spans": [body]}]}]}) + "\n"
 
@@ -67,6 +69,10 @@ def job(node, start, end, acquired):
         (span("a", "acquire lock", 1, 3, events=[(3, "lock acquired")]) + RELEASE + OTHER, "accepted"),
         (ACQUIRE + span("a", "release lock", 8, 25, events=[(24, "lock released")]) + OTHER, "accepted"),
         (span("a", "lock", 1, 9, events=[(3, "acquired"), (8, "released")]) + OTHER, "accepted"),
+        (ACQUIRE + span("a", "release connection", 5, 6) + span("b", "acquire lock", 20, 21), "unknown"),
+        (span("a", "Redlock.acquire", 1, 2) + span("a", "Redlock.releaseFailed", 5, 6) + OTHER, "unknown"),
+        (ACQUIRE + span("a", "job", 3, 9, {}, [(5, "connection released", JOBS)]) + OTHER, "unknown"),
+        (span("a", "job", 1, 9, {}, [(2, "acquired slot", JOBS), (5, "released slot", JOBS)]) + OTHER, "accepted"),
         (job("a", 10, 15, True) + job("b", 20, 30, True) + job("c", 22, 23, False), "accepted"),
         (job("a", 10, 50, True) + job("b", 20, 30, True) + job("b", 35, 36, False), "rejected"),
         (span("a", "work", 50, 10) + span("b", "work", 20, 30), "unknown"),
@@ -82,6 +88,16 @@ def test_steps_of_spans(outcome, spans, expected):
 def test_constant_hold_does_not_make_an_event_an_acquire(outcome):
     spans = span("a", "lock", 10, 50, events=[(45, "cache miss")]) + span("b", "lock", 20, 30)
     assert outcome(spans, mapping="hold = true") == "rejected"
+
+
+def test_message_of_a_jaeger_log_is_its_name(outcome):
+    def logged(node, event):
+        fields = [{"key": key, "value": value} for key, value in {**event, "term": 2}.items()]
+        body = {"traceID": "a1", "spanID": node, "startTime": 1, "duration": 5, "process": {"serviceName": node}}
+        return body | {"logs": [{"timestamp": 2, "fields": fields}]}
+
+    spans = [logged("a", {"event": "became leader"}), logged("b", {"event": "log", "message": "became leader"})]
+    assert outcome(json.dumps({"data": [{"spans": spans}]})) == "rejected"
 
 
 def test_keep_has_no_kind(outcome):

@@ -29,6 +29,7 @@ _FIRST = re.compile(  # members with a number or null may precede `data`
     r'\s*\{\s*(?:"\w+"\s*:\s*\w+\s*,\s*)*"data"\s*:\s*\[\s*\{(?=(?s:.*)"(?:spans|traceID|spanID)"\s*:)'
 )
 _KIND = "span.kind"
+_GENERAL_EVENTS = ("log", "debug", "info", "warn", "warning")  # with these, the `message` says what happened
 _DROPPED = ("otel.dropped_events_count", "otel.dropped_attributes_count")
 
 
@@ -106,7 +107,8 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
 def _logged(entry: Mapping[str, Any], place: Place) -> tuple[int, str, Mapping[str, Any]]:
     """Return the timestamp, name and fields of a span log. OpenTracing calls the name `event`."""
     fields = _values(entry, place, "fields")
-    name = fields.pop("event", fields.pop("message", ""))
+    is_named = "message" not in fields or str(fields.get("event", "log")).lower() not in _GENERAL_EVENTS
+    name = fields.pop("event" if is_named else "message", "")
     return _microseconds(entry, place, "timestamp"), str(name), fields
 
 
