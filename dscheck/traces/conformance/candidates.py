@@ -75,7 +75,9 @@ class CandidateRules:
         if kind == "recv":
             return True
         # An action taken without a quorum must not be explained as one more counted delivery.
-        if rule.only_counts and (rule.handles_persistent or rule.about in self._received):
+        # Only a sequence of global states lists those as steps.
+        names_handler = item.first.rules is not None and not item.of_anyone
+        if rule.only_counts and (names_handler or rule.handles_persistent or rule.about in self._received):
             return False
         if kind != "send":
             return True

@@ -31,7 +31,7 @@ from dscheck.traces.conformance.name_matching import (
     rules_named,
 )
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.quorum_deliveries import unmarked_tallies
+from dscheck.traces.conformance.quorum_deliveries import unmarked_tallies, unrecorded_counting
 from dscheck.traces.conformance.send_times import assumed_send_times
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between
@@ -177,6 +177,7 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
     tallies = unmarked_tallies(trace, problem.steps)
     grouped = group_steps(problem.classes, matcher, problem.chosen, send_of, tallies, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
+    hidden |= unrecorded_counting(problem.steps, grouped.steps.values())
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
     properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)

@@ -71,10 +71,11 @@ def uncovered(
     if len(hidden) == len(system.rules):
         yield "any step may be unrecorded"
     elif hidden or assumed:
+        rules = [system.rules[at] for at in sorted(hidden)]
         names = [f"deliveries of {kind}" for kind in assumed]
-        names += ["a crash in a hidden step"] if any(system.rules[at].torn for at in hidden) else []
-        names += dict.fromkeys(system.rules[at].name for at in sorted(hidden))
-        yield f"may be unrecorded: {listed_values(names, 6)}"
+        names += ["a crash in a hidden step"] if any(rule.torn for rule in rules) else []
+        names += [f"deliveries of {rule.about}" if rule.only_counts else rule.name for rule in rules]
+        yield f"may be unrecorded: {listed_values(list(dict.fromkeys(names)), 6)}"
 
 
 def coverage_of(grouped: GroupedSteps) -> Coverage:

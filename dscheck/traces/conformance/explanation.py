@@ -248,7 +248,7 @@ def _refused_by_messages(moves: Moves, item: RecordedStep, source: Configuration
     is_counted = step.rule in moves.steps.queued_quorums
     ways = [] if is_counted else moves.delivering(item, source.tags, source, None, step)
     votes = source.votes if is_counted else next((votes for _, votes in ways), None)
-    if votes is not None and (too_few := moves.deliveries.mismatch(item, source.state, step, votes)):
+    if votes is not None and (too_few := moves.deliveries.mismatch(source.state, step, votes)):
         return f"`{name}` needs a quorum of {too_few.spec}, and {too_few.recorded} is recorded"
     if delivery is not None and (is_counted or not ways):
         return explain_other_message(moves.matcher, item, delivery, moves.tags, source.tags)

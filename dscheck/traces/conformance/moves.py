@@ -142,7 +142,7 @@ class Moves:
                 continue
             states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
             for after, votes in self.delivering(item, tags, source, arrival, step):
-                if self.deliveries.mismatch(item, state, step, votes) is None:
+                if self.deliveries.mismatch(state, step, votes) is None:
                     for left, named in self._after_sends(item, state, step, after):
                         yield self._successor(item, step.successor, others, left, named, votes), states
 

@@ -93,8 +93,7 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     sizes = {process.lower(): size for process, size in system.processes.items()}
     for node in open_nodes:
         if (match := _INDEXED.fullmatch(node.lower())) and match[1] in sizes and int(match[2]) >= sizes[match[1]]:
-            problem = f"`{node}` is not a process; the spec has {listed(written, _MAX_NAMES)}"
-            raise UnknownName(f"{problem}. {_ASSIGNMENT_HINT}, or add processes with --set")
+            raise _no_process(node, written)
     others = _by_number(system, open_nodes, actors)
     open_nodes = [node for node in open_nodes if node not in actors]
     taken = set(actors.values())
@@ -106,6 +105,9 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     if open_nodes and len(sets) > 1:
         problem = f"the matching process is ambiguous; the spec has {listed(written, _MAX_NAMES)}"
         raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
+    for node in open_nodes:
+        if (match := _NUMBERED.fullmatch(node.lower())) and match[1] in sizes and match[1] != free[0][0].lower():
+            raise _no_process(node, written)
     actors.update(zip(open_nodes, free, strict=False))
     named: dict[tuple[str, int], set[str]] = {actor: set() for actor in written.values()}
     for node, actor in actors.items():
@@ -116,6 +118,11 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
             named[actor].add(node)
     by_position = {node: system.process_name(*actor) for node, actor in zip(open_nodes, free, strict=False)}
     return _naming(system, actors, named, by_position)
+
+
+def _no_process(node: str, processes: Collection[str]) -> UnknownName:
+    problem = f"`{node}` is not a process; the spec has {listed(processes, _MAX_NAMES)}"
+    return UnknownName(f"{problem}. {_ASSIGNMENT_HINT}, or add processes with --set")
 
 
 def _naming(
@@ -194,6 +201,7 @@ def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> di
     many = [process for process in system.processes if process not in system.singletons]
     for word, numbered in groups.items():
         fitting = [process for process in many if process.lower() in {word, f"{word}s"}]
+        fitting = fitting or [process for process in system.singletons if process.lower() == word]
         fitting = fitting or [process for process in many if word and process.lower().startswith(word)]
         if len(fitting) != 1 and len(groups) == 1:
             fitting = many

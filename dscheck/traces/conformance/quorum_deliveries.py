@@ -70,6 +70,22 @@ def unmarked_tallies(trace: Trace, steps: Steps) -> dict[int, frozenset[int]]:
     return found
 
 
+def unrecorded_counting(steps: Steps, items: Iterable[RecordedStep]) -> frozenset[int]:
+    """Return the rules that fill a tally from FIFO channels, if a step may use it but no `recv` may fill it."""
+    if not steps.queued_quorums:
+        return frozenset()
+    rules = steps.system.rules
+    used, delivered = set(), set()
+    for item in {item.index: item for item in items if not (item.observes or item.of_anyone)}.values():
+        if item.first.event.kind != "recv":
+            used |= {(rules[at].process, rules[at].about) for at in item.rules & steps.quorums}
+        elif item.actor is not None and item.first.message is not None:
+            kinds = item.first.message.kinds or {rules[at].about for at in item.rules}
+            delivered |= {(item.actor[0], kind) for kind in kinds}
+    counting = (at for at, rule in enumerate(rules) if rule.only_counts and not (rule.handles_persistent or rule.torn))
+    return frozenset(at for at in counting if (rules[at].process, rules[at].about) in used - delivered)
+
+
 class RecordedDeliveries:
     """Relates quorum handlers to the recorded deliveries. Hidden handlers are exempt.
 
@@ -108,12 +124,12 @@ class RecordedDeliveries:
         vote = (sender, receiver, note.message)
         return votes | {vote} if (receiver[0], note.message[0]) in self._handlers and vote not in votes else votes
 
-    def mismatch(self, item: RecordedStep, before: State, step: Transition, votes: Votes) -> Mismatch | None:
+    def mismatch(self, before: State, step: Transition, votes: Votes) -> Mismatch | None:
         """Return the mismatch if a quorum handler fires with too few of the `votes`, and None otherwise."""
-        actor = item.actor
-        if step.rule not in self._quorums or actor is None:
+        if step.rule not in self._quorums:
             return None
         rule = self._system.rules[step.rule]
+        actor = (process_set(rule.parameters[0].domain), step.bindings[0].value)
         if (rule.process, rule.about) not in self._recorded and not any(
             receiver == actor and message[0] == rule.about for _, receiver, message in votes
         ):

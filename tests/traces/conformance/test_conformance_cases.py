@@ -174,6 +174,7 @@ SPECS = {
     "loose tally": LOOSE_TALLY,
     "choosy tally": LOOSE_TALLY.replace("on Vote:", "on Vote when heard == 0:"),
     "small loose tally": LOOSE_TALLY.replace("check all", "invariant few: Chair.heard < 2\n\ncheck all"),
+    "queued poll": POLL.replace("check all", "network:\n    order fifo\n\ncheck all"),
     "cut poll": POLL.replace("check all", "network:\n    cut up to 1\n\ncheck all"),
     "two tallies": LOOSE_TALLY.replace("process Voter", f"{CLERK}\n\nprocess Voter").replace(
         "send Vote to Chair", "send Vote to Chair\n        send Vote to Clerk"
@@ -435,6 +436,14 @@ CASES = {
     ),
     "vote over a failed link": ("cut poll", [*TALLIED[:3], CUT, *TALLIED[3:]], "rejected", "link"),
     "vote before its link fails": ("cut poll", [*TALLIED, CUT], "accepted", ""),
+    "FIFO quorum of one sent vote": ("queued poll", [VOTES[0], COUNTED[2]], "rejected", "needs a quorum"),
+    "FIFO quorum of one delivered vote": ("queued poll", [*TALLIED[:4], COUNTED[2]], "rejected", "needs a quorum"),
+    "FIFO quorum of delivered votes": ("queued poll", [*TALLIED, WON], "accepted", ""),
+    "FIFO quorum without deliveries": ("queued poll", [*TALLIED[:3], WON], "accepted", "ed: deliveries of Vote"),
+    "quorum in a global state": ("poll", [*TALLIED[:4], WON | {"node": "system"}], "rejected", "needs a quorum"),
+    "numbered singleton": ("poll", [act("open", "chair-1"), act("vote", "voter-1")], "accepted", ""),
+    "numbered singleton in another role": ("poll", [act("vote", "chair-1")], "rejected", "chair-1 is Chair"),
+    "number beyond its process set": ("poll", [*UNSENT_VOTES, act("open", "voter-3")], "unknown", "not a process"),
     "generated votes without `tally`": (
         "small loose tally",
         [GENERATED, *TALLIED[1:3], *COUNTED],
