@@ -39,9 +39,9 @@ def message_domain(context: Context, route: Route) -> domains.Record:
     return domains.Record(tuple(fields))
 
 
-def origin_moves(context: Context, route: Route) -> str:
-    """Return the action that shifts the origin of some timestamp in the messages on a route."""
-    carried = set(domains.parts(message_domain(context, route)))
+def origin_moves(context: Context, domain: Domain) -> str:
+    """Return the action that shifts the origin of some timestamp in the values of a type."""
+    carried = set(domains.parts(domain))
     positions = [position for position, family in enumerate(_families(context), start=1) if family in carried]
     return tla.disjunction(*(f"Origin'[{position}] # Origin[{position}]" for position in positions))
 

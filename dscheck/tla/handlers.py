@@ -1,7 +1,7 @@
 """Handlers of single messages, and the delivery of messages to them."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from dscheck.language import syntax
@@ -14,6 +14,9 @@ from dscheck.tla.flow import Flow, Guard, Let
 from dscheck.tla.scope import ExportScope, Value
 from dscheck.tla.statements import guarded, require
 from dscheck.tla.steps import Catalogue, ExportedStep, Repetition, define_handler_step, fair, or_discharged
+
+# A test that TLC refutes quickly, before it compares timestamps.
+_IS_SIMILAR = tla.conjunction(*(f"msg.{field} = msg2.{field}" for field in ("from", "to", "body.type")))
 
 
 @record
@@ -223,8 +226,7 @@ def _add_fairness(context: Context, catalogue: Catalogue, handlers: list[Handler
         if is_fifo:
             return rf"network[chan] # <<>> /\ (\E msg \in {{Head(network[chan])}} : {action})"
         if is_stamped:
-            is_similar = (f"msg.{field} = msg2.{field}" for field in ("from", "to", "body.type"))  # quick to refute
-            is_same = tla.conjunction(*is_similar, "Relative(msg, Origin) = msg2")
+            is_same = tla.conjunction(_IS_SIMILAR, "Relative(msg, Origin) = msg2")
             return tla.exists("msg", "InFlight", tla.conjunction(is_same, action))
         return tla.conjunction(r"msg \in InFlight", action)
 
@@ -236,7 +238,7 @@ def _add_fairness(context: Context, catalogue: Catalogue, handlers: list[Handler
         # waits for ever. Otherwise the identities are fixed from some point on.
         by_shift = defaultdict(list)
         for route in routes:
-            by_shift[clocks.origin_moves(context, route)].append(route)
+            by_shift[clocks.origin_moves(context, clocks.message_domain(context, route))].append(route)
         for shift, group in by_shift.items():
             for_each = tla.forall(name, tla.subset("msg", "Messages", network.on_routes(context, group)), formula)
             catalogue.fairness.append(for_each if shift == tla.FALSE else rf"({for_each}) \/ []<><<{shift}>>_vars")
@@ -244,8 +246,29 @@ def _add_fairness(context: Context, catalogue: Catalogue, handlers: list[Handler
     features = context.features
     add(features.routes if is_fifo else features.handled, fair(selected(taken), strong=False, may_stutter=may_stutter))
     for handler in handlers:
-        if handler.node.fairness == "strong fair":
-            handled = tla.conjunction(network.linked(context), handler.step.either(*handler.arguments))
-            formula = fair(selected(handled), strong=True, may_stutter=may_stutter)
-            # Whatever else takes the message meets the obligation too.
-            add(handler.routes, rf"{formula} \/ []<><<{selected(taken)}>>_vars")
+        if not handler.node.fairness:
+            continue
+        is_strong = handler.node.fairness == "strong fair"
+        runs = or_discharged(handler.step.either(*handler.arguments), handler.step.forged(*handler.arguments))
+        handled = tla.conjunction(network.linked(context), runs)
+        if context.settings.durations.delay:
+            # Only a message that waits enables the handler, and one that another handler takes on arrival never waits.
+            if is_strong:
+                formula = fair(selected(handled), strong=True, may_stutter=may_stutter)
+                add(handler.routes, rf"{formula} \/ []<><<{selected(taken)}>>_vars")
+        elif is_fifo or not (is_stamped or features.events):
+            add(handler.routes, fair(selected(handled), strong=is_strong, may_stutter=may_stutter))
+        else:
+            condition = partial(fair, strong=is_strong, may_stutter=may_stutter)
+            catalogue.fairness += (_for_each_body(context, route, handled, condition) for route in handler.routes)
+
+
+def _for_each_body(context: Context, route: Route, action: str, condition: Callable[[str], str]) -> str:
+    """Apply a fairness `condition` to the action for each message on a route, whatever clocks and events it carries."""
+    shift = clocks.origin_moves(context, network.body_domain(context, route.kind))
+    body = "msg.body" if shift == tla.FALSE else "Relative(msg, Origin).body"
+    selected = tla.exists("msg", "InFlight", tla.conjunction(_IS_SIMILAR, f"{body} = msg2.body", action))
+    messages = tla.subset("msg", "Messages", network.on_routes(context, [route]))
+    declared = tla.image("msg", messages, "[from |-> msg.from, to |-> msg.to, body |-> msg.body]")
+    for_each = tla.forall("msg2", declared, condition(selected))
+    return for_each if shift == tla.FALSE else rf"({for_each}) \/ []<><<{shift}>>_vars"
