@@ -41,27 +41,25 @@ def obligations_of(system: System, label: Transition) -> tuple[set[Obligation], 
     fifo = system.settings.get("network.order") == "fifo"
     declared = rule.span.start if rule.span else -1
     match rule.kind:
-        case "action" if rule.torn or not rule.fairness:
+        case "action" if not rule.fairness:
             return set(), set()
         case "action":
             names = [parameter.name for parameter in rule.parameters]
             strong = rule.fairness == "strong fair"
             found: set[Obligation] = {("action", declared, *(values[name] for name in names if name in values), strong)}
-            return found, found
+            return set() if rule.torn else found, found
         case "timeout":
-            found = set() if rule.torn else {("timeout", rule.process, rule.name, values["self"], False)}
-            if found and rule.fairness == "strong fair":
+            found = {("timeout", rule.process, rule.name, values["self"], False)}
+            if rule.fairness == "strong fair":
                 found |= {("handler", declared, values["self"], True)}
-            return found, found
+            return set() if rule.torn else found, found
         case "arrival" | "discard":
             sender = rule.parameters[1].domain.process  # type: ignore[union-attr]
             place = (sender, values["sender"], rule.process, values["self"], *(() if fifo else (values["message"],)))
             arrival: set[Obligation] = {("arrival", *place, False)}
-            if rule.torn:
-                return set(), arrival
-            if rule.kind == "arrival" and rule.fairness == "strong fair":
-                arrival |= {("handler", declared, *place, True)}
-            return arrival, arrival
+            if rule.kind == "arrival" and rule.fairness:
+                arrival |= {("handler", declared, *place, rule.fairness == "strong fair")}
+            return set() if rule.torn else arrival, arrival
         case "loss" if fifo and values["place"] > 0:
             return set(), set()
         case "loss":

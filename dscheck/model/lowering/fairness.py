@@ -1,6 +1,7 @@
 """Attaches fairness obligations to rules.
 
 Fairness applies to `fair` and `strong fair` actions, timeouts and deliveries, but not to plain actions or faults.
+A torn step enables no obligation, but discharges the strong ones of the complete step.
 
 An action has one obligation for each process and parameter binding, and a timeout one for each process. Choices
 inside a body are not fair. A step that stops a timer discharges its timeout; see `timers`. A `strong fair`
@@ -63,11 +64,11 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
     bound = {parameter.name: Bound(parameter.name, parameter.domain) for parameter in rule.parameters}
     enables = not rule.torn and not rule.forges
     match rule.kind:
-        case "action" if rule.fairness and not rule.torn:
+        case "action" if rule.fairness:
             group = f"{rule.fairness} action {rule.name} of {rule.process}"
-            return (Obligation(group, _strength(rule), tuple(bound.values())),)
-        case "timeout" if not rule.torn:
-            expiry = Obligation(f"{rule.name} of {rule.process}", "weak", (bound["self"],))
+            return (Obligation(group, _strength(rule), tuple(bound.values()), TRUE, not rule.torn),)
+        case "timeout" if rule.fairness:
+            expiry = Obligation(f"{rule.name} of {rule.process}", "weak", (bound["self"],), TRUE, not rule.torn)
             return (expiry, *_of_handler(rule, expiry, has_come)) if rule.fairness == "strong fair" else (expiry,)
         case "expiry":
             return (Obligation(f"timeout {rule.about} of {rule.process}", "weak", (bound["self"],)),)
@@ -78,7 +79,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             return (Obligation(f"resume of {rule.process}", "weak", (bound["self"],)),)
         case _ if rule.fault_variant:
             return ()
-        case "quorum" if not rule.torn:
+        case "quorum" if rule.fairness or not rule.torn:
             key = (bound["self"], *(bound[parameter.name] for parameter in rule.parameters if parameter.shown))
             return (Obligation(f"{rule.name} of {rule.process} at {rule.span}", _strength(rule), key, TRUE, enables),)
         case "fade":
@@ -95,7 +96,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
                     replace(obligation, group=f"{obligation.group} {message.domain.kinds[0].name}")
                     for obligation in arrival
                 )
-            if rule.kind == "discard" or rule.torn or not rule.fairness:
+            if rule.kind == "discard" or not rule.fairness:
                 return arrival
             return (*arrival, *(own for shared in unstamped for own in _of_handler(rule, shared, has_come)))
         case "loss" if fifo:

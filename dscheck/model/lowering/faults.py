@@ -186,7 +186,9 @@ def _torn(lowering: Lowering, info: ProcessInfo, step: ProcessStep) -> Rule:
     undo = _maybe_undo(tuple(Write(read.variable, read.indices, replace(read, old=True)) for read in saved))
     body = (*step.torn_body, *undo, *_crash_effects(lowering, info, own))
     guard = conjunction(crash_is_possible(lowering, info.name, own), step.torn_guard)
-    return replace(step.rule, guard=guard, body=body, torn=True, fairness="")
+    # The crash disables the step, which is enough for weak fairness.
+    fairness = step.rule.fairness if step.rule.fairness == "strong fair" else ""
+    return replace(step.rule, guard=guard, body=body, torn=True, fairness=fairness)
 
 
 def _list_torn_assumptions(lowering: Lowering, info: ProcessInfo, body: Effects) -> None:
