@@ -27,15 +27,14 @@ from dscheck.traces.checks import (
     mutual_exclusion,
     single_leader,
 )
+from dscheck.traces.checks.histories import guesses_types, of_two_types
 from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import ALIKE, CONFUSED, REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in, packed, times_of
-from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
-from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
@@ -48,7 +47,6 @@ MISSING_FIELD = "missing field"
 UNPARSED = "unparsed lines"
 
 _ONE_NODE = "one node"
-_UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
@@ -307,12 +305,11 @@ def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
 
 def text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | None:
     """Return a key or value that is both a string and another type, if a log or a table leaves types to a guess."""
-    if not trace.is_guessed and _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and ")):
+    if not guesses_types(trace):
         return None
     events = packed(trace.events)
-    found = [events.decoded(code) for code in np.unique(events.codes(field)[_operation_events(events)]).tolist()]
-    others = {frozen(one) for one in found if not isinstance(one, str | None)}
-    return next((one for one in found if others and isinstance(one, str) and frozen(typed(field, one)) in others), None)
+    codes = np.unique(events.codes(field)[_operation_events(events)]).tolist()
+    return of_two_types(field, [events.decoded(code) for code in codes])
 
 
 def _split_identities(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
@@ -323,7 +320,7 @@ def _split_identities(trace: Trace, finding: TraceFinding) -> Iterator[Omission]
             f"The key {twice} is read both as a string and as another type, which were checked as two objects.",
             'Write it in one way, or pass a mapping file with `key = "#" + key`.',
         )
-    # Elsewhere, two values that wrongly differ cause a rejection.
+    # Other results that wrongly differ cause a rejection, and `prepare` has compared the arguments.
     if is_accepted and finding.data.get("workload") == "unique-ids" and (twice := text_of_two_types(trace, "value")):
         reason = f"The ID {twice} is read both as a string and as another type, so it may be a duplicate."
         yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.")

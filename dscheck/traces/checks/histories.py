@@ -26,6 +26,7 @@ from dscheck.traces.events.history import (
 )
 from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
@@ -48,6 +49,7 @@ from dscheck.wording import counted
 
 _DEFAULT_SEARCH_SECONDS = 60.0
 _MALFORMED = "malformed history"
+_UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
 ONLY_NULL = "Every read returned null."
 
 
@@ -183,6 +185,8 @@ def prepare(
         parts = partition(operations, chosen, assumed)
         groups = distinct_operations(operations, chosen)
         evidence = _evidence(history, groups, parts, ignored)
+        if guesses_types(trace):
+            evidence = replace(evidence, omissions=(*evidence.omissions, *_split_arguments(groups, assumed)))
         # Jepsen echoes arguments by convention.
         if echoing := [] if is_jepsen else _echoing_updates(groups, parts[0]):
             doubts = _ambiguous_echoes(parts, in_real_time=in_real_time)
@@ -234,6 +238,29 @@ def header_caveats(trace: Trace, *, has_initial: bool) -> Iterator[str]:
 
 def _is_jepsen(trace: Trace) -> bool:
     return all(name.startswith("jepsen") for name in trace.format.split(" and "))
+
+
+def guesses_types(trace: Trace) -> bool:
+    """Whether some events come from a log or a table, which leaves the types of their values to a guess."""
+    return trace.is_guessed or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
+
+
+def of_two_types(name: str, values: Sequence[Any]) -> str | None:
+    """Return a string among the values of a field that, without quotes, would be read as another one of them."""
+    others = {frozen(one) for one in values if not isinstance(one, str | None)}
+    return next((one for one in values if others and isinstance(one, str) and frozen(typed(name, one)) in others), None)
+
+
+def _split_arguments(groups: Groups, assumed: Assumptions) -> Iterator[Omission]:
+    """Report a value of two types, which would excuse a failed comparison or a missing element."""
+    initial = frozen(assumed.value)
+    values = [initial, *(initial if isinstance(initial, tuple | frozenset) else ())]
+    for operation in groups.representatives:
+        argument = operation.argument
+        values += argument if isinstance(argument, tuple) and operation.function.lower() in COMPARE else [argument]
+    if (twice := of_two_types("value", values)) is not None:
+        reason = f"The value {twice} is read both as a string and as another type, which were taken to differ."
+        yield Omission("confused values", reason, "Write it in one way, in quotes if it is a string.")
 
 
 def unpaired(check: str, error: HistoryError) -> TraceFinding:

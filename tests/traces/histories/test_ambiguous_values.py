@@ -147,3 +147,23 @@ def test_methods_that_differ_only_in_case_are_not_confused(is_alias, outcome):
 
     model = type("Model", (), {"get": get, "Get": get if is_alias else lambda self: 2})
     assert verify([("Get", None, 1)], model=model).outcome == outcome
+
+
+@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
+@pytest.mark.parametrize(
+    ("calls", "options", "outcome"),
+    [
+        ([("add", '"""17"""', "true"), ("contains", "17", "false")], {}, "unknown"),
+        ([("add", '"""17"""', "true"), ("contains", "18", "false")], {}, "accepted"),
+        ([("add", '"""17"""', ""), ("remove", "17", ""), ("read", "", '"[""17""]"')], {}, "unknown"),
+        ([("contains", "17", "false")], {"initial": ["17"]}, "unknown"),
+        ([("write", "17", ""), ("cas", '"[""17"",""18""]"', "false")], {}, "unknown"),
+        ([("write", "17", ""), ("swap", '"[""17"",""18""]"', "false")], {"words": {"swap": "cas"}}, "unknown"),
+        ([("cas", '"[17,18]"', "false")], {"initial": "17"}, "unknown"),
+        ([("add", '"""1"""', "1"), ("contains", '"""1"""', "1")], {}, "accepted"),
+    ],
+)
+def test_a_table_may_not_tell_whether_two_arguments_differ(tmp_path, check, calls, options, outcome):
+    rows = (f"a,invoke,{function},{argument}\na,ok,{function},{result}\n" for function, argument, result in calls)
+    (tmp_path / "history.csv").write_text("node,kind,f,value\n" + "".join(rows))
+    assert dscheck.verify(tmp_path / "history.csv", checks=check, **options).outcome == outcome
