@@ -33,7 +33,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, format_order, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep
+from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep, programs_of
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import minimize
 from dscheck.traces.histories.models.object_type import ObjectType
@@ -127,19 +127,13 @@ def _programs(parts: Sequence[Partition]) -> _Programs:
         for index, operation in enumerate(part.operations):
             steps.append((operation.call, operation, number, part, index))
     steps.sort(key=lambda step: step[0])
-    programs: dict[str, list[ProgramStep]] = {}
+    kept = []
     for position, (_, operation, number, part, index) in enumerate(steps):
         item = part.items[index]
         optional = item.returned is None
         if not (optional and part.object.keeps_state(item.call)):
-            step = ProgramStep(position, number, item.call, optional, operation.process)
-            programs.setdefault(operation.process, []).append(step)
-    kept: list[tuple[ProgramStep, ...]] = []
-    for program in programs.values():
-        *before, last = program
-        kept.append((*(step for step in before if not step.optional), last))
-        kept += [(replace(step, late=True),) for step in before if step.optional]
-    return _Programs(tuple(parts), tuple(step[1] for step in steps), tuple(kept))
+            kept.append(ProgramStep(position, number, item.call, optional, operation.process))
+    return _Programs(tuple(parts), tuple(step[1] for step in steps), programs_of(kept))
 
 
 def _relaxed(whole: _Programs, required: set[int]) -> _Programs:

@@ -39,6 +39,7 @@ def read(value):
         (0, [("add", 5, 5), ("add", -5, -5), ("add", 3, 3), read(3)], "unknown"),
         (0, [("add", 5, 5), ("dec", 1, 1), read(4), ("add", 5, 5), read(9)], "accepted"),
         (0, [*[read(0)] * 300, ("add", 5, 5), ("add", 5, 5), read(10)], "accepted"),
+        (0, [("add", 5, 5), ("add", 5, 5), ("dec", 5, None), read(5)], "unknown"),
         (True, [("add", 1, None), read(2)], "unknown"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.3)], "accepted"),
         (0, [("add", 0.1, None), ("add", 0.2, None), read(0.1 + 0.2)], "accepted"),
@@ -167,3 +168,29 @@ def test_a_table_may_not_tell_whether_two_arguments_differ(tmp_path, check, call
     rows = (f"a,invoke,{function},{argument}\na,ok,{function},{result}\n" for function, argument, result in calls)
     (tmp_path / "history.csv").write_text("node,kind,f,value\n" + "".join(rows))
     assert dscheck.verify(tmp_path / "history.csv", checks=check, **options).outcome == outcome
+
+
+def reads(*counts):
+    return [("b", *read(count)) for count in counts]
+
+
+def adders(count):
+    return [(f"p{amount}", "add", amount, amount) for amount in range(1, count + 1)]
+
+
+@pytest.mark.parametrize(
+    ("calls", "outcome"),
+    [
+        ([("a", "add", 5, None, "info"), *[("a", "add", 5, 5)] * 2, ("a", *read(10)), ("b", *read(0))], "unknown"),
+        pytest.param([*adders(12), *reads(1, 3, 12)], "unknown", marks=pytest.mark.second_tier),
+        ([*adders(20), ("a", "add", 5, None, "info"), ("b", *read(210))], "accepted"),
+    ],
+)
+def test_only_a_refuted_lossy_counter_confirms_echoes_in_program_order(calls, outcome):
+    events = []
+    for node, function, argument, result, *kind in calls:
+        events.append({"node": node, "kind": "invoke", "f": function, "value": argument})
+        events.append({"node": node, "kind": kind[0] if kind else "ok", "f": function, "value": result})
+    report = dscheck.verify(events, checks="sequential-consistency")
+    assert report.outcome == outcome
+    assert "echo" in report.traces[0].answered[0].reason

@@ -4,14 +4,16 @@ A counter that loses its updates also returns each amount, as its new count. Onl
 produce tells the two apart.
 """
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import Any
 
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import Operation
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep
+from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep, programs_of
 from dscheck.traces.histories.models.containers import COUNTER, Counter, count_after, is_numeric_echo
 from dscheck.traces.histories.models.object_type import Call, State
 
@@ -32,7 +34,7 @@ class _LossyCounter(Counter):
             return super().step(state, call)
         if call.result is not None:
             return (call.result,)
-        return count_after(state or 0, call.argument), count_after(0, call.argument)
+        return count_after(state or 0, call.argument), count_after(0, call.argument), state
 
 
 def ambiguous_echo(parts: Sequence[Partition], *, in_real_time: bool) -> Operation | None:
@@ -64,18 +66,34 @@ def _cannot_be_counts(parts: Sequence[Partition], name: str, in_real_time: bool)
         lossy = replace(_as_counts(part, [name]), object=_LossyCounter())
         starts = [lossy.prefix(lossy.called.item(_FIRST_OPERATIONS))[0]] if len(lossy) > _FIRST_OPERATIONS else []
         verdicts = (decide([one], nodes=_NODES + len(one))[0].linearizable for one in (*starts, lossy) if len(one))
-        if False in verdicts and (in_real_time or not _has_sequential_order(lossy)):
+        if False in verdicts and (in_real_time or _lacks_sequential_order(lossy)):
             return True
     return False
 
 
-def _has_sequential_order(part: Partition) -> bool:
-    """Whether a short search finds a legal order that respects only each process's own."""
-    programs: dict[str, list[ProgramStep]] = {}
-    for index, (operation, item) in enumerate(zip(part.operations, part.items, strict=True)):
-        step = ProgramStep(index, 0, item.call, item.returned is None, operation.process)
-        programs.setdefault(operation.process, []).append(step)
-    return bool(ProgramSearch(part.object, [part.initial], list(programs.values())).run(_SEQUENTIAL_NODES + len(part)))
+def _lacks_sequential_order(part: Partition) -> bool:
+    """Whether a lossy counter is shown to have no legal order that respects only each process's own."""
+    if _reads_a_count_out_of_reach(part):
+        return True
+    programs = programs_of(
+        ProgramStep(index, 0, item.call, item.returned is None, operation.process)
+        for index, (operation, item) in enumerate(zip(part.operations, part.items, strict=True))
+    )
+    return ProgramSearch(part.object, [part.initial], programs).run(_SEQUENTIAL_NODES + len(part)) is False
+
+
+def _reads_a_count_out_of_reach(part: Partition) -> bool:
+    """Whether a read is further from every count that an update returns than the other updates can account for."""
+    calls: list[Any] = part.calls_at(range(len(part)))
+    updates = [call for call in calls if call.function != "read"]
+    counts = sorted({0, part.initial or 0, *(update.result or 0 for update in updates)})
+    amounts = [update.argument for update in updates if update.result is None]
+    rise, fall = sum(max(amount, 0) for amount in amounts), sum(min(amount, 0) for amount in amounts)
+    values = {call.result or 0 for call in calls if call.function == "read"}
+    return any(
+        bisect_left(counts, count_after(value, -rise)) == bisect_right(counts, count_after(value, -fall))
+        for value in values
+    )
 
 
 def _as_counts(part: Partition, names: Sequence[str]) -> Partition:

@@ -7,7 +7,8 @@ later operations of its process.
 Lamport, *How to Make a Multiprocessor Computer That Correctly Executes Multiprocess Programs* (1979).
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from dscheck.record import record
 from dscheck.traces.histories.models.object_type import Call, ObjectType, State
@@ -32,6 +33,18 @@ class ProgramStep:
     optional: bool
     process: str
     late: bool = False
+
+
+def programs_of(steps: Iterable[ProgramStep]) -> tuple[tuple[ProgramStep, ...], ...]:
+    """Group steps by process, in invocation order. An optional step that is not the last becomes a late one."""
+    by_process: dict[str, list[ProgramStep]] = {}
+    for step in steps:
+        by_process.setdefault(step.process, []).append(step)
+    programs: list[tuple[ProgramStep, ...]] = []
+    for *before, last in by_process.values():
+        programs.append((*(step for step in before if not step.optional), last))
+        programs += [(replace(step, late=True),) for step in before if step.optional]
+    return tuple(programs)
 
 
 class ProgramSearch:
