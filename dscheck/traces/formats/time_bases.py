@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from dscheck.record import record
@@ -13,19 +14,25 @@ from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, time
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.timestamps import (
     LOCAL,
+    NO_YEAR,
     SECOND,
     TIME_UNITS,
     UNIX_SECONDS,
     UTC,
     TimestampParser,
     TimeUnit,
+    may_include_leap_day,
 )
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 MINUTE = 60 * SECOND
 
-_ONE_ZONE = "The timestamps name no time zone, so all nodes are assumed to use the same one."
+_ONE_ZONE = (
+    "The timestamps name no time zone, so all nodes are assumed to use the same one, with no change of summer time."
+)
+_LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --year."
+_MAX_ERROR = (1 << 63) - 1
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
@@ -94,7 +101,18 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
         notes = (*notes, *_zone_notes(bases))
-    return Timing(events, unit, bases, notes, is_mixed=bool((sizes != sizes[0]).any()))
+    notes = (*notes, *_year_notes(bases, (int(times.min()), int(times.max()))))
+    is_mixed = bool((sizes != sizes[0]).any())
+    if (every or is_mixed) and declared is None and marks_of(events, "time_error").any():
+        if parser.defaults.unit is None:
+            notes = (*notes, f"`ts_err` is read in {unit}, the unit of the trace.")
+        else:
+            events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))
+    return Timing(events, unit, bases, notes, is_mixed)
+
+
+def _with_scaled_error(factor: int, event: Event) -> Event:
+    return replace(event, time_error=min(event.time_error * factor, _MAX_ERROR)) if event.time_error else event
 
 
 def _with_zones_of_nodes(
@@ -224,7 +242,14 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
     bases = {node: _combined(node, several) for node, several in of_node.items()}
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
-    return bases, _zone_notes(bases)
+    times = [time for source in sources for time in source.times or ()]
+    return bases, (*_zone_notes(bases), *_year_notes(bases, times))
+
+
+def _year_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:
+    """Return a note if the missing year decides how far apart some times are, which are given in nanoseconds."""
+    lacks_year = times and any(NO_YEAR in base.scale for base in bases.values())
+    return (_LEAP_YEAR,) if lacks_year and may_include_leap_day(min(times), max(times)) else ()
 
 
 def _zone_notes(bases: Mapping[str, TimeBase]) -> tuple[str, ...]:

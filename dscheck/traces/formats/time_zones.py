@@ -34,8 +34,12 @@ ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_R
 def may_abbreviate(written: str, name: str, local: datetime) -> bool:
     """Return whether an ambiguous abbreviation such as `CST` can stand for the zone `name` at a local time."""
     zone = zone_named(name)
-    offsets = [timedelta(hours=hours) for hours in _AMBIGUOUS.get(written.strip("()"), ())]
-    return zone is not None and zone.utcoffset(local) in offsets
+    if zone is None:
+        return False
+    written = written.strip("()")
+    hours = (zone.utcoffset(local) or timedelta()) / timedelta(hours=1)
+    is_homonym = zone.tzname(local) == written and _HOURS_EAST.get(written, hours) != hours  # such as Manila's PST
+    return is_homonym or hours in _AMBIGUOUS.get(written, ())
 
 
 @lru_cache(maxsize=256)

@@ -33,7 +33,7 @@ UNIX_SECONDS = range(1_400_000_000, 2_200_000_000)  # 2014 to 2039
 
 _MONTH_NAMES = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _FRACTION = r"(?:[.,](?P<fraction>\d{1,9})\d*)?"
-_ZONE = rf"(?: ?(?P<half>[AP]M|[ap]m))?(?:\s*(?P<zone>{ZONE_PATTERN}){ZONE_COMMENT_PATTERN})?"
+_ZONE = rf"(?: ?(?P<half>[AP]M|[ap](?:m|\. ?m\.)))?(?:\s*(?P<zone>{ZONE_PATTERN}){ZONE_COMMENT_PATTERN})?"
 _MINUTES = rf"(?P<hour>\d\d?):(?P<minute>\d\d)(?::(?P<second>\d\d){_FRACTION})?{_ZONE}"
 _TIME = rf"(?P<hour>\d\d?):(?P<minute>\d\d):(?P<second>\d\d){_FRACTION}{_ZONE}"
 _WEEKDAY = r"(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?"
@@ -59,6 +59,7 @@ DATE_PATTERN = re.sub(
 )
 _LEAP_YEAR = 1972
 _EPOCH = datetime(1970, 1, 1)
+_AFTER_LEAP_DAY = (datetime(_LEAP_YEAR, 3, 2) - _EPOCH).days * DAY
 _NOON = 12
 _LAST_YEAR = 2261  # 64 bits of nanoseconds end in the next
 
@@ -142,7 +143,7 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     parts = found.groupdict()
     hour = int(parts["hour"])
     if half := parts["half"]:
-        hour = hour % _NOON + (_NOON if half.upper() == "PM" else 0)
+        hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
     if zone is None and form is _FORMS[-1] and parts["zone"] == "Z":
         # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.
         parts["zone"] = None
@@ -185,6 +186,11 @@ def _start_of_minute(
         return seconds, f"{LOCAL} ({name})" if name else LOCAL
     is_repeated = offset != zone.utcoffset(local.replace(fold=1))
     return seconds - int(offset.total_seconds()), f"{LOCAL} at a change of summer time" if is_repeated else UTC
+
+
+def may_include_leap_day(first: int, last: int) -> bool:
+    """Return whether the placeholder for the year may have added a day between two times, in any zone."""
+    return last - first >= DAY and (_AFTER_LEAP_DAY - first) % YEAR <= last - first + 2 * DAY
 
 
 def unix_unit(number: int) -> TimeUnit | None:

@@ -12,7 +12,7 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.exclusion.sections import acquires_and_releases
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.time_bases import MINUTE, may_be_a_zone_apart, time_bases_of, time_range
-from dscheck.traces.formats.timestamps import DAY, LOCAL, SECONDS
+from dscheck.traces.formats.timestamps import DAY, LOCAL, NO_YEAR, SECONDS, may_include_leap_day
 
 _Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
 _UNNAMED_OBJECT: _Subject = ("key", None)
@@ -109,7 +109,7 @@ def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
     (first, (start, end)), (_, (next_start, next_end)) = sorted(
         ((one, one.times), (other, other.times)), key=lambda pair: pair[1]
     )
-    pause = next_start - end
+    pause = next_start - end - (DAY if NO_YEAR in one.scale and may_include_leap_day(end, next_start) else 0)
     if period := max(one.period, other.period):
         # Midnight may lie between them. A year without a number may be a day shorter than the period.
         pause = min(pause, period - (DAY if period > DAY else 0) - (next_end - start))

@@ -73,7 +73,8 @@ def _unit_may_be_wrong(trace: Trace, *, has_options: bool) -> bool:
         return False
     time = trace.events[int(timed.argmax())].time or 0
     if has_options:
-        return time // NANOSECONDS["s"] not in EPOCH_SECONDS
+        scales = [base.scale for base in trace.time_bases.values()]  # Dates and fractions have one.
+        return time // NANOSECONDS["s"] not in EPOCH_SECONDS and not (scales and all(scales))
     has_durations = any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
     return has_durations and any(time // per_second in EPOCH_SECONDS for per_second in (1, 10**3, 10**6))
 

@@ -96,6 +96,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             skipped.add_damaged(*damaged)
             damaged = None
         skipped.watch_for_loss(number, text)
+        if "\0" in text and not resembles_event(text) and resembles_event(text.replace("\0", "")):
+            skipped.doubt(number, "looks like an event in UTF-16, unlike the start of the file")
         if stack_traces.includes(text, prefix.get(CONTAINER)):
             skipped.add_stack_trace(number, text)
             continue

@@ -42,7 +42,7 @@ _ALIASES = {
 }
 _DOTTED_FIELDS = ("vars.", "vars_before.", "args.", "vc.", "vv.")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
-_ZONE_KEYS = frozenset({"tz", "timezone", "time_zone"})
+_ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
@@ -84,9 +84,9 @@ def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> 
 
 
 def unread_kind(record: Mapping[str, Any], native: Mapping[str, Any]) -> str:
-    """Return a `kind` such as `return` that was not read, if the record has a value like an operation's."""
+    """Return a `kind` such as `return` that was not read, if the record has a key or value like an operation's."""
     kind = str(record.get("kind", ""))
-    has_value = "value" in record or "result" in record or "op" in record
+    has_value = not record.keys().isdisjoint(("key", "value", "result", "op"))
     is_like_operation = KIND_SYNONYMS.get(kind.lower()) in OPERATION_KINDS or kind.lower().startswith(_ENDINGS)
     return kind if has_value and is_like_operation and "kind" not in native else ""
 
@@ -136,7 +136,8 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
         return True
     if "node" not in record:
         return EVENT_FIELDS.isdisjoint(record)
-    if not aliases_in(record).keys().isdisjoint(("role", "term")):
+    aliases = aliases_in(record)
+    if "role" in aliases or "term" in aliases or ("msg" in aliases and " " in str(record.get("msg", " "))):
         return True
     if _has_level(record):
         return True
@@ -173,12 +174,13 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "term":
             has_role = "role" in record or "role" in aliases
             return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
-        case "timestamp":  # next to the timestamp of the line, `time=12` is a duration
-            if key == TIME or (TIME not in record and key.lower() != "t"):
+        case "timestamp":  # next to a date, `time=12` is a duration
+            if key == TIME or resembles_time(record[key]):
                 return True
-            return resembles_time(record[key])
+            others = (record[name] for meaning, name in _alias_candidates(tuple(record)) if meaning == field)
+            return key.lower() != "t" and not any(map(resembles_time, others))
         case "msg":
-            return record.get("kind") in ("send", "recv")
+            return _is_message(record) or ("msg" in record and _is_native("msg", record))
         case "value":
             is_status = "value" in record and str(record[key]).lower() in ("ok", "success")
             return str(record.get("kind")).lower() == "ok" and "call" not in record and not is_status
@@ -219,7 +221,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             put(native, key, value)
     if isinstance(other.get("other"), dict):
         other.update(other.pop("other"))
-    if not _ZONE_KEYS.isdisjoint(other):
+    if not _ZONE_KEYS.isdisjoint(map(normalized, other)):
         _move_zone_to_timestamp(native, other)
     native["other"] = other
     return native
@@ -228,7 +230,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
 def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> None:
     """Complete a date without a zone from a field such as `tz=CEST`."""
     field = "ts" if "ts" in native else "timestamp"
-    key = min(_ZONE_KEYS.intersection(other))
+    key = min(name for name in other if normalized(name) in _ZONE_KEYS)
     completed = f"{native.get(field)} {other[key]}"
     with suppress(ValueError):  # an invalid date is reported when it is parsed again
         if parse_date(completed) is not None:
@@ -239,7 +241,7 @@ def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> No
 def _is_native(key: str, record: Mapping[str, Any]) -> bool:
     """Return whether a key of this record has the meaning of the native field of that name."""
     if key == "msg":
-        return str(record.get("kind")).lower() in ("send", "recv") or ("peer" in record and not _has_level(record))
+        return _is_message(record) or ("peer" in record and not _has_level(record))
     if key == "kind":
         return "f" in record or _resembles_kind(str(record[key]).lower())
     if "." in key:
@@ -247,6 +249,10 @@ def _is_native(key: str, record: Mapping[str, Any]) -> bool:
     if key == "result" and "kind" in record:  # without a kind, a mapping file may supply `call` and `return`
         return is_operation(record)
     return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in record)
+
+
+def _is_message(record: Mapping[str, Any]) -> bool:
+    return str(record.get("kind")).lower() in ("send", "recv")
 
 
 def _has_level(record: Mapping[str, Any]) -> bool:

@@ -34,7 +34,6 @@ _COMPOSE_PREFIX = lazy_pattern(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
 _KUBECTL_PREFIX = lazy_pattern(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
 # Written by `--timestamps`, and with the stream by CRI runtimes.
 _RUNTIME_TIME = lazy_pattern(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7,9}(?:Z|[+-]\d\d:\d\d)) (?:std(?:out|err) [FP] )?")
-_TIME_KEYS = ("ts", "time", "timestamp", "datetime", "asctime", "t")
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 _LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
@@ -199,7 +198,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         else:
             record[key] = value
             following[key] = words
-            if words and key.lower() in _TIME_KEYS and (date := _timestamp().match(f"{value} {words} ")):
+            date = words and key.lower() not in _CASE_SENSITIVE and _timestamp().match(f"{value} {words} ")
+            if date and len(date[1]) > len(str(value)):
                 record[key] = date[1]  # an unquoted date has spaces before its time or its zone
     for key, value in reversed(spans):
         record.add_context(key, value)
