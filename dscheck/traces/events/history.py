@@ -263,12 +263,17 @@ def _is_operation(event: Event | SharedFields) -> bool:
 def _pairs(events: Sequence[Event]) -> Iterator[tuple[_Invocation, int, Event | None]]:
     """Yield each invocation with the position and the event of its completion, or else with `OPEN` and None."""
     open_by_process: dict[str, dict[str | None, _Invocation]] = {}
+    abandoned: dict[tuple[str, str], Place] = {}  # invocations that a restart left open, by process and file
     for position, event in enumerate(events):
         if not _is_operation(event):
             continue
         pending = open_by_process.setdefault(event.node, {})
         if event.kind != "invoke":
-            yield _take_invocation(pending, event), position, event
+            call, invoked = _take_invocation(pending, event)
+            if invoked.place.file != event.place.file and (own := abandoned.get((event.node, event.place.file))):
+                message = f"process {event.node} may complete its operation of {own}, or that of {invoked.place}"
+                raise HistoryError(event.place, message, own)
+            yield (call, invoked), position, event
             continue
         identity = recorded_id(event)
         if identity in pending:
@@ -279,6 +284,7 @@ def _pairs(events: Sequence[Event]) -> Iterator[tuple[_Invocation, int, Event | 
                 )
                 raise HistoryError(event.place, message, earlier.place)
             yield pending[identity], OPEN, None  # The process restarted with a new log file.
+            abandoned[event.node, earlier.place.file] = earlier.place
         pending[identity] = (position, event)
     for pending in open_by_process.values():
         for invocation in pending.values():

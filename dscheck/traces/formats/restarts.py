@@ -44,9 +44,7 @@ def resolve_restarts(
         parts = _in_numbered_order(_runs(own, file), seq)
         order = np.concatenate(parts)
         steps = np.concatenate([_steps(seq[part], seq[own]) for part in parts])
-        must_pair = not rotated and bool(of_operation[own].any())
-        if must_pair and by_time:  # Sorted operations may overlap if their ids pair them.
-            must_pair = len({events[at].op for at in own[invokes[own]].tolist()}) < invokes[own].sum()
+        must_pair = not (by_time or rotated) and bool(of_operation[own].any())
         if not rotated and timed[own].all():
             starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
             ranks = np.argsort(np.concatenate(starts), kind="stable")

@@ -193,6 +193,22 @@ def test_sorted_files_pair_overlapping_operations_only_by_their_ids(ids, outcome
     assert dscheck.verify(names, merge=True).outcome == outcome
 
 
+@pytest.mark.parametrize("op", [None, "o1"])
+@pytest.mark.parametrize(("sort", "numbers"), [("time", (None, None, None)), (None, (1, 2, 3))])
+def test_abort_is_not_paired_with_a_transaction_in_another_file(sort, numbers, op, written):
+    def event(node, kind, step, time, **fields):
+        return {"node": node, "kind": kind, "f": "txn", "value": [step], "ts": time, **fields}
+
+    first, second, abort = (
+        event("a", kind, ["w", "x", value], time, seq=seq, op=op)
+        for kind, value, time, seq in zip(("invoke", "invoke", "fail"), (1, 2, 1), (3, 4, 5), numbers, strict=True)
+    )
+    read = [event("b", "invoke", ["r", "x", None], 6), event("b", "ok", ["r", "x", 1], 7)]
+    unrelated = [event("c", "invoke", ["w", "y", 1], 1), event("c", "ok", ["w", "y", 1], 2)]
+    names = written(a=[header(sort=sort), first, abort, *read], b=[header(sort=sort), *unrelated, second])
+    assert dscheck.verify(names, merge=True, isolation="serializable").outcome == "unknown"
+
+
 @pytest.mark.parametrize("numbers", [(1, 2, 3), (1, 3, 4), (1, 2, 2)])
 def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
     first = [{"node": "a", "seq": seq, "lc": clock} for clock, seq in enumerate(numbers, 1)]
