@@ -14,6 +14,7 @@ from dscheck.cli.output_options import output_option
 from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_specs
 from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
+from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks.evidence import text_of_two_types
@@ -62,7 +63,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             runs = Runs(reading_from(given), len(files), raised)
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(run.trace, run.file, folder) for run in parts]
-            if problems := [problem for trace in read for problem in trace.unparsed]:
+            if problems := [text for trace in read for text in (*trace.unparsed, why_files_overlap(trace)) if text]:
                 raise UserError(problems[0])  # the converted trace would look complete
             if times := [trace.unread_time for trace in read if trace.unread_time and trace.header.order != "total"]:
                 remedy = "read it with a mapping file that sets `ts`, or pass --order total"

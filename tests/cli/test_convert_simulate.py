@@ -186,6 +186,15 @@ def test_shiviz_clocks_are_derived_from_messages(folder, dscheck):
     assert "vector clocks cannot be computed: its messages form a cycle" in err
 
 
+def test_convert_refuses_files_in_which_the_operations_of_a_process_overlap(folder, dscheck):
+    for name, times in (("a.jsonl", (1, 9)), ("b.jsonl", (3, 4))):
+        pairs = zip(("invoke", "ok"), times, strict=True)
+        events = ({"node": "a", "kind": kind, "f": "write", "value": 1, "ts": time} for kind, time in pairs)
+        Path(name).write_text("".join(json.dumps(event) + "\n" for event in events))
+    code, _, err = dscheck("convert", "a.jsonl", "b.jsonl", "--merge", "--to", "native")
+    assert (code, "files of a cannot be ordered" in err) == (2, True)
+
+
 def test_convert_refuses_a_history_whose_unread_times_contradict_its_lines(folder, dscheck):
     lines = [(3, "a", "invoke"), (4, "a", "ok"), (1, "b", "invoke"), (2, "b", "ok")]
     Path("x.log").write_text("".join("INFO[000{}] node={} kind={} f=write value=1\n".format(*line) for line in lines))
