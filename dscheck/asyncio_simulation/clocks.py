@@ -77,6 +77,7 @@ def _real_clock(name: str, run: Cluster, *_: object) -> Any:
             f"{name}() reads the real clock here; call time.time() or time.monotonic(), "
             "or pass allow_real_clock=True if the value affects no decision"
         )
+    run.log.caveats.add(f"{name}(), which reads the real clock")
     return NotImplemented
 
 

@@ -1,5 +1,6 @@
 """The nodes of one run, and the interface through which a scenario declares them."""
 
+from collections import ChainMap
 from collections.abc import Awaitable, Callable, Iterator, Mapping, ValuesView
 from contextlib import suppress
 from inspect import isawaitable
@@ -71,6 +72,7 @@ class Cluster:
         self.suspended_jobs: list[Any] = []
         self.output: list[tuple[TextIO, str]] = []
         self._seed = seed
+        self._has_separate_origins = False
         self.early_timers = early_timers
         self._planned_clocks: list[Host] = []  # for the next reads of a condition
         self._condition_clocks: list[Host] | None = None  # for its reads so far; None outside a condition
@@ -85,6 +87,9 @@ class Cluster:
         rate = 1 + self._clock_error(name, self.limits.drift, "fast clock", "slow clock")
         offset = self._clock_error(name, self.limits.skew, "clock ahead", "clock behind")
         hosts[name] = Host(name, str(_FIRST_ADDRESS + len(hosts)), rate, offset)
+        if self._has_separate_origins:
+            hosts[name].origin = (len(hosts) - 1) * _ORIGIN_SPACING_SECONDS
+            self.log.caveats.add("a node that is added during a run, with a monotonic clock behind that of another")
         return hosts[name]
 
     def _clock_error(self, name: str, size: float, positive: str, negative: str) -> float:
@@ -95,6 +100,7 @@ class Cluster:
 
     def separate_origins(self) -> None:
         """Start the hosts' monotonic clocks far apart. The seed decides which is ahead, as that can hide a bug."""
+        self._has_separate_origins = True
         hosts = list(self.network.hosts.values())
         Random(f"origins {self._seed}").shuffle(hosts)
         for index, host in enumerate(hosts):
@@ -102,7 +108,7 @@ class Cluster:
 
     def start(self, host: Host, program: Program) -> Incarnation:
         """Start or restart a node."""
-        table = SocketTable(host, self.network, self.log)
+        table = SocketTable(host, self.network, self.log, reuses_descriptors=not self.early_timers)
         loop = SteppedLoop(table, self._thread_calls, self.assertions, self._seed, early_timers=self.early_timers)
         incarnation = Incarnation(program, loop)
         self.running[host.name] = incarnation
@@ -230,9 +236,10 @@ class Cluster:
         tables = [node.table.sockets for node in self.running.values()]
         return next((sockets[descriptor] for sockets in tables if descriptor in sockets), None)
 
-    def signal_handlers(self) -> dict[int, Any]:
-        """Return the handlers that the current node has installed, by signal number."""
-        return self._scenario_signal_handlers if self.current is None else self.current.table.signal_handlers
+    def signal_handlers(self) -> ChainMap[int, Any]:
+        """Return the handlers of the current node by signal number. It inherits those of the scenario."""
+        own = [] if self.current is None else [self.current.table.signal_handlers]
+        return ChainMap(*own, self._scenario_signal_handlers)
 
 
 class SimulatedWorld:

@@ -21,7 +21,7 @@ from typing import Any
 
 from dscheck.asyncio_simulation.isolation import Escape, escape, is_user_code
 from dscheck.asyncio_simulation.jobs import Jobs, is_job_thread
-from dscheck.asyncio_simulation.sockets import SocketTable
+from dscheck.asyncio_simulation.sockets import Socket, SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
 from dscheck.host.watched_task import WatchedTask, guard_exception, is_shield
 
@@ -39,11 +39,20 @@ class _Selector(selectors.SelectSelector):
     def __init__(self, table: SocketTable) -> None:
         super().__init__()
         self._table = table
+        self._watched: dict[int, Socket] = {}  # epoll watches a socket, and not a later one with its descriptor.
 
     def register(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
         if (fileobj if isinstance(fileobj, int) else fileobj.fileno()) not in self._table.sockets:
             escape("a real socket or file descriptor")
-        return super().register(fileobj, events, data)
+        key = super().register(fileobj, events, data)
+        self._watched[key.fd] = self._table.sockets[key.fd]
+        return key
+
+    def modify(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
+        key = self.get_key(fileobj)
+        if events != key.events and self._watched[key.fd].fileno() < 0:
+            escape("a socket that was closed while the event loop watched it")
+        return super().modify(fileobj, events, data)
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         if not self._table.alive:
@@ -51,7 +60,7 @@ class _Selector(selectors.SelectSelector):
         sockets = self._table.sockets
         ready = []
         for key in self.get_map().values():
-            if (sock := sockets.get(key.fd)) is not None:
+            if (sock := self._watched[key.fd]) is sockets.get(key.fd):
                 readable = selectors.EVENT_READ if sock.readable or sock.is_hung_up else 0
                 writable = selectors.EVENT_WRITE if sock.writable else 0
                 if events := key.events & (readable | writable):
@@ -285,6 +294,10 @@ class SteppedLoop(BaseSelectorEventLoop):
         self.jobs.submit(executor or self._default_executor, future, func, args)
         self.watch_future(future)
         return future
+
+    async def shutdown_default_executor(self, *args: Any, **kwargs: Any) -> None:
+        self.jobs.shut_down(self._default_executor, needs_idle=True)
+        await super().shutdown_default_executor(*args, **kwargs)
 
     def _finish_job(self, future: asyncio.Future[Any], result: object, error: BaseException | None) -> None:
         def complete() -> None:

@@ -203,7 +203,7 @@ class _Exploration:
         __tracebackhide__ = True
         runner = self._runner
         default = runner.run(Schedule(seed))
-        summary = Summary(default)
+        summary = Summary()
         doubtful = None
         for run in chain([default], further_runs(runner, default, bound, samples)):
             if self._is_out_of_time() and run.passed:

@@ -194,7 +194,7 @@ class Jobs:
         packet = self._send(partial(self._arrive, pool, job), lane=lane)
         job.name, job.latest = packet.name, packet.latest
 
-    def shut_down(self, executor: ThreadPoolExecutor, *, needs_idle: bool) -> None:
+    def shut_down(self, executor: ThreadPoolExecutor | None, *, needs_idle: bool) -> None:
         """Refuse further jobs. The real executor stays usable, because other nodes and runs may share it."""
         pool = self._pool_of(executor)
         if needs_idle and pool.unfinished and self._table.alive:

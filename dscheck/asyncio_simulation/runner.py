@@ -35,8 +35,8 @@ class Schedule:
     Attributes:
         shared_origin: whether the monotonic clocks of all hosts start at zero.
         early_timers: whether a timer may fire a rounding error early, sets of tasks have the same order for every seed,
-            the scheduler and the executors offer fewer options, `localhost` is the same address as `node.ip`, and
-            host names are real. Only saved schedules that lack the field need it.
+            the scheduler and the executors offer fewer options, `localhost` is the same address as `node.ip`, host
+            names are real, and no descriptor is reused. Only saved schedules that lack the field need it.
     """
 
     seed: int
@@ -59,6 +59,7 @@ class Run:
         doubt: as in `EventLog`.
         logged: identifies the exceptions that nodes have caught and logged.
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
+        nodes: the names of all nodes, including those that were added during the run.
         servers: the nodes that were declared as servers.
         mixes_origins: whether several hosts have read monotonic clocks that have different origins.
         interleaving: a hash of its options and choices, which does not depend on its random numbers.
@@ -80,6 +81,7 @@ class Run:
     doubt: str | None
     logged: frozenset[str]
     unfinished: dict[str, str]
+    nodes: frozenset[str]
     servers: frozenset[str]
     mixes_origins: bool
     interleaving: int
@@ -222,6 +224,7 @@ class Runner:
                     doubt=log.doubt,
                     logged=frozenset(map(_signature, cluster.assertions.logged)),
                     unfinished=cluster.unfinished(),
+                    nodes=frozenset(cluster.running),
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),
                     mixes_origins=not schedule.shared_origin and readers > 1,
                     interleaving=hash((*map(tuple, chooser.history), *chooser.deviations)),

@@ -19,11 +19,12 @@ def signal_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield _builtin, "signal", _install
     yield _builtin, "getsignal", _handler
     yield signal, "raise_signal", _raise
+    yield signal, "pthread_kill", lambda run, _thread, number: _raise(run, number)
     yield os, "kill", lambda run, pid, number: _raise(run, number) if pid == os.getpid() else NotImplemented
     yield os, "_exit", lambda *_, **__: escape("os._exit()")
     yield os, "abort", lambda _: escape("os.abort()")
-    yield signal, "alarm", _set_timer
-    yield signal, "setitimer", _set_timer
+    yield signal, "alarm", lambda _, seconds: _refuse_timer(seconds, 0)
+    yield signal, "setitimer", lambda _, _which, seconds, _interval=0: _refuse_timer(seconds, (0.0, 0.0))
 
 
 def _handler(run: Cluster, number: int) -> Any:
@@ -54,7 +55,8 @@ def _raise(run: Cluster, number: int) -> Any:
     return None
 
 
-def _set_timer(run: Cluster, *_: object) -> Any:
-    if run.signal_handlers().keys() & {signal.SIGALRM, signal.SIGVTALRM, signal.SIGPROF}:
+def _refuse_timer(seconds: float, no_timer: object) -> object:
+    """Allow only cancelling, which finds no timer. The real one ignores virtual time and may be the test runner's."""
+    if seconds:
         escape("an alarm signal")
-    return NotImplemented
+    return no_timer

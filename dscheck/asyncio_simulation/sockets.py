@@ -9,6 +9,7 @@ import sys
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import replace
+from heapq import heappop, heappush
 from typing import Any, Self
 
 from dscheck.asyncio_simulation.event_log import EventLog
@@ -62,9 +63,10 @@ class SocketTable:
         alive: false after a crash or the end of the run, when the node can neither send nor record.
         signal_handlers: the handlers that the node has installed, by signal number.
         undecoded: whether a stream was closed in the middle of a message.
+        free_descriptors: a heap of those of closed sockets; None for the saved schedules that reuse none.
     """
 
-    def __init__(self, host: Host, network: Network, log: EventLog) -> None:
+    def __init__(self, host: Host, network: Network, log: EventLog, *, reuses_descriptors: bool = True) -> None:
         self.host = host
         self.network = network
         self.log = log
@@ -72,6 +74,7 @@ class SocketTable:
         self.alive = True
         self.signal_handlers: dict[int, Any] = {}
         self.undecoded = False
+        self.free_descriptors: list[int] | None = [] if reuses_descriptors else None
 
     def require_current(self, what: str) -> None:
         """Refuse a live node's use of an object of this incarnation if that has ended. It would have no effect."""
@@ -89,7 +92,7 @@ class SocketTable:
         """Create a socket."""
         if fileno is not None or family != socket.AF_INET or type not in PROTOCOLS or proto not in (0, PROTOCOLS[type]):
             escape("a socket other than TCP or UDP over IPv4")
-        return StreamSocket(self, proto) if type == socket.SOCK_STREAM else DatagramSocket(self, proto)
+        return (StreamSocket if type == socket.SOCK_STREAM else DatagramSocket)(self, proto)._handed_out()
 
 
 class Socket:
@@ -110,7 +113,7 @@ class Socket:
         self._table = table
         self._host = table.host
         self._network = table.network
-        self._descriptor = next(table.network.serials)
+        self._descriptor = self._serial = next(table.network.serials)
         self._inbox: deque[Any] = deque()
         self._port = 0
         self._ip = ANY_ADDRESS
@@ -230,7 +233,7 @@ class Socket:
             raise os_error(errno.EINVAL)
         if self._network.resolve(address[0], self._host) is not self._host:
             raise os_error(errno.EADDRNOTAVAIL)
-        port = address[1] or _EPHEMERAL_PORTS[self._descriptor % len(_EPHEMERAL_PORTS)]
+        port = address[1] or _EPHEMERAL_PORTS[self._serial % len(_EPHEMERAL_PORTS)]
         ip = self._network.socket_ip(address[0], self._host)
         if (owner := self._host.ports.get((self.type, port))) is not None:
             if self._can_share_port(ip, owner):
@@ -287,7 +290,8 @@ class Socket:
     def close(self) -> None:
         self._table.undecoded |= bool(self.unframed)
         self.release()
-        self._table.sockets.pop(self._descriptor, None)
+        if self._table.sockets.pop(self._descriptor, None) and self._table.free_descriptors is not None:
+            heappush(self._table.free_descriptors, self._descriptor)
         self._descriptor = -1
 
     def release(self) -> None:
@@ -295,6 +299,14 @@ class Socket:
         self._released = True
         if self._host.ports.get((self.type, self._port)) is self:
             del self._host.ports[self.type, self._port]
+
+    def _handed_out(self) -> Self:
+        """Take the lowest free descriptor, as POSIX requires, at the moment when the program receives the socket."""
+        if self._table.free_descriptors:
+            del self._table.sockets[self._descriptor]
+            self._descriptor = heappop(self._table.free_descriptors)
+            self._table.sockets[self._descriptor] = self
+        return self
 
     def _route(self, address: Address) -> tuple[Host, Address, Address]:
         """Return the host of a destination and the addresses of both ends. Bind this socket if necessary."""
@@ -481,7 +493,7 @@ class StreamSocket(Socket):
             raise self._would_block()
         self._table.log.traffic |= {"accept", f"accept {self._host.name}"}
         connection = self._inbox.popleft()
-        return connection, connection._remote
+        return connection._handed_out(), connection._remote
 
     def connect(self, address: Address) -> None:
         if self._remote is not None or self._listening:

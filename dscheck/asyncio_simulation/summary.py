@@ -34,13 +34,14 @@ class Summary:
     """Accumulates passing runs.
 
     Attributes:
-        unfinished: the nodes whose `main` has returned in no run, each with the line at which it waits by default.
+        unfinished: the nodes whose `main` has returned in no run, each with the line at which it first waited.
     """
 
-    def __init__(self, default: Run) -> None:
+    def __init__(self) -> None:
         self.runs = 0
-        self.unfinished = default.unfinished
-        self.servers = default.servers
+        self.unfinished: dict[str, str] = {}
+        self.servers: set[str] = set()
+        self._finished: set[str] = set()
         self.output: Output = []
         self._truncated = 0
         self._shared_origin = False
@@ -57,7 +58,10 @@ class Summary:
     def add(self, run: Run) -> None:
         """Count a run."""
         self.runs += 1
-        self.unfinished = {name: place for name, place in self.unfinished.items() if name in run.unfinished}
+        self._finished |= run.nodes - run.unfinished.keys()
+        places = run.unfinished | self.unfinished
+        self.unfinished = {name: place for name, place in places.items() if name not in self._finished}
+        self.servers |= run.servers
         self.output += run.output
         self._truncated += not run.quiescent
         self._shared_origin |= run.schedule.shared_origin

@@ -249,3 +249,26 @@ def test_a_final_condition_sees_the_time_at_which_the_run_is_cut_off():
     assert "stopped at 9 s of virtual time: 1" in str(assert_explored(scenario, until=9, samples=0))
     with pytest.raises(SimulationFailure, match="final condition"):
         assert_explored(scenario, samples=0)
+
+
+def test_a_node_that_joins_later_has_its_own_origin():
+    def scenario(world):
+        async def compare(start):
+            assert time.monotonic() - start < 60
+
+        async def main(node):
+            start = time.monotonic()
+            world.node("b", lambda node: compare(start))
+
+        world.node("a", main)
+
+    with pytest.raises(SimulationFailure, match="own origin"):
+        assert_explored(scenario, samples=0)
+
+
+def test_a_pass_names_the_real_clock_that_it_allowed():
+    async def main(node):
+        time.process_time()
+
+    result = assert_explored(lambda world: world.node("a", main), samples=0, allow_real_clock=True)
+    assert "not simulated: time.process_time()" in str(result)

@@ -290,9 +290,40 @@ async def socket_methods(kind):
     return results
 
 
+async def reused_descriptors():
+    numbers = []
+
+    def note(reader, writer):
+        numbers.append(writer.get_extra_info("socket").fileno())
+        writer.close()
+
+    async with await asyncio.start_server(note, "127.0.0.1", 0) as server:
+        for _ in range(2):
+            reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
+            await reader.read()
+            note(reader, writer)
+            await writer.wait_closed()
+    return [numbers.index(number) for number in numbers]
+
+
+async def forgotten_reader():
+    """A socket that inherits the registration of a closed one is not watched."""
+    loop = asyncio.get_running_loop()
+    calls = set()
+    for index in range(2):
+        with socket.socket(type=socket.SOCK_DGRAM) as sock:
+            sock.bind(("127.0.0.1", 0))
+            loop.add_reader(sock.fileno(), lambda index=index, sock=sock: calls.add((index, sock.recv(1))))
+            sock.sendto(b"x", sock.getsockname())
+            await asyncio.sleep(SETTLE)
+    return calls
+
+
 @pytest.mark.parametrize(
     "program",
     [
+        reused_descriptors,
+        pytest.param(forgotten_reader, marks=pytest.mark.skipif(sys.platform != "linux", reason="needs epoll")),
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
         *(full_backlog, wildcard_addresses, unconnected_reader, malformed_addresses, invalid_arguments),
         *(partial(polling, False), partial(polling, True)),

@@ -158,6 +158,12 @@ async def shut_down_while_busy(node):
         asyncio.get_running_loop().run_in_executor(pool, int)
 
 
+async def shut_down_default_while_busy(node):
+    loop = asyncio.get_running_loop()
+    loop.run_in_executor(None, time.sleep, 1)
+    await loop.shutdown_default_executor()
+
+
 async def block_loop_on_lock(node):
     lock = threading.Lock()
     asyncio.get_running_loop().run_in_executor(None, lambda: lock.acquire() and time.sleep(2))
@@ -178,6 +184,7 @@ async def block_loop_on_queue(node):
         (use_custom_executor, "custom executor"),
         (break_initializer, "initializer raises ValueError"),
         (shut_down_while_busy, "unfinished jobs"),
+        (shut_down_default_while_busy, "unfinished jobs"),
         (block_loop_on_lock, "waits for a job's threading lock"),
         (block_loop_on_queue, "waiting for a thread"),
         (lambda node: asyncio.to_thread(queue.SimpleQueue().get), "waiting for a thread"),

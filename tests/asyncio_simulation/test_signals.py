@@ -10,13 +10,15 @@ from contextlib import suppress
 import pytest
 
 from dscheck import SimulationUnknown, assert_explored
+from dscheck.asyncio_simulation.isolation import entered
 from tests.support.asyncio_systems import explore_node
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="needs POSIX signals")
 
 
 def interrupt_from_outside(number):
-    signal.pthread_kill(threading.main_thread().ident, number)
+    with entered(None):
+        signal.pthread_kill(threading.main_thread().ident, number)
     while True:
         pass
 
@@ -84,3 +86,40 @@ def test_an_alarm_for_the_handler_of_a_node_is_unknown():
 
     with pytest.raises(SimulationUnknown, match="an alarm signal"):
         explore_node(main)
+
+
+@pytest.mark.parametrize("set_timer", [signal.alarm, lambda seconds: signal.setitimer(signal.ITIMER_REAL, seconds)])
+def test_a_node_neither_sets_nor_cancels_the_real_alarm(set_timer):
+    async def main(seconds):
+        set_timer(seconds)
+
+    previous = signal.setitimer(signal.ITIMER_REAL, 10_000)
+    try:
+        explore_node(lambda node: main(0))
+        with pytest.raises(SimulationUnknown, match="an alarm signal"):
+            explore_node(lambda node: main(100))
+        assert signal.getitimer(signal.ITIMER_REAL)[0] > 100
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, *previous)
+
+
+@pytest.mark.parametrize(
+    "send", [signal.raise_signal, lambda number: signal.pthread_kill(threading.get_ident(), number)]
+)
+@pytest.mark.parametrize("installer", ["scenario", "main"])
+def test_a_signal_that_a_node_sends_to_itself_reaches_its_handler(installer, send):
+    def scenario(world):
+        def install(caller):
+            if caller == installer:
+                signal.signal(signal.SIGWINCH, lambda *_: calls.append(caller))
+
+        async def main(node):
+            install("main")
+            send(signal.SIGWINCH)
+            assert calls == [installer]
+
+        calls = []
+        install("scenario")
+        world.node("a", main)
+
+    assert assert_explored(scenario, samples=0).runs

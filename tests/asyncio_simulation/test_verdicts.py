@@ -810,3 +810,17 @@ def test_cancelling_does_not_retrieve_an_exception(start, is_retrieved):
 
     with nullcontext() if is_retrieved else pytest.raises(SimulationFailure, match="ValueError"):
         explore_node(main)
+
+
+def test_a_stuck_node_is_named_even_if_only_some_runs_have_it():
+    def scenario(world):
+        async def main(node):
+            try:
+                await asyncio.wait_for(asyncio.to_thread(int), 1)
+            except TimeoutError:
+                world.node("spare", lambda node: asyncio.Event().wait())
+
+        world.node("a", main)
+
+    with pytest.warns(UserWarning, match="spare returned in no run"):
+        assert assert_explored(scenario, delay=2, samples=0).unfinished == ("spare",)

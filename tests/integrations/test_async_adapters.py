@@ -3,6 +3,7 @@
 import asyncio
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
 from unittest.mock import MagicMock
 
@@ -384,6 +385,24 @@ def test_an_unretrieved_exception_of_a_future_fails_the_test(spec, start, is_can
     counter.stop = stop
     with pytest.raises(KeyError, match="lost"):
         dscheck.drive(counter, spec, [])
+
+
+@pytest.mark.parametrize("end", [lambda loop: lose_key(), lambda loop: loop.call_soon_threadsafe(lose_key)])
+def test_a_job_that_ends_while_the_loop_rests_can_fail_the_test(spec, end):
+    def job(loop):
+        may_fail.wait()
+        end(loop)
+
+    async def add(process):
+        counter.n += 1
+        loop = asyncio.get_running_loop()
+        loop.run_in_executor(pool, job, loop)
+
+    may_fail, pool, counter = threading.Event(), ThreadPoolExecutor(), Counter()
+    counter.add = add
+    counter.stop = lambda: may_fail.set() or pool.shutdown()
+    with pytest.raises(KeyError, match="lost"):
+        dscheck.drive(counter, spec, ["Counter add"])
 
 
 def test_a_retrieved_exception_of_a_task_passes(spec):

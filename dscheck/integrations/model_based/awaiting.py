@@ -113,16 +113,6 @@ class AdapterLoop:
     def _start(self, start: Callable[..., asyncio.Future[Any]], /, *args: Any, **kwargs: Any) -> asyncio.Future[Any]:
         return self._keep(start(*args, **kwargs))
 
-    def _unretrieved(self) -> list[BaseException]:
-        """Return the exceptions of tasks and jobs that nothing has looked at, even if `gather` has moved them."""
-        errors = [future._exception for future in self._futures if future._exception is not None]
-        holders = gc.get_referrers(*errors) if errors else []
-        futures: list[Any] = [
-            *self._futures,
-            *(holder for holder in holders if issubclass(type(holder), asyncio.Future)),
-        ]
-        return [future.exception() for future in futures if future._log_traceback]
-
     def _handle_exception(self, handle: Callable[[dict[str, Any]], None], context: dict[str, Any]) -> None:
         if context.get("exception") is not None:
             self._unhandled.append(context["exception"])
@@ -140,8 +130,14 @@ class AdapterLoop:
                 if callable(getattr(self.adapter, "stop", None)):
                     self.call(self.adapter.stop)
             finally:
-                unhandled = [*self._unhandled, *self._unretrieved()]
+                unhandled = [*self._unhandled, *_unretrieved(list(self._futures))]
+                unfinished = [future for future in self._futures if not future.done()]
+                jobs = [future for future in unfinished if not isinstance(future, asyncio.Task)]
+                # Closing runs the loop again, which delivers the outcomes of jobs and the calls of threads.
                 pending = self.call(self._close_loop)
+                unhandled += _unretrieved(jobs)
+                if unfinished == jobs:  # Otherwise a cancellation may have caused the error.
+                    unhandled += self._unhandled
             has_live_thread = not self.call(self._join_threads)
         for watch in self._examined:  # An exception may still have been on its way to a handler.
             watch.raise_discarded()
@@ -189,3 +185,11 @@ class AdapterLoop:
             with suppress(RuntimeError, AssertionError):  # It is this one, has not started, or is not Python's own.
                 thread.join(max(0, deadline - monotonic()))
         return set(threads).isdisjoint(threading.enumerate())
+
+
+def _unretrieved(futures: list[Any]) -> list[BaseException]:
+    """Return the exceptions of tasks and jobs that nothing has looked at, even if `gather` has moved them."""
+    errors = [future._exception for future in futures if future._exception is not None]
+    holders = gc.get_referrers(*errors) if errors else []
+    futures = [*futures, *(holder for holder in holders if issubclass(type(holder), asyncio.Future))]
+    return [future.exception() for future in futures if future._log_traceback]
