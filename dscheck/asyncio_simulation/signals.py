@@ -23,8 +23,8 @@ def signal_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield os, "kill", lambda run, pid, number: _raise(run, number) if pid == os.getpid() else NotImplemented
     yield os, "_exit", lambda *_, **__: escape("os._exit()")
     yield os, "abort", lambda _: escape("os.abort()")
-    yield signal, "alarm", lambda _, seconds: _refuse_timer(seconds, 0)
-    yield signal, "setitimer", lambda _, _which, seconds, _interval=0: _refuse_timer(seconds, (0.0, 0.0))
+    yield signal, "alarm", _set_timer
+    yield signal, "setitimer", lambda run, _which, seconds, _interval=0: _set_timer(run, seconds)
 
 
 def _handler(run: Cluster, number: int) -> Any:
@@ -55,8 +55,10 @@ def _raise(run: Cluster, number: int) -> Any:
     return None
 
 
-def _refuse_timer(seconds: float, no_timer: object) -> object:
-    """Allow only cancelling, which finds no timer. The real one ignores virtual time and may be the test runner's."""
-    if seconds:
+def _set_timer(run: Cluster, seconds: float) -> Any:
+    """Leave an alarm to the process's own handler, which can still end the test."""
+    if run.signal_handlers().keys() & {signal.SIGALRM, signal.SIGVTALRM, signal.SIGPROF}:
         escape("an alarm signal")
-    return no_timer
+    if seconds:
+        run.log.add_doubt("an alarm signal, which follows the real clock, cannot be simulated")
+    return NotImplemented

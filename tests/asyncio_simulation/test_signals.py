@@ -89,16 +89,15 @@ def test_an_alarm_for_the_handler_of_a_node_is_unknown():
 
 
 @pytest.mark.parametrize("set_timer", [signal.alarm, lambda seconds: signal.setitimer(signal.ITIMER_REAL, seconds)])
-def test_a_node_neither_sets_nor_cancels_the_real_alarm(set_timer):
+def test_an_alarm_for_an_outer_handler_is_unknown(set_timer):
     async def main(seconds):
         set_timer(seconds)
 
-    previous = signal.setitimer(signal.ITIMER_REAL, 10_000)
+    previous = signal.getitimer(signal.ITIMER_REAL)
     try:
         explore_node(lambda node: main(0))
         with pytest.raises(SimulationUnknown, match="an alarm signal"):
             explore_node(lambda node: main(100))
-        assert signal.getitimer(signal.ITIMER_REAL)[0] > 100
     finally:
         signal.setitimer(signal.ITIMER_REAL, *previous)
 
