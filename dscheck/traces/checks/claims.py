@@ -11,8 +11,8 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.happens_before import NoOrder
-from dscheck.traces.causality.known_order import KnownOrder, known_order
+from dscheck.traces.causality.known_order import KnownOrder, certain_order, is_declared_total, known_order
+from dscheck.traces.causality.time_intervals import Intervals
 from dscheck.traces.checks.elections import (
     ARROW,
     GROUP_NAMES,
@@ -24,18 +24,19 @@ from dscheck.traces.checks.elections import (
     roles_in,
     statuses_in,
 )
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_LEADER, Event, Trace, is_observation
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.exclusion.sections import acquires_and_releases
 from dscheck.traces.formats.header_fields import header_value
 
-_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
+CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
 _Unchecked = tuple[bool, str, str]  # whether a claim prevents an acceptance, its name, and a sentence about it
 
 
 class Claim(NamedTuple):
-    """A recorded value of one of `_NAMES`.
+    """A recorded value of one of `CLAIMED_NAMES`.
 
     Attributes:
         owner: the name that qualifies it; None for the node of its event, or for all nodes in a global state.
@@ -59,7 +60,7 @@ def claims_of(event: Event, *, reads_variables: bool = True) -> Iterator[Claim]:
 
 
 def _claims_in(state: Mapping[str, Any], *, is_before: bool = False) -> Iterator[Claim]:
-    own = ((None, name, state.get(name)) for name in _NAMES)
+    own = ((None, name, state.get(name)) for name in CLAIMED_NAMES)
     for owner, name, recorded in (*of_other_nodes(state), *own):
         value = plain(recorded)
         if name == "role" and isinstance(value, str):
@@ -200,7 +201,7 @@ class _Coverage:
         if not since:
             is_doubt = field_value("hold", claim.value) is not None or marks_of(self._trace.events, "holds").any()
             return bool(is_doubt), "hold", f"{subject} without an acquire ({event.place}). Record the acquire."
-        if lease is not None and all(self._elapsed(start, at) > lease for start in since):
+        if lease is not None and all(self._elapsed(one, at) > lease or self._is_taken(one, at) for one in since):
             return True, "hold", f"{subject} beyond its lease ({event.place}). Record each renewal."
         return None
 
@@ -248,16 +249,45 @@ class _Coverage:
         return found
 
     @cached_property
-    def _order_by_timestamps(self) -> KnownOrder | NoOrder:
-        return known_order(replace(self._trace, header=replace(self._trace.header, order="per-node")))
+    def _times(self) -> Intervals | None:
+        """The interval of each event, by its index. The timestamps of the events around it narrow it."""
+        header = self._trace.header
+        order = known_order(replace(self._trace, header=replace(header, order="per-node")))
+        if not isinstance(order, KnownOrder) or order.times is None:
+            return None
+        earliest, latest = order.times.earliest[order.columns.row], order.times.latest[order.columns.row]
+        if is_declared_total(self._trace) and (header.drift_ppm is None or header.skew is not None):
+            return Intervals(np.maximum.accumulate(earliest), np.minimum.accumulate(latest[::-1])[::-1])
+        return Intervals(earliest, latest)
 
     def _elapsed(self, start: int, end: int) -> int:
         """Return the time between two events of a node. An untimed one lies between its causes and effects."""
         begins, ends = self._trace.events[start].time, self._trace.events[end].time
         if begins is not None and ends is not None:
             return ends - begins
-        order = self._order_by_timestamps
-        if not isinstance(order, KnownOrder) or order.times is None:
-            return 0
-        row = order.columns.row
-        return int(order.times.earliest[row[end]]) - int(order.times.latest[row[start]])
+        return 0 if self._times is None else int(self._times.earliest[end]) - int(self._times.latest[start])
+
+    @cached_property
+    def _order(self) -> KnownOrder | None:
+        order = known_order(self._trace) if self._trace.header.drift_ppm is None else certain_order(self._trace)
+        return order if isinstance(order, KnownOrder) else None
+
+    @cached_property
+    def _acquires(self) -> tuple[list[int], dict[str | None, list[int]]]:
+        """The position of each event in an extension of the known order, and the acquires of each lock by position."""
+        assert self._order is not None
+        positions = np.argsort(self._order.linear_extension).tolist()
+        by_lock: dict[str | None, list[int]] = {}
+        for at in sorted(acquires_and_releases(self._trace), key=positions.__getitem__):
+            if (event := self._trace.events[at]).holds:
+                by_lock.setdefault(event.lock, []).append(at)
+        return positions, by_lock
+
+    def _is_taken(self, acquire: int, end: int) -> bool:
+        """Whether a lock is known to be acquired again before a later event, whatever the holder's clock shows."""
+        if (order := self._order) is None:
+            return False
+        positions, by_lock = self._acquires
+        acquires = by_lock.get(self._trace.events[acquire].lock, [])
+        first, last = (bisect_right(acquires, positions[at], key=positions.__getitem__) for at in (acquire, end))
+        return any(at != end and order.before(acquire, at) and order.before(at, end) for at in acquires[first:last])

@@ -27,25 +27,37 @@ from dscheck.traces.checks import (
     mutual_exclusion,
     single_leader,
 )
+from dscheck.traces.checks.claims import CLAIMED_NAMES
+from dscheck.traces.checks.elections import GROUP_NAMES
 from dscheck.traces.checks.histories import guesses_types, of_two_types
-from dscheck.traces.event_descriptions import counted_with, listed_values
+from dscheck.traces.event_descriptions import counted_with, listed_values, shortened
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import ALIKE, CONFUSED, REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
-from dscheck.traces.events.packed_events import at_nodes, column_of, kinds_of, marks_of, nodes_in, packed, times_of
+from dscheck.traces.events.packed_events import (
+    REVISION_FIELDS,
+    at_nodes,
+    column_of,
+    kinds_of,
+    marks_of,
+    nodes_in,
+    packed,
+    times_of,
+)
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
-from dscheck.traces.formats.header_fields import is_from_recorder
+from dscheck.traces.formats.header_fields import header_value, is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.options import UNSET
-from dscheck.wording import counted
+from dscheck.wording import counted, listed
 
 INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"
 UNPARSED = "unparsed lines"
 
+_MAX_VARIABLES = 6
 _ONE_NODE = "one node"
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
@@ -219,6 +231,33 @@ def incomplete_event_notes(trace: Trace) -> tuple[str, ...]:
     return tuple(
         f"{text} Those fields are not checked." for text, affects_all in incomplete if text and not affects_all
     )
+
+
+def unread_state_notes(trace: Trace, findings: Sequence[TraceFinding], *, promotes: bool) -> Iterator[str]:
+    """Yield notes on the variables and fencing tokens that an acceptance of leaders or locks has not compared.
+
+    Args:
+        promotes: variables with the names of fields were read as those fields.
+    """
+    accepted = {finding.check for finding in findings if finding.outcome is TraceOutcome.ACCEPTED}
+    events = packed(trace.events)
+    has_lease = clock_bounds.CHECK in accepted and header_value(trace.header, "lease") is not None
+    of_locks = (has_lease or mutual_exclusion.CHECK in accepted) and marks_of(events, "holds").any()
+    if not of_locks and single_leader.CHECK not in accepted:
+        return
+    if of_locks and (with_token := events.with_other_fields(REVISION_FIELDS) & marks_of(events, "holds")).any():
+        name = next(name for name in REVISION_FIELDS if name in events[int(with_token.argmax())].other)
+        yield f"Fencing is not checked: the `{name}` of one holder is not compared with that of the next."
+    if any(finding.check == CONFORMANCE and finding.outcome is not TraceOutcome.NOT_ASKED for finding in findings):
+        return
+    # A history reads `init`, and reports on it.
+    names = events.variable_names.union(trace.header.initial if accepted.isdisjoint(_HISTORY_CHECKS) else ())
+    if promotes:
+        groups = [name for name in GROUP_NAMES if name in names and events.with_other_fields((name,)).any()]
+        names -= {*CLAIMED_NAMES, *groups}
+    if names:
+        shown = listed((f"`{shortened(name)}`" for name in sorted(map(str, names))), _MAX_VARIABLES)
+        yield f"No check compares the variable{'s' if len(names) > 1 else ''} {shown}."
 
 
 def tied_operation_notes(trace: Trace) -> tuple[str, ...]:

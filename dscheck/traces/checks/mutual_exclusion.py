@@ -173,6 +173,8 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
             reason += f"; the length of {counted(untimed, 'section')} is not checked in full, for lack of timestamps"
         reason += describe_assumed_messages(trace)
+        if begun := sum(one.start is None for of_lock in locks.values() for one in of_lock):
+            reason += f"\nnote: {counted(begun, 'section')} begun before the trace, of unknown length"
     return TraceFinding(
         CHECK,
         result.outcome,

@@ -130,7 +130,24 @@ class _Leases:
                     yield chain[at - 1], section
                     break
                 at -= 1
+            yield from self._pairs_across_instant(chain, at - 1, section)
             chain.insert(at, section)
+
+    def _pairs_across_instant(
+        self, chain: Sequence[Section], at: int, section: Section
+    ) -> Iterator[tuple[Section, Section]]:
+        """Compare a section with those before its predecessor `chain[at]`, if that lasts only an instant.
+
+        Touching is not transitive: the sections on both sides of the instant may overlap within it.
+        """
+        values = self._times.values
+        while at > 0 and (start := chain[at].start) is not None and section.start is not None:
+            if values[start] != values[section.start] or self._precedes(start, section.start):
+                return
+            at -= 1
+            if not (self._is_over_before(chain[at], section) or self._is_over_before(section, chain[at])):
+                yield chain[at], section
+                return
 
     def _is_over_before(self, first: Section, second: Section) -> bool:
         if second.start is None:

@@ -287,3 +287,84 @@ def test_bounds_of_a_file_without_timestamps_keep_their_unit(tmp_path, header, e
 )
 def test_failed_release_neither_explains_nor_ends_a_holder(verify, events, exit_code):
     assert verify(TOTAL, events, checks="mutual-exclusion").exit_code() == exit_code
+
+
+WITH_STATE = event("b", term=1, vars={"boss": True, "x": [{"a": 1}, WAS_LEADER]}, vars_before={"old": 1})
+UNCOMPARED = {
+    "leaders": ({}, [*ELECTED, WITH_STATE], {}, "variables `boss`, `old`, `x`"),
+    "locks": ({"init": {"owner": "b"}, **TOTAL}, TURNS, {}, "variable `owner`"),
+    "promoted": ({}, [*ELECTED, event("c", vars={"boss": 1}), event("c", vars={"term": 1})], {}, "variable `boss`"),
+    "group of a role": ({}, [*ELECTED, event("c", vars={"role": "follower", "shard": 1})], {}, None),
+    "group of a lock": (TOTAL, [*TURNS, event("c", vars={"shard": 1})], {}, "variable `shard`"),
+    "no conformance": (
+        {"spec": "unused.dsc"},
+        [*ELECTED, event("b", vars=WAS_LEADER)],
+        {"checks": "single-leader"},
+        "variable `role`",
+    ),
+    "read in bulk": ({}, [*ELECTED, *[event("c")] * 2500, *[event("c", vars={"y": 1})] * 200], {}, "variable `y`"),
+    "neither leaders nor locks": ({}, [SEND | {"vars": {"x": 1}}, RECV], {}, None),
+}
+
+
+@pytest.mark.parametrize(("header", "events", "options", "names"), UNCOMPARED.values(), ids=UNCOMPARED)
+def test_acceptance_names_the_variables_that_no_check_compares(verify, header, events, options, names):
+    report = verify(header, events, **options)
+    notes = [note for note in report.traces[0].notes if note.startswith("No check compares")]
+    assert (report.ok, notes) == (True, [f"No check compares the {names}."] if names else [])
+
+
+def test_merged_files_keep_the_names_of_their_variables(tmp_path):
+    for number, one in enumerate(ELECTED):
+        (tmp_path / f"{number}.jsonl").write_text(json.dumps(one | {"ts": 1, "vars": {f"v{number}": 1}}) + "\n")
+    assert "No check compares the variables `v0`, `v1`." in dscheck.verify(tmp_path, merge=True).traces[0].notes
+
+
+def acquire(node, time=None, **fields):
+    return event(node, lock="L", hold=True, ts=time, **fields)
+
+
+def release(node, time=None):
+    return event(node, lock="L", hold=False, ts=time)
+
+
+LEASE = {"lease": 100, "clock": {"unit": "ms", "skew": 0}}
+DRIFTING = {"lease": 100, "clock": {"unit": "ms", "drift_ppm": 10_000}, **TOTAL}
+INSTANT = [acquire("c", 10), release("c", 10)]
+BOTH_ACQUIRE, BOTH_RELEASE = [acquire("a", 0), acquire("b", 10)], [release("a", 10), release("b", 20)]
+HOLDING = acquire("a", observes=True)
+TOLD = [event("b", kind="send", msg="m"), event("a", kind="recv", msg="m")]
+LEASES = {
+    "overlap across an instant": (LEASE, [*BOTH_ACQUIRE, *TOLD, *BOTH_RELEASE, *INSTANT], 1),
+    "overlap behind a doubt": (LEASE, [*BOTH_ACQUIRE, *TOLD, release("a", 10), *INSTANT], 1),
+    "lines across an instant": (LEASE, [*BOTH_ACQUIRE, *BOTH_RELEASE, *INSTANT], 3),
+    "turns around an instant": (LEASE, [acquire("a", 0), release("a", 10), *INSTANT, acquire("b", 10)], 0),
+    "held on a later line": (LEASE | TOTAL, [acquire("a", 0), event("b", ts=200), HOLDING, acquire("b", 300)], 3),
+    "held on an early line": (LEASE | TOTAL, [acquire("a", 0), event("b", ts=50), HOLDING, acquire("b", 300)], 0),
+    "held by a slow clock": (
+        DRIFTING,
+        [acquire("a", 0), event("b", ts=0), acquire("b", 102), HOLDING | {"ts": 100}],
+        3,
+    ),
+    "held with unrelated clocks": (DRIFTING, [acquire("a", 0), event("b", ts=900), HOLDING, acquire("b", 1100)], 0),
+    "held by a bad clock": (LEASE, [acquire("a", 0), acquire("b", 110), *TOLD, HOLDING | {"ts": 90, "ts_err": 50}], 3),
+    "held until renewed": (LEASE, [acquire("a", 0), acquire("a", 50, vars_before=HAD_LOCK), acquire("b", 200)], 0),
+}
+
+
+@pytest.mark.parametrize(("header", "events", "exit_code"), LEASES.values(), ids=LEASES)
+def test_lease(verify, header, events, exit_code):
+    report = verify(header, events)
+    assert report.exit_code() == exit_code, str(report)
+
+
+@pytest.mark.parametrize(
+    ("events", "words"),
+    [
+        ([acquire("a", 0, token=5), acquire("b", 200, token=3)], "Fencing is not checked"),
+        ([event("b", ts=0), release("a", 300), acquire("b", 310)], "1 section begun before the trace"),
+    ],
+)
+def test_accepted_lease_states_what_it_did_not_check(verify, events, words):
+    report = verify(LEASE, events)
+    assert (report.ok, words in " ".join(report.traces[0].assumptions)) == (True, True)
