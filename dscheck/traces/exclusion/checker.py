@@ -82,11 +82,8 @@ def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
     if is_declared_total(trace) and (overlap := overlap_in_file(sections)) is not None:
         return _describe_overlap(trace, overlap, "the order of the file")
     checker = _checker_of(trace)
-    if isinstance(checker, NoOrder):
-        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {checker.reason}")
-    if is_declared_total(trace) and checker.contradiction:
-        reason = f"the lines are not in the total order that is declared: {checker.contradiction}"
-        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason)
+    if isinstance(checker, Exclusion):
+        return checker
     if checker.relates_nodes:
         return checker.by_causes(trace, sections)
     if is_declared_total(trace):
@@ -94,11 +91,24 @@ def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
     return checker.by_time(trace, sections)
 
 
+def unusable_order(trace: Trace, order: KnownOrder | NoOrder) -> Exclusion | None:
+    """Return an unknown result if there is no order, or if causes contradict a declared total order."""
+    if isinstance(order, NoOrder):
+        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {order.reason}")
+    if is_declared_total(trace) and order.contradiction is not None:
+        reason = f"the lines are not in the total order that is declared: {order.describe_contradiction()}"
+        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason)
+    return None
+
+
 @once_per_trace
-def _checker_of(trace: Trace) -> "_Checker | NoOrder":
+def _checker_of(trace: Trace) -> "_Checker | Exclusion":
     # A bound on the drift alone declares clocks that need not agree.
     order = known_order(trace) if trace.header.drift_ppm is None else certain_order(trace)
-    return order if isinstance(order, NoOrder) else _Checker(trace, order)
+    if (unusable := unusable_order(trace, order)) is not None:
+        return unusable
+    assert isinstance(order, KnownOrder)
+    return _Checker(trace, order)
 
 
 class _Checker:
@@ -108,7 +118,6 @@ class _Checker:
         self._order = order
         self._row = order.columns.row
         self.relates_nodes = order.causal.relates_nodes()
-        self.contradiction = order.describe_contradiction()
         unbounded = np.full(len(self._row), FOREVER)
         self._times = order.times or Intervals(-unbounded, unbounded)
         self._truncations = truncations(trace, order.columns)

@@ -10,11 +10,19 @@ from functools import cached_property
 from math import inf
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.happens_before import NoOrder, happens_before, has_unrecorded_causes
+from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
 from dscheck.traces.events.event import Trace
-from dscheck.traces.exclusion.checker import NOT_ORDERED, RECORD_CAUSES, TOO_CLOSE, UNFINISHED, Exclusion, lines_overlap
+from dscheck.traces.exclusion.checker import (
+    NOT_ORDERED,
+    RECORD_CAUSES,
+    TOO_CLOSE,
+    UNFINISHED,
+    Exclusion,
+    lines_overlap,
+    unusable_order,
+)
 from dscheck.traces.exclusion.sections import Section, describe_acquisition
 from dscheck.traces.finding import TraceOutcome, Witness
 from dscheck.traces.real_time.bounds_on_time import (
@@ -69,9 +77,7 @@ def find_lease_overlap(
         locks: the sections of each lock, with those of each node in order.
     """
     leases = _Leases(trace, system, times, locks)
-    unknown: Exclusion | None = None
-    if isinstance(order := happens_before(trace), NoOrder):  # It decides between events at the same time.
-        unknown = Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {order.reason}")
+    unknown = unusable_order(trace, certain_order(trace))  # It decides between events at the same time.
     for lock, sections in locks.items():
         for first, second in leases.unordered_pairs(sections):
             kind, doubt = leases.doubt(first, second)

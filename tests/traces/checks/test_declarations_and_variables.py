@@ -368,3 +368,9 @@ def test_lease(verify, header, events, exit_code):
 def test_accepted_lease_states_what_it_did_not_check(verify, events, words):
     report = verify(LEASE, events)
     assert (report.ok, words in " ".join(report.traces[0].assumptions)) == (True, True)
+
+
+@pytest.mark.parametrize("check", ["mutual-exclusion", "clock-bounds"])
+def test_lease_is_not_handed_over_by_a_message_that_contradicts_a_total_order(verify, check):
+    events = [acquire("a", 0), acquire("b", 10) | RECV, release("a", 10) | SEND]
+    assert verify(LEASE | TOTAL, events, checks=check).outcome == "unknown"
