@@ -17,10 +17,17 @@ from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
 from dscheck.traces.causality.run_grouping import Runs, raised
-from dscheck.traces.checks.evidence import text_of_two_types
+from dscheck.traces.checks.histories import guesses_types
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.header_fields import GUESSED, header_with_field, resolve_spec_path, with_specs
+from dscheck.traces.events.packed_events import kinds_of
+from dscheck.traces.formats.header_fields import (
+    GUESSED,
+    GUESSED_TYPES,
+    header_with_field,
+    resolve_spec_path,
+    with_specs,
+)
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from dscheck.traces.formats.time_bases import header_with_time_bases
@@ -93,5 +100,8 @@ def _moved(trace: Trace, file: str, folder: Path) -> Trace:
         return path_relative_to(folder, resolved) if Path(resolved).is_file() else spec
 
     header = with_specs(header_with_time_bases(trace), named)
-    is_guessed = trace.is_guessed or bool(text_of_two_types(trace, "key") or text_of_two_types(trace, "value"))
-    return replace(trace, header=header_with_field(header, GUESSED, True) if is_guessed else header)
+    if trace.is_guessed:
+        header = header_with_field(header, GUESSED, True)
+    elif guesses_types(trace) and kinds_of(trace.events, ("invoke",)).any():
+        header = header_with_field(header, GUESSED_TYPES, True)
+    return replace(trace, header=header)

@@ -342,7 +342,7 @@ def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
         )
 
 
-def text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | None:
+def _text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | None:
     """Return a key or value that is both a string and another type, if a log or a table leaves types to a guess."""
     if not guesses_types(trace):
         return None
@@ -353,14 +353,14 @@ def text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | Non
 
 def _split_identities(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     is_accepted = finding.check in _HISTORY_CHECKS and finding.outcome is TraceOutcome.ACCEPTED
-    if is_accepted and (twice := text_of_two_types(trace, "key")) is not None:
+    if is_accepted and (twice := _text_of_two_types(trace, "key")) is not None:
         yield Omission(
             MISSING_FIELD,
             f"The key {twice} is read both as a string and as another type, which were checked as two objects.",
             'Write it in one way, or pass a mapping file with `key = "#" + key`.',
         )
     # Other results that wrongly differ cause a rejection, and `prepare` has compared the arguments.
-    if is_accepted and finding.data.get("workload") == "unique-ids" and (twice := text_of_two_types(trace, "value")):
+    if is_accepted and finding.data.get("workload") == "unique-ids" and (twice := _text_of_two_types(trace, "value")):
         reason = f"The ID {twice} is read both as a string and as another type, so it may be a duplicate."
         yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.")
 

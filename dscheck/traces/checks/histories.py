@@ -27,15 +27,24 @@ from dscheck.traces.events.history import (
 from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.header_fields import GUESSED_TYPES, header_value
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, MODELS, OBJECTS, detect_object, object_named
-from dscheck.traces.histories.models.containers import COUNTER, DECREMENT, DRAIN, INCREMENT, QUEUE, is_numeric_echo
+from dscheck.traces.histories.models.containers import (
+    COUNTER,
+    DECREMENT,
+    DRAIN,
+    ELEMENT_SET,
+    INCREMENT,
+    QUEUE,
+    SET,
+    is_numeric_echo,
+)
 from dscheck.traces.histories.models.locks import Lock, unmatched_release
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, format_value
-from dscheck.traces.histories.models.registers import COMPARE, KEY_VALUE_STORE, WRITE, Cell, extended_scalar
+from dscheck.traces.histories.models.registers import COMPARE, DELETE, KEY_VALUE_STORE, WRITE, Cell, extended_scalar
 from dscheck.traces.histories.models.transactions import (
     MULTI_REGISTER,
     cells_of,
@@ -188,7 +197,8 @@ def prepare(
         if guesses_types(trace):
             evidence = replace(evidence, omissions=(*evidence.omissions, *_split_arguments(groups, assumed)))
         # Jepsen echoes arguments by convention.
-        if echoing := [] if is_jepsen else _echoing_updates(groups, parts[0]):
+        echoing = [] if is_jepsen else _echoing_updates(groups, parts[0])
+        if echoing and chosen is COUNTER:
             doubts = _ambiguous_echoes(parts, in_real_time=in_real_time)
             evidence = replace(evidence, omissions=(*evidence.omissions, *doubts))
     except ValueError as error:
@@ -201,7 +211,8 @@ def prepare(
     sentences = [chosen.ignored_fields(groups.representatives)]
     sentences += header_caveats(trace, has_initial=assumed.given or chosen.has_variables)
     if echoing:
-        sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for counts.")
+        meaning = "counts" if chosen is COUNTER else "flags"
+        sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
     if counts.get("reads") == 0 and not evidence.omissions:
         sentences.append(ONLY_NULL)
     if chosen is MULTI_REGISTER:
@@ -242,7 +253,8 @@ def _is_jepsen(trace: Trace) -> bool:
 
 def guesses_types(trace: Trace) -> bool:
     """Whether some events come from a log or a table, which leaves the types of their values to a guess."""
-    return trace.is_guessed or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
+    is_marked = trace.is_guessed or bool(trace.header.other.get(GUESSED_TYPES))
+    return is_marked or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
 
 
 def of_two_types(name: str, values: Sequence[Any]) -> str | None:
@@ -359,9 +371,14 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
 
 
 def _echoing_updates(groups: Groups, part: Partition) -> list[str]:
-    """Return the names of a counter's updates whose numeric results are not checked."""
-    updates = groups.representatives if part.object is COUNTER else ()
-    return sorted({update.function.lower() for update in updates if is_numeric_echo(update, part.assumed)})
+    """Return the names of the updates whose numeric results are not checked, but could be counts or flags."""
+    model = part.object
+    names = model.updates if model in (COUNTER, SET, ELEMENT_SET) else DELETE if model is KEY_VALUE_STORE else ()
+    echoes = [
+        one for one in groups.representatives if one.function.lower() in names and is_numeric_echo(one, part.assumed)
+    ]
+    evident = {echo.function.lower() for echo in echoes if model is not COUNTER and echo.result not in (0, 1)}
+    return sorted({echo.function.lower() for echo in echoes} - evident)
 
 
 def _ambiguous_echoes(parts: Sequence[Partition], *, in_real_time: bool) -> Iterator[Omission]:

@@ -365,7 +365,9 @@ def _revision(other: Mapping[str, Any]) -> int | None:
 
 
 def _stray_result(other: Mapping[str, Any]) -> tuple[str, Hashable] | None:
-    return next(((name, frozen(other[name])) for name in RESULT_FIELDS if name in other), None)
+    """Return the first field that looks like a result, preferring one that says more than an acknowledgement."""
+    fields = ((name, frozen(other[name])) for name in RESULT_FIELDS if name in other)
+    return min(fields, key=lambda field: field[1] in ACKNOWLEDGEMENTS, default=None)
 
 
 def _name(event: Event | SharedFields) -> str:

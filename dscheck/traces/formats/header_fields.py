@@ -69,6 +69,7 @@ OF_TRACE = {
     "init": "values",
 }
 GUESSED = "guessed"  # the field in which `dscheck convert` saves `Trace.is_guessed`
+GUESSED_TYPES = "guessed_types"  # that in which it saves that a history comes from a log or a table
 UNITS = ("ns", "us", "ms", "s")
 KINDS = OF_TRACE | {name: field.kind for name, field in HEADER_FIELDS.items()}
 

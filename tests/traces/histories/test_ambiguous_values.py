@@ -3,8 +3,10 @@
 from math import inf, nan
 
 import pytest
+from click.testing import CliRunner
 
 import dscheck
+from dscheck.cli.convert import convert
 
 
 def verify(calls, **options):
@@ -194,3 +196,59 @@ def test_only_a_refuted_lossy_counter_confirms_echoes_in_program_order(calls, ou
     report = dscheck.verify(events, checks="sequential-consistency")
     assert report.outcome == outcome
     assert "echo" in report.traces[0].answered[0].reason
+
+
+@pytest.mark.parametrize("form", ["native", "itf"])
+@pytest.mark.parametrize(
+    ("rows", "options", "outcome"),
+    [
+        ('a,invoke,write,17\na,ok,write,\na,invoke,cas,"[""17"",""18""]"\na,ok,cas,false\n', {}, "unknown"),
+        ("a,invoke,contains,17\na,ok,contains,false\n", {"initial": ["17"]}, "unknown"),
+        ("a,invoke,contains,17\na,ok,contains,false\n", {"initial": ["18"]}, "accepted"),
+    ],
+)
+def test_guessed_types_survive_conversion(tmp_path, form, rows, options, outcome):
+    table, output = tmp_path / "history.csv", tmp_path / "converted.json"
+    table.write_text("node,kind,f,value\n" + rows)
+    assert CliRunner().invoke(convert, [str(table), "--to", form, "-o", str(output)]).exit_code == 0
+    assert dscheck.verify(output, **options).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("deletes", "outcome"),
+    [
+        ([("delete", 2, 1), ("delete", 1, 1)], "rejected"),
+        ([("delete", 0, 0), ("delete", 2, 0)], "rejected"),
+        ([("delete", True, True), ("delete", True, True)], "rejected"),
+        ([("delete", 1, 1), ("delete", 2, 0)], "accepted"),
+        ([("delete", 2, 2), ("delete", 1, 1)], "accepted"),
+        ([("delete", None, 1), ("delete", 2, 2)], "unknown"),
+    ],
+)
+def test_the_flag_of_a_delete_may_equal_its_argument(deletes, outcome):
+    assert verify([("write", 5, None), read(5), *deletes]).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("calls", "sentence", "is_said"),
+    [
+        ([("add", 1, 1), ("add", 1, 1), read([1])], "add are taken for echoes, not for flags", True),
+        ([("add", 1, 1), ("add", 2, 2), read([1, 2])], "echoes", False),
+        ([("add", 1, 1), ("add", 2, 1), read([1, 2])], "echoes", False),
+        ([("delete", 1, 1), ("write", 1, 1), read(1)], "of delete are taken for echoes, not for flags", True),
+        ([("enqueue", 1, None), ("dequeue", "other", 1)], "belongs in `key`", True),
+        ([("add", 1, None), ("get", "other", 1)], "belongs in `key`", True),
+        ([("add", 1, None), ("get", "other", [1])], "belongs in `key`", True),
+        ([("add", 1, None), ("contains", 1, True), read([1])], "belongs in `key`", False),
+    ],
+)
+def test_an_acceptance_says_what_it_disregards(calls, sentence, is_said):
+    report = verify(calls)
+    assert report.outcome == "accepted"
+    assert (sentence in report.traces[0].answered[0].reason) == is_said
+
+
+def test_an_acknowledgement_does_not_hide_another_stray_result():
+    call = {"node": "a", "f": "cas", "value": [1, 2]}
+    events = [call | {"kind": "invoke"}, call | {"kind": "ok", "result": "ok", "output": False}]
+    assert dscheck.verify(events, initial=1).outcome == "unknown"

@@ -23,11 +23,16 @@ from dscheck.traces.histories.models.object_type import (
     Transition,
     Unknown,
     boolean_result,
+    has_numeric_result,
+    ignored_argument,
     invalid_initial_value,
     invalid_result,
     is_acknowledgement,
+    is_flag_or_acknowledgement,
+    reported_flag,
     require_success,
     result_of,
+    with_own_numbers,
 )
 from dscheck.traces.histories.models.registers import DELETE, is_wildcard_read
 
@@ -54,25 +59,18 @@ class _Container(ObjectType):
     def context(self, functions: set[str]) -> tuple[Aspect, ...]:
         return ()
 
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        return ignored_argument(operations, READ | DEQUEUE | POP)
+
 
 class _CountingContainer(_Container):
     """A container that can be read, and whose updates may return numbers."""
 
     def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
-        """Find the operations that return numbers of their own. One result that is not an echo proves it."""
-        names = {
-            operation.function.lower()
-            for operation in operations
-            if isinstance(operation.result, int | float) and operation.result != operation.argument
-        }
-        return replace(assumed, numeric_results=RETURNS_PREVIOUS | names)
+        return replace(assumed, numeric_results=RETURNS_PREVIOUS | with_own_numbers(operations))
 
     def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
         return is_wildcard_read(operation, assumed)
-
-
-def _has_numeric_result(operation: Operation, assumed: Assumptions) -> bool:
-    return isinstance(operation.result, int | float) and operation.function.lower() in assumed.numeric_results
 
 
 class Counter(_CountingContainer):
@@ -113,7 +111,7 @@ class Counter(_CountingContainer):
             return Call("read", None, result)
         require_success(operation)
         amount = Fraction(str(_amount(operation))) if assumed.adds_decimals else _amount(operation)
-        if not _has_numeric_result(operation, assumed):
+        if not has_numeric_result(operation, assumed):
             return Call("add", amount, None)
         return Call("add", amount, count_after(result, amount) if function in RETURNS_PREVIOUS else result)
 
@@ -122,12 +120,13 @@ class Counter(_CountingContainer):
         if function in READ:
             return True
         if function in assumed.numeric_results:
-            return _has_numeric_result(operation, assumed)
+            return has_numeric_result(operation, assumed)
         return is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
         rounds = any(isinstance(operation.argument, float) for operation in operations)
-        return "Amounts with a fraction or an exponent give sums that are doubles, which may round." if rounds else ""
+        rounding = "Amounts with a fraction or an exponent give sums that are doubles, which may round."
+        return f"{super().ignored_fields(operations)} {rounding if rounds else ''}".strip()
 
     def fits(self, operations: Sequence[Operation]) -> bool:
         """Whether a history of adds and reads belongs to a counter rather than a set."""
@@ -195,7 +194,7 @@ def _adds_decimals(operations: Sequence[Operation]) -> bool:
 def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
     """Whether the operation is an update whose result is a number that counts as an echo of its argument."""
     is_update = operation.function.lower() not in READ
-    return is_update and isinstance(operation.result, int | float) and not _has_numeric_result(operation, assumed)
+    return is_update and isinstance(operation.result, int | float) and not has_numeric_result(operation, assumed)
 
 
 class _Set(_CountingContainer):
@@ -238,7 +237,7 @@ class _Set(_CountingContainer):
         function = operation.function.lower()
         if function in SET_ADD or function in SET_REMOVE:
             return Call(
-                "add" if function in SET_ADD else "remove", operation.argument, _changed_set(operation, assumed)
+                "add" if function in SET_ADD else "remove", operation.argument, reported_flag(operation, assumed)
             )
         if operation.outcome != "ok" or is_wildcard_read(operation, assumed):
             return None
@@ -250,9 +249,7 @@ class _Set(_CountingContainer):
         return Call("contains", operation.argument, is_member)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
-        if operation.function.lower() in READ or boolean_result(operation) is not None:
-            return True
-        return is_acknowledgement(operation) and not _has_numeric_result(operation, assumed)
+        return operation.function.lower() in READ or is_flag_or_acknowledgement(operation, assumed)
 
     def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
         return [operation.result] if isinstance(operation.result, Truth) else super().observed(operation, assumed)
@@ -361,12 +358,6 @@ def _elements_read(operation: Operation) -> frozenset[Hashable]:
         [(duplicate, _)] = collections.Counter(listed).most_common(1)
         raise invalid_result(operation, f"a set cannot contain {text_of(duplicate)} twice")
     return elements
-
-
-def _changed_set(operation: Operation, assumed: Assumptions) -> bool | None:
-    """Whether an add or a remove reported that it changed the set; None if it did not report this."""
-    reported = isinstance(operation.result, Truth) or _has_numeric_result(operation, assumed)
-    return boolean_result(operation) if reported else None
 
 
 def _initial_elements(assumed: Assumptions, model: str) -> list[Hashable]:

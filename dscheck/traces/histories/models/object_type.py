@@ -284,6 +284,37 @@ def boolean_result(operation: Operation) -> bool | None:
     return _BOOLEANS.get(operation.result)
 
 
+def with_own_numbers(operations: Iterable[Operation]) -> frozenset[str]:
+    """Return the names of the operations that return numbers of their own. One that is not an echo proves it."""
+    numeric = (operation for operation in operations if isinstance(operation.result, int | float))
+    return frozenset(operation.function.lower() for operation in numeric if operation.result != operation.argument)
+
+
+def has_numeric_result(operation: Operation, assumed: Assumptions) -> bool:
+    """Whether the result is a number that does not count as an echo."""
+    return isinstance(operation.result, int | float) and operation.function.lower() in assumed.numeric_results
+
+
+def reported_flag(update: Operation, assumed: Assumptions) -> bool | None:
+    """Interpret the result of an update that returns a flag or another acknowledgement. Return None unless a flag."""
+    is_reported = isinstance(update.result, Truth) or has_numeric_result(update, assumed)
+    return boolean_result(update) if is_reported else None
+
+
+def is_flag_or_acknowledgement(operation: Operation, assumed: Assumptions) -> bool:
+    """Whether the result is a flag, or else only confirms success."""
+    only_confirms = is_acknowledgement(operation) and not has_numeric_result(operation, assumed)
+    return only_confirms or boolean_result(operation) is not None
+
+
+def ignored_argument(operations: Iterable[Operation], reads: frozenset[str]) -> str:
+    """Return a sentence if one of these reads has an argument, which may be meant to name the object."""
+    successful = (one for one in operations if one.outcome == "ok" and one.function.lower() in reads)
+    if all(read.argument in (None, read.result) for read in successful):
+        return ""
+    return "The `value` in the invocation of a read is ignored; the name of an object belongs in `key`."
+
+
 def require_success(operation: Operation) -> None:
     """Raise ValueError if an unconditional update returned false, which leaves it unclear whether it took effect."""
     if operation.result is Truth.FALSE and operation.argument is not Truth.FALSE:

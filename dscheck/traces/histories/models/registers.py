@@ -20,9 +20,13 @@ from dscheck.traces.histories.models.object_type import (
     State,
     Transition,
     boolean_result,
+    ignored_argument,
     invalid_result,
     is_acknowledgement,
+    is_flag_or_acknowledgement,
+    reported_flag,
     require_success,
+    with_own_numbers,
 )
 
 READ = frozenset({"read", "get", "r", "load"})
@@ -160,7 +164,7 @@ class Cell(ObjectType):
         if function in COMPARE:
             return _compare_and_set(operation)
         if function in DELETE:
-            existed = None if operation.result == operation.argument else boolean_result(operation)
+            existed = reported_flag(operation, assumed)
             return Call("write", None, None) if existed is None else Call("delete", None, existed)
         require_success(operation)
         if function in WRITE:
@@ -171,15 +175,12 @@ class Cell(ObjectType):
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         function = operation.function.lower()
-        if function in READ or function in COMPARE or is_acknowledgement(operation):
-            return True
-        return function in DELETE and boolean_result(operation) is not None
+        if function in DELETE:
+            return is_flag_or_acknowledgement(operation, assumed)
+        return function in READ or function in COMPARE or is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        reads = (one for one in operations if one.outcome == "ok" and one.function.lower() in READ)
-        if all(read.argument in (None, read.result) for read in reads):
-            return ""
-        return "The `value` in the invocation of a read is ignored; the name of a register belongs in `key`."
+        return ignored_argument(operations, READ)
 
     def context(self, functions: set[str]) -> tuple[Aspect, ...]:
         return ("key",) if functions & APPEND else ()
@@ -192,7 +193,7 @@ class Cell(ObjectType):
                 reads.append((operation.key, operation.result))
             elif function in COMPARE and isinstance(operation.argument, tuple):
                 reads += [(operation.key, old) for old in operation.argument[:1] if isinstance(old, str)]
-        return replace(assumed, list_keys=keys_of_lists(reads))
+        return replace(assumed, list_keys=keys_of_lists(reads), numeric_results=DELETE & with_own_numbers(operations))
 
     def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
         return is_wildcard_read(operation, assumed)
