@@ -31,7 +31,12 @@ from dscheck.traces.conformance.name_matching import (
     rules_named,
 )
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.quorum_deliveries import unmarked_tallies, unrecorded_counting
+from dscheck.traces.conformance.quorum_deliveries import (
+    first_global_delivery,
+    readings,
+    unmarked_tallies,
+    unrecorded_counting,
+)
 from dscheck.traces.conformance.send_times import assumed_send_times
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between
@@ -170,16 +175,41 @@ def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
 
 
 def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) -> TraceFinding:
-    """Search for a matching execution, and say what was and was not compared."""
+    """Return the first acceptance among the readings of a trace, or else an unknown result or the latest rejection."""
     trace = problem.trace
     system = matcher.system
     send_of = matching_of(trace).send_of
     tallies = unmarked_tallies(trace, problem.steps)
     grouped = group_steps(problem.classes, matcher, problem.chosen, send_of, tallies, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
-    hidden |= unrecorded_counting(problem.steps, grouped.steps.values())
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
+    findings = []
+    for reading in readings(problem.steps, grouped, hidden):
+        counting = unrecorded_counting(problem.steps, reading.steps.values())
+        findings.append(_validate_steps(problem, matcher, reading, hidden | counting, tallies, unread))
+        if findings[-1].outcome is TraceOutcome.ACCEPTED:
+            return findings[-1]
+    best = max(findings, key=lambda one: (one.outcome is TraceOutcome.UNKNOWN, one.counts.get("explained", 0)))
+    if best is findings[0]:
+        return best
+    text, separator, notes = best.reason.partition("\nnote: ")
+    otherwise = findings[0].reason.partition("\nnote: ")[0]
+    text += f"\nThis assumes that deliveries of votes are unrecorded. Otherwise:\n{otherwise}"
+    return replace(best, reason=text + separator + notes)
+
+
+def _validate_steps(
+    problem: _Problem,
+    matcher: StepMatcher,
+    grouped: GroupedSteps,
+    hidden: frozenset[int],
+    tallies: Collection[int],
+    unread: Sequence[str],
+) -> TraceFinding:
+    """Search for a matching execution, and say what was and was not compared."""
+    trace = problem.trace
+    system = matcher.system
     properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
     pattern = matcher.initial(trace.header.initial)
     initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
@@ -196,6 +226,10 @@ def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) ->
         if tallies:
             place = trace.events[min(tallies)].place
             notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")
+        if (event := first_global_delivery(problem.steps, grouped)) is not None:
+            notes.append(
+                f"assumed that `{event.action}` of `{EVERYWHERE}`, as at {event.place}, may be a single delivery"
+            )
         if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
             notes.append("assumed that a message is `signed` or `said` from its step on, even if it is never sent")
         if bounds := [f"`{declared.name}`" for declared in system.properties if declared.kind == "bound"]:

@@ -53,7 +53,7 @@ class MessageTags:
     # Steps of the spec
 
     def after_step(
-        self, tags: Tags, before: State | None, step: Transition, delivery: Link | None, *, marks: bool
+        self, tags: Tags, before: State | None, step: Transition, delivery: Link | None, *, marks: bool, number: int = 0
     ) -> list[Tags]:
         """Return the tags after a transition, once for each way to choose among equal messages.
 
@@ -63,6 +63,7 @@ class MessageTags:
             before: the state before the transition; None for the start handlers.
             delivery: the link of the recorded delivery, if it has an id.
             marks: mark the messages that it sends, so that `named` can find them.
+            number: the first mark.
         """
         if not tags and not marks and delivery is None:
             return [tags]
@@ -70,7 +71,6 @@ class MessageTags:
         if delivery is not None and self._rules[step.rule].kind == "quorum":
             heard = (note for note in step.notes if note.note.kind == "heard")
             ways = [way for note in heard for way in self._read(dict(tags), note, delivery)]
-        number = 0
         for note in step.notes:
             kind = note.note.kind
             if kind in ("sent", "dropped"):

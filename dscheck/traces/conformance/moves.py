@@ -138,12 +138,13 @@ class Moves:
             yield from self._matching_last_step(source, item)
         others, tags = self._without_last_step(source, item.actor)
         for arrival, step in self._possible(item, state):
-            if step.successor is None or not self.matcher.accepts(item, state, step):
+            whole = step if arrival is None else replace(step, notes=(*_sends(arrival), *step.notes))
+            if step.successor is None or not self.matcher.accepts(item, state, whole):
                 continue
             states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
             for after, votes in self.delivering(item, tags, source, arrival, step):
-                if self.deliveries.mismatch(state, step, votes) is None:
-                    for left, named in self._after_sends(item, state, step, after):
+                if self.deliveries.mismatch(state if arrival is None else states[0], step, votes) is None:
+                    for left, named in self._after_sends(item, state, whole, after):
                         yield self._successor(item, step.successor, others, left, named, votes), states
 
     def _matching_last_step(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
@@ -213,10 +214,11 @@ class Moves:
         marks = self._pairs_sends(item)
         if arrival is None:
             return self.tags.after_step(tags, state, step, delivery, marks=marks)
+        number = len(_sends(arrival))
         return [
             after
-            for between in self.tags.after_step(tags, state, arrival, delivery, marks=False)
-            for after in self.tags.after_step(between, arrival.successor, step, None, marks=marks)
+            for between in self.tags.after_step(tags, state, arrival, delivery, marks=marks)
+            for after in self.tags.after_step(between, arrival.successor, step, None, marks=marks, number=number)
         ]
 
     def _matching_deferred(self, item: RecordedStep, state: State, ledger: SendLedger) -> Iterator[Move]:
@@ -365,6 +367,10 @@ class Moves:
 def delivery_of(item: RecordedStep) -> Link | None:
     """Return what the id of a recorded delivery says, or None if the step is not a delivery with an id."""
     return item.links[0] if item.links and item.first.event.kind == "recv" else None
+
+
+def _sends(step: Transition) -> list[EvaluatedNote]:
+    return [note for note in step.notes if note.note.kind in SENT_KINDS]
 
 
 def _ahead_of(recorded: Collection[SentMessage], sent: _Sent) -> list[SentMessage]:

@@ -5,7 +5,9 @@ The check applies only to message kinds whose deliveries the trace records. A no
 a delivery.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from itertools import combinations
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
@@ -13,12 +15,14 @@ from dscheck.model.system import TALLY
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_of
-from dscheck.traces.conformance.steps import Actor, Process, Steps, process_set
-from dscheck.traces.events.event import Trace
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.steps import Process, Steps, process_set
+from dscheck.traces.events.event import Event, Trace
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
 Votes = frozenset[tuple[Process, Process, Value]]
 NO_VOTES: Votes = frozenset()
+_Inbox = tuple[str | None, str]  # a receiving process set and a message kind
 
 
 def is_bypassed(steps: Steps, rule: int, note: EvaluatedNote, state: State) -> bool:
@@ -70,20 +74,70 @@ def unmarked_tallies(trace: Trace, steps: Steps) -> dict[int, frozenset[int]]:
     return found
 
 
-def unrecorded_counting(steps: Steps, items: Iterable[RecordedStep]) -> frozenset[int]:
-    """Return the rules that fill a tally from FIFO channels, if a step may use it but no `recv` may fill it."""
+def readings(steps: Steps, grouped: GroupedSteps, hidden: frozenset[int]) -> Iterator[GroupedSteps]:
+    """Yield the recorded steps, and then narrower ones for each choice of votes that none of them delivers.
+
+    A trace records either all deliveries that a quorum needs, or none. Steps that do not name their message leave open
+    which is the case.
+    """
+    yield grouped
+    rules = steps.system.rules
+    items = _distinct(steps, grouped.steps.values())
+    delivered = [_delivered(steps, item) for item in items]
+    certain = (own for item, own in zip(items, delivered, strict=True) if len(own) == 1 and not item.of_anyone)
+    doubtful = sorted(_awaited(steps, items, hidden).intersection(set().union(*delivered)).difference(*certain))
+    for size in range(len(doubtful), 0, -1):
+        for omitted in combinations(doubtful, size):
+            about = frozenset(at for at, rule in enumerate(rules) if (rule.process, rule.about) in omitted)
+            narrowed = {
+                item.index: replace(item, rules=item.rules - (about & _delivering(steps, item))) for item in items
+            }
+            yield replace(grouped, steps={at: narrowed.get(item.index, item) for at, item in grouped.steps.items()})
+
+
+def unrecorded_counting(steps: Steps, recorded: Iterable[RecordedStep]) -> frozenset[int]:
+    """Return the rules that fill a tally from FIFO channels, if a step may use it but none may fill it."""
     if not steps.queued_quorums:
         return frozenset()
     rules = steps.system.rules
-    used, delivered = set(), set()
-    for item in {item.index: item for item in items if not (item.observes or item.of_anyone)}.values():
-        if item.first.event.kind != "recv":
-            used |= {(rules[at].process, rules[at].about) for at in item.rules & steps.quorums}
-        elif item.actor is not None and item.first.message is not None:
-            kinds = item.first.message.kinds or {rules[at].about for at in item.rules}
-            delivered |= {(item.actor[0], kind) for kind in kinds}
+    items = _distinct(steps, recorded)
+    missing = _awaited(steps, items).difference(*(_delivered(steps, item) for item in items))
     counting = (at for at, rule in enumerate(rules) if rule.only_counts and not (rule.handles_persistent or rule.torn))
-    return frozenset(at for at in counting if (rules[at].process, rules[at].about) in used - delivered)
+    return frozenset(at for at in counting if (rules[at].process, rules[at].about) in missing)
+
+
+def first_global_delivery(steps: Steps, grouped: GroupedSteps) -> Event | None:
+    """Return the first global state whose action may name a quorum step or the delivery of one of its votes."""
+    items = _distinct(steps, grouped.steps.values())
+    return next(
+        (one.first.event for one in items if one.of_anyone and one.first.rules and _delivering(steps, one)), None
+    )
+
+
+def _distinct(steps: Steps, items: Iterable[RecordedStep]) -> list[RecordedStep]:
+    """Return the different steps that may matter to a quorum."""
+    return list({item.index: item for item in items if not item.observes}.values()) if steps.quorums else []
+
+
+def _awaited(steps: Steps, items: Iterable[RecordedStep], hidden: frozenset[int] = frozenset()) -> set[_Inbox]:
+    """Return the votes that some step other than a delivery may count."""
+    rules = steps.system.rules
+    used = (at for item in items if item.first.event.kind != "recv" for at in item.rules & steps.quorums - hidden)
+    return {(rules[at].process, rules[at].about) for at in used}
+
+
+def _delivering(steps: Steps, item: RecordedStep) -> frozenset[int]:
+    """Return the candidate rules by which a step is a delivery. A sequence of global states has no `recv` events."""
+    if item.first.event.kind == "recv":
+        return item.rules
+    return frozenset(at for at in item.rules if item.of_anyone and steps.system.rules[at].only_counts)
+
+
+def _delivered(steps: Steps, item: RecordedStep) -> set[_Inbox]:
+    """Return the messages of which a step may record a delivery."""
+    kinds = item.first.message and item.first.message.kinds
+    rules = (steps.system.rules[at] for at in _delivering(steps, item))
+    return {(rule.process, rule.about) for rule in rules if not kinds or rule.about in kinds}
 
 
 class RecordedDeliveries:
@@ -95,7 +149,7 @@ class RecordedDeliveries:
     """
 
     def __init__(self, steps: Steps, items: Iterable[RecordedStep], hidden: frozenset[int]) -> None:
-        """Find the handlers whose messages the recorded steps certainly deliver."""
+        """Find the handlers whose messages the recorded steps may deliver; see `readings`."""
         self._system = system = steps.system
         self._layout = layout_of(system)
         rules = system.rules
@@ -103,17 +157,18 @@ class RecordedDeliveries:
         # Without a Byzantine vote, a quorum in a FIFO network counts only what earlier steps have delivered.
         self._exact = {at for at in steps.queued_quorums if rules[at].fault_variant != "lie"}
         self._handlers = {(rules[at].process, rules[at].about) for at in self._quorums}
-        self._recorded: set[tuple[str | None, str]] = set()
-        self._crashing: set[Actor] = set()
+        items = _distinct(steps, items)
+        delivered = [_delivered(steps, item) for item in items if item.first.event.kind == "recv"]
+        possible = set[_Inbox]().union(*delivered)
+        certain = set[_Inbox]().union(*(own for own in delivered if len(own) == 1))
+        self._checked = {
+            at
+            for at in self._quorums
+            if (rules[at].process, rules[at].about) in (certain if at in self._exact else possible)
+        }
         crashes = {at for at, rule in enumerate(rules) if rule.kind == "crash" or rule.torn}
         self._hides_crashes = {rules[at].process for at in crashes & hidden}
-        for item in {item.index: item for item in items if not item.observes}.values() if self._quorums else ():
-            if not crashes.isdisjoint(item.rules):
-                self._crashing.add(item.actor)
-            if item.first.event.kind == "recv" and item.first.message is not None and item.actor is not None:
-                kinds = item.first.message.kinds or {rules[at].about for at in item.rules}
-                if len(kinds) == 1:
-                    self._recorded.add((item.actor[0], min(kinds)))
+        self._crashing = {item.actor for item in items if not crashes.isdisjoint(item.rules)}
         self.assumed: set[str] = set()
 
     def after_delivery(self, votes: Votes, note: EvaluatedNote) -> Votes:
@@ -130,9 +185,7 @@ class RecordedDeliveries:
             return None
         rule = self._system.rules[step.rule]
         actor = (process_set(rule.parameters[0].domain), step.bindings[0].value)
-        if (rule.process, rule.about) not in self._recorded and not any(
-            receiver == actor and message[0] == rule.about for _, receiver, message in votes
-        ):
+        if step.rule not in self._checked:
             if step.rule not in self._exact:
                 self.assumed.add(rule.about)
             return None

@@ -296,7 +296,7 @@ class StepMatcher:
     def mismatches(self, item: RecordedStep, before: State, step: Transition) -> Iterator[Mismatch]:
         """Yield the differences between a recorded step and a transition of the same process."""
         if step.successor is None:
-            yield Mismatch("the step", "done", "fails" if step.failed is None else _failure(step))
+            yield Mismatch("the outcome", "success", "a failure" if step.failed is None else _failure(step))
             return
         yield from self.values(item.first.before, before)
         constraint = item.first
@@ -593,7 +593,7 @@ def _by_name(bindings: Iterable[Binding]) -> dict[str, list[Binding]]:
 
 def _failure(step: Transition) -> str:
     assert step.failed is not None
-    return f"fails: {step.failed.failure.message.replace('{value}', step.failed.value)}"
+    return f"a failure ({step.failed.failure.message.replace('{value}', step.failed.value)})"
 
 
 def _text(recorded: Any) -> str:

@@ -143,15 +143,24 @@ check all: expect holds
 """
 LOOSE_TALLY = TALLY.replace("order fifo", "order unordered")
 CLERK = "process Clerk:\n    var done: bool = false\n\n    on 2 Vote when not done:\n        done = true"
+NOISY_POLL = (
+    POLL.replace("message Open", "message Open, Ping")
+    .replace("    on 2 Vote", "    on Ping:\n        pass\n\n    on 2 Vote")
+    .replace("    action vote", "    action ping:\n        send Ping to Chair\n\n    action vote")
+)
+REPLYING = (
+    TALLY.replace("message Ping", "message Ping, Ack, Done")
+    .replace("min(heard + 1, 2)", "min(heard + 1, 2)\n        send Ack to Voter")
+    .replace("        heard = 0", "        send Done to Voter")
+    .replace("    action ping", "    on Ack:\n        pass\n\n    on Done:\n        pass\n\n    action ping")
+)
 CRASHES = "crash up to 1 of Reader\n    recover up to 1 of Reader\n    crash up to 1 of Writer"
 SPECS = {
     "pipe": PIPE,
     "bag": PIPE.replace("order fifo", "order unordered"),
     "relay": RELAY,
     "poll": POLL,
-    "noisy poll": POLL.replace("message Open", "message Open, Ping")
-    .replace("    on 2 Vote", "    on Ping:\n        pass\n\n    on 2 Vote")
-    .replace("    action vote", "    action ping:\n        send Ping to Chair\n\n    action vote"),
+    "noisy poll": NOISY_POLL,
     "loud pipe": PIPE.replace("send Stop to Reader", "send Stop to Reader\n        send Put(2) to Reader"),
     "fragile pipe": PIPE.replace("network:", f"faults:\n    {CRASHES}\n    torn\n\nnetwork:"),
     "coin": PIPE.replace("last = v", "choose k in {0, v}:\n            last = k").replace(
@@ -175,6 +184,12 @@ SPECS = {
     "choosy tally": LOOSE_TALLY.replace("on Vote:", "on Vote when heard == 0:"),
     "small loose tally": LOOSE_TALLY.replace("check all", "invariant few: Chair.heard < 2\n\ncheck all"),
     "queued poll": POLL.replace("check all", "network:\n    order fifo\n\ncheck all"),
+    "queued noisy poll": TALLY.replace("    on Vote:\n        heard = min(heard + 1, 2)\n\n", ""),
+    "replying tally": REPLYING,
+    "loose replying tally": REPLYING.replace("order fifo", "order unordered"),
+    "growing quorum": LOOSE_TALLY.replace("on 2 Vote", "on (min(heard + 1, 2)) Vote"),
+    "two chairs": NOISY_POLL.replace("process Chair:", "process Chair[2]:"),
+    "failing pipe": PIPE.replace("last = v", "assert v == 2"),
     "cut poll": POLL.replace("check all", "network:\n    cut up to 1\n\ncheck all"),
     "two tallies": LOOSE_TALLY.replace("process Voter", f"{CLERK}\n\nprocess Voter").replace(
         "send Vote to Chair", "send Vote to Chair\n        send Vote to Clerk"
@@ -241,6 +256,10 @@ TALLIED = [TOTAL, VOTES[0], VOTES[2], recv("v01", "Chair"), recv("v11", "Chair")
 CUT = act("cut", "network", args={"a": "Chair", "b": "Voter[1]"})
 GENERATED = TOTAL | {"settings": {}}
 COUNTED = [event | {"action": "on Vote"} for event in (*TALLIED[3:], WON | {"vars": {}})]
+PINGED = [send("p", "Voter[0]", action="ping"), recv("p", "Chair")]
+LAST_VOTE = TALLIED[-1] | {"message": "Vote", "vars": {"won": True}}
+ACK, DONE = (send(name, "Chair", message=name, peer="Voter[1]") for name in ("Ack", "Done"))
+GLOBAL_VOTES = [TOTAL, *(act("vote", "system") for _ in range(2))]
 CRASH = act("crash", "Reader")
 OVERLAP = [(0, "enter", 1000), (1, "enter", 2000), (1, "leave", 3000), (0, "leave", 4000)]
 
@@ -441,6 +460,50 @@ CASES = {
     "FIFO quorum of delivered votes": ("queued poll", [*TALLIED, WON], "accepted", ""),
     "FIFO quorum without deliveries": ("queued poll", [*TALLIED[:3], WON], "accepted", "ed: deliveries of Vote"),
     "quorum in a global state": ("poll", [*TALLIED[:4], WON | {"node": "system"}], "rejected", "needs a quorum"),
+    "FIFO quorum beside the delivery of another message": (
+        "queued noisy poll",
+        [TOTAL, *PINGED, *TALLIED[1:3], COUNTED[2]],
+        "accepted",
+        "may be unrecorded: deliveries of Vote",
+    ),
+    "FIFO quorum of one vote and another message": (
+        "queued noisy poll",
+        [TOTAL, *PINGED, *TALLIED[1:4], COUNTED[2]],
+        "rejected",
+        "needs a quorum",
+    ),
+    "quorum before its unnamed deliveries": (
+        "noisy poll",
+        [*TALLIED[:3], WON, *TALLIED[3:]],
+        "rejected",
+        "needs a quorum",
+    ),
+    "quorum of votes that another node received": (
+        "two chairs",
+        [*TALLIED[:3], recv("v01", "Chair[0]"), WON | {"node": "Chair[1]"}],
+        "rejected",
+        "needs a quorum",
+    ),
+    "FIFO delivery in a global state": (
+        "queued poll",
+        [*GLOBAL_VOTES[:2], act("on Vote", "system")],
+        "accepted",
+        "may be a single delivery",
+    ),
+    "FIFO quorum in a global state without deliveries": (
+        "queued poll",
+        [*GLOBAL_VOTES, WON | {"node": "system"}],
+        "accepted",
+        "may be unrecorded: deliveries of Vote",
+    ),
+    "FIFO quorum in a global state of one vote": (
+        "queued poll",
+        [*GLOBAL_VOTES[:2], WON | {"node": "system"}],
+        "rejected",
+        "",
+    ),
+    "threshold that the delivery raises": ("growing quorum", [*TALLIED[:3], LAST_VOTE], "rejected", ""),
+    "step that fails": ("failing pipe", [PUTS[0], recv("m1")], "rejected", "the outcome is a failure (assertion"),
     "numbered singleton": ("poll", [act("open", "chair-1"), act("vote", "voter-1")], "accepted", ""),
     "numbered singleton in another role": ("poll", [act("vote", "chair-1")], "rejected", "chair-1 is Chair"),
     "number beyond its process set": ("poll", [*UNSENT_VOTES, act("open", "voter-3")], "unknown", "not a process"),
@@ -630,6 +693,19 @@ def test_verdict(spec, records, outcome, text):
     found = verdict(spec, records)
     assert found.outcome == outcome, found.reason
     assert text in found.reason
+
+
+@pytest.mark.parametrize("spec", ["replying tally", "loose replying tally"])
+@pytest.mark.parametrize("label", [{}, {"step": 1}])
+def test_one_delivery_records_the_sends_of_both_handlers(spec, label):
+    def outcome(*sends, delivered=()):
+        step = [event | label for event in (LAST_VOTE, *sends)]
+        later = [recv(None, "Voter[1]"), *(recv(msg, "Voter[1]") for msg in delivered)]
+        return verdict(spec, [*TALLIED[:-1], *step, *later]).outcome
+
+    assert outcome(ACK, DONE, delivered=("Ack", "Done")) == "accepted"
+    assert outcome(ACK, DONE, delivered=("Done", "Ack")) == ("accepted" if "loose" in spec else "rejected")
+    assert outcome(ACK, ACK | {"msg": "again"}) == "rejected"
 
 
 def test_delivery_from_a_hidden_handler_may_wait_for_a_concurrent_step():
