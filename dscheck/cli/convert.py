@@ -70,7 +70,8 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             runs = Runs(reading_from(given), len(files), raised)
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(run.trace, run.file, folder) for run in parts]
-            if problems := [text for trace in read for text in (*trace.unparsed, why_files_overlap(trace)) if text]:
+            doubts = (text for trace in read for text in (*trace.unparsed, trace.unit_doubt, why_files_overlap(trace)))
+            if problems := list(filter(None, doubts)):
                 raise UserError(problems[0])  # the converted trace would look complete
             if times := [trace.unread_time for trace in read if trace.unread_time and trace.header.order != "total"]:
                 remedy = "read it with a mapping file that sets `ts`, or pass --order total"

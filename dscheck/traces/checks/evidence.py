@@ -301,20 +301,26 @@ def _scales(trace: Trace) -> dict[str, str]:
 
 def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]) -> TraceFinding:
     """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
-    if len(scales) < 2 or finding.outcome is TraceOutcome.NOT_ASKED:
+    if (len(scales) < 2 and not trace.unit_doubt) or finding.outcome is TraceOutcome.NOT_ASKED:
         return finding
     orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)
-    if not finding.data.get("by_timestamps", orders_events and not is_declared_total(trace)):
+    # The reader of a table of operations derives their total order from the columns of times.
+    is_ordered_by_times = bool(trace.unit_doubt) or not is_declared_total(trace)
+    if not finding.data.get("by_timestamps", orders_events and is_ordered_by_times):
         return finding
+    reason = _why_incomparable(scales) if len(scales) > 1 else trace.unit_doubt
+    if finding.outcome is TraceOutcome.REJECTED:
+        reason += f"\nTaken at face value, they show a violation: {finding.reason}"
+    return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+
+
+def _why_incomparable(scales: Mapping[str, str]) -> str:
     used = "; ".join(f"{node} uses {scale_name(scale)}" for scale, node in sorted(scales.items()))
     omitted = {LOCAL: "the zone with --time-zone", NO_YEAR: "the year with --year"}
     options = [option for words, option in omitted.items() if words in used and NO_DATE not in used]
     remedy = "Log the date, zone and unit in the same way at every node"
     remedy += f", or give {' and '.join(options)}." if options else "."
-    reason = f"The timestamps cannot be compared: {used}. {remedy}"
-    if finding.outcome is TraceOutcome.REJECTED:
-        reason += f"\nTaken at face value, they show a violation: {finding.reason}"
-    return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+    return f"The timestamps cannot be compared: {used}. {remedy}"
 
 
 def _review_overlap(trace: Trace, finding: TraceFinding) -> TraceFinding:

@@ -230,6 +230,7 @@ class Trace:
         claims: the lines that announce a leader in a file without roles, and their words.
         execution_of: the input that the API read it from, if that holds several executions; otherwise empty.
         overlap: a sentence if the operations of a node are in several files, whose timestamps overlap.
+        unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
     """
 
     name: str
@@ -252,6 +253,7 @@ class Trace:
     spellings: Mapping[tuple[str, Any], tuple[str, Place]] = field(default_factory=dict, compare=False, repr=False)
     claims: tuple[tuple[Place, str], ...] = field(default=(), compare=False, repr=False)
     overlap: str = field(default="", compare=False)
+    unit_doubt: str = field(default="", compare=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

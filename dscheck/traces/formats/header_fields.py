@@ -115,6 +115,11 @@ def header_value(header: TraceHeader, name: str) -> Any:
     return value if value is not None and _VALIDATORS[HEADER_FIELDS[name].kind][1](value) else None
 
 
+def has_durations(header: TraceHeader) -> bool:
+    """Whether a skew, a delay or a lease of the header depends on its unit."""
+    return any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
+
+
 def is_from_recorder(header: TraceHeader) -> bool:
     """Whether `TraceRecorder` wrote the trace, and therefore generated its vector clocks."""
     return bool(header.other.get("recorder"))

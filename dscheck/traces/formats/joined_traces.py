@@ -26,7 +26,7 @@ from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
 from dscheck.traces.formats.spans import trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
-from dscheck.traces.formats.time_bases import in_common_unit, joined_time_bases
+from dscheck.traces.formats.time_bases import depends_on_unit, in_common_unit, joined_time_bases
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
@@ -75,6 +75,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "has_header": all(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
+        "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max(trace.overlap for trace in traces),
     }
     spellings = Spellings()
@@ -201,8 +202,7 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
 def _shared_settings(part: Part) -> Iterator[tuple[str, Any]]:
     """Yield the header values on which all files must agree. Entries of objects have names such as `set.N`."""
     header = with_specs(part.trace.header, partial(resolve_spec_path, part.file))
-    durations = (header.skew, header.delay_min, header.delay_max, header_value(header, "lease"))
-    if marks_of(part.trace.events, "time").any() or (part.trace.has_header and any(durations)):
+    if depends_on_unit(part.trace):
         yield "unit", header.unit
     for name in _ONCE:
         if (value := getattr(header, name)) is not None:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Event, TraceHeader
+from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
@@ -46,6 +46,17 @@ def newest_first(events: Sequence[Event]) -> bool:
         rises = rises or (last is not None and event.time > last)
         last = of_node[event.node] = event.time
     return len(falling) > 1 and falling == several if rises else bool(falling)
+
+
+def has_falling_times(trace: Trace) -> bool:
+    """Return whether sorting by timestamp would change the order of two events that the trace orders by position."""
+    timed = marks_of(trace.events, "time")
+    times = times_of(trace.events)[timed]
+    if trace.header.order != "per-node":
+        return bool((np.diff(times) < 0).any())
+    nodes = packed(trace.events).nodes()[1][timed]
+    order = np.argsort(nodes, kind="stable")
+    return bool(((np.diff(times[order]) < 0) & (np.diff(nodes[order]) == 0)).any())
 
 
 def in_order_of_time(

@@ -68,6 +68,7 @@ class Source:
     Attributes:
         name: the path as given; `-` for standard input.
         head: the start of the text, for format detection.
+        fits_in_head: `head` is the whole text.
         unterminated_line: the number of the last line if it has no terminator, once it has been reached.
         last_text: that line.
         doubts: the lines that have a second reading, each with the predicate of a sentence about it.
@@ -98,6 +99,7 @@ class Source:
             all_blocks = (block.replace(b"\r", b"\n") for block in all_blocks)
         head = max(_HEAD, beginning.find(b"\n", 0, _MAX_HEAD) + 1)
         self.head = plain_text(beginning[:head].decode("utf-8", "replace"))
+        self.fits_in_head = held < _HEAD
         self._blocks = all_blocks
 
     def lines(self, errors: str = "strict") -> Iterator[tuple[int, str]]:

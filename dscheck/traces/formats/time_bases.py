@@ -11,7 +11,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.timestamps import (
     LOCAL,
     NO_YEAR,
@@ -26,13 +26,14 @@ from dscheck.traces.formats.timestamps import (
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
+UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
 MINUTE = 60 * SECOND
 
 _ONE_ZONE = (
     "The timestamps name no time zone, so all nodes are assumed to use the same one, with no change of summer time."
 )
 _LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --year."
-_MAX_ERROR = (1 << 63) - 1
+_MAX_TIME = (1 << 63) - 1
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
@@ -112,7 +113,7 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
 
 
 def _with_scaled_error(factor: int, event: Event) -> Event:
-    return replace(event, time_error=min(event.time_error * factor, _MAX_ERROR)) if event.time_error else event
+    return replace(event, time_error=min(event.time_error * factor, _MAX_TIME)) if event.time_error else event
 
 
 def _with_zones_of_nodes(
@@ -199,35 +200,56 @@ def time_range(trace: Trace) -> tuple[int, int] | None:
     return (int(times.min()) * size, int(times.max()) * size) if len(times) else None
 
 
-def in_common_unit(traces: Sequence[Trace]) -> list[Trace]:
-    """Convert the timestamps of several files to the finest of their units. The events are changed in place.
+def depends_on_unit(trace: Trace) -> bool:
+    """Return whether a file has timestamps, or a header of its own with durations."""
+    return bool(marks_of(trace.events, "time").any()) or (trace.has_header and has_durations(trace.header))
 
-    A file that records anything else in its unit stays as it is, and so conflicts with the others.
+
+def in_common_unit(traces: Sequence[Trace]) -> list[Trace]:
+    """Convert the times of several files to the finest of their units. The events are changed in place.
+
+    A file that cannot be converted stays as it is, and so conflicts with the others.
     """
-    timed = [marks_of(trace.events, "time").any() for trace in traces]
-    units = {trace.header.unit for trace, has_times in zip(traces, timed, strict=True) if has_times}
+    units = {trace.header.unit for trace in traces if depends_on_unit(trace)}
     if len(units) < 2:
         return list(traces)
     unit = min(units, key=NANOSECONDS.__getitem__)
-    return [_in_unit(trace, unit) if _is_convertible(trace) else trace for trace in traces]
+    timestamps_agree = len({trace.header.unit for trace in traces if time_range(trace)}) < 2
+    return [_in_unit(trace, unit) if _is_convertible(trace, timestamps_agree) else trace for trace in traces]
 
 
-def _is_convertible(trace: Trace) -> bool:
-    header = trace.header
-    return (
-        {base.scale for base in time_bases_of(trace).values()} == {UTC}
-        and not any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
-        and not (marks_of(trace.events, "time_error") | marks_of(trace.events, "hybrid")).any()
-    )
+def _is_convertible(trace: Trace, timestamps_agree: bool) -> bool:
+    """Headers that disagree about plain numbers are taken for a mistake, and so is a duration for several units."""
+    if not depends_on_unit(trace) or marks_of(trace.events, "hybrid").any():
+        return False
+    if max(map(abs, time_range(trace) or (0,))) > _MAX_TIME:
+        return False
+    return timestamps_agree or (not has_durations(trace.header) and (_scales(trace) == {UTC} or not trace.has_header))
+
+
+def _scales(trace: Trace) -> set[str]:
+    return {base.scale for base in time_bases_of(trace).values()}
 
 
 def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
-    factor = NANOSECONDS[trace.header.unit] // NANOSECONDS[unit]
+    header = trace.header
+    # Nanoseconds are the default, so next to another unit they may mean that the file does not name its own.
+    if header.unit == "ns" and not any(_scales(trace)) and (UNIT_OF_TIME, "ns") not in trace.spellings:
+        doubt = (
+            f"{trace.name} is read in nanoseconds, unlike another file. Give all files one unit, or pass --time-unit."
+        )
+        trace = replace(trace, unit_doubt=doubt)
+    factor = NANOSECONDS[header.unit] // NANOSECONDS[unit]
     bases = {node: replace(base, resolution=base.resolution * factor) for node, base in time_bases_of(trace).items()}
     events = packed(trace.events)
     events.numbers("time")[marks_of(events, "time")] *= factor
+    if marks_of(events, "time_error").any():
+        events = events.mapped(partial(_with_scaled_error, factor))
+    if lease := header_value(header, "lease"):
+        header = header_with_field(header, "lease", lease * factor)
+    bounds = {name: value * factor for name in ("skew", "delay_min", "delay_max") if (value := getattr(header, name))}
     notes = (*trace.notes, f"The files use different units of time, so all are converted to {unit}.")
-    return replace(trace, events=events, header=replace(trace.header, unit=unit), time_bases=bases, notes=notes)
+    return replace(trace, events=events, header=replace(header, unit=unit, **bounds), time_bases=bases, notes=notes)
 
 
 def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tuple[str, ...]]:

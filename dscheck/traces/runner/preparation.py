@@ -12,7 +12,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import EVERYWHERE, REPORTED_LEADER, Event, Trace, is_observation
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.formats.header_fields import header_value, header_with_field
+from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.readers import itf
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
@@ -75,8 +75,7 @@ def _unit_may_be_wrong(trace: Trace, *, has_options: bool) -> bool:
     if has_options:
         scales = [base.scale for base in trace.time_bases.values()]  # Dates and fractions have one.
         return time // NANOSECONDS["s"] not in EPOCH_SECONDS and not (scales and all(scales))
-    has_durations = any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
-    return has_durations and any(time // per_second in EPOCH_SECONDS for per_second in (1, 10**3, 10**6))
+    return has_durations(header) and any(time // per_second in EPOCH_SECONDS for per_second in (1, 10**3, 10**6))
 
 
 def _rescale(event: Event, factor: int) -> Event:

@@ -51,7 +51,7 @@ VERDICTS = {
     "lines that times sort": (CAUSAL, [*operation("b", "read", 5), RECV, *operation("a", "write", 1), SEND], 1),
     "causal lines that times sort": (CAUSAL, [*operation("c", "read", 5), *operation("a", "write", 1), SEND, RECV], 0),
     "setting with a dot": ({"delay.max": 5}, [SEND, RECV], 3),
-    "delay as a number": ({"delay": 0}, [SEND, RECV], 2),
+    "delay as a number": ({"delay": 0}, [SEND | {"ts": 1}, RECV | {"ts": 2}], 3),
     "initial role of all": ({"init": {"role": "leader"}}, ELECTED, 3),
     "initial followers": ({"init": {"role": "follower", "term": 0}}, ELECTED, 0),
     "initial role by node": ({"init": {"role": {"b": "leader"}}}, ELECTED, 3),
@@ -266,7 +266,7 @@ def test_observations_neither_acquire_nor_release_in_a_trace_with_a_spec(verify,
 @pytest.mark.parametrize(
     ("header", "exit_code"),
     [
-        ({"clock": {"unit": "ms"}, "lease": 50}, 2),
+        ({"clock": {"unit": "ms"}, "lease": 50}, 1),
         ({"clock": {"unit": "us"}, "lease": 50}, 0),
         ({"clock": {"unit": "ms", "skew": 0}, "lease": None, "words": None, "delivery": None}, 1),
     ],

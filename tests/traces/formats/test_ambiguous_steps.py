@@ -100,17 +100,9 @@ def test_message_of_a_jaeger_log_is_its_name(outcome):
     assert outcome(json.dumps({"data": [{"spans": spans}]})) == "rejected"
 
 
-def test_keep_has_no_kind(outcome):
-    assert "cannot be restricted" in outcome("node=a role=leader\n", mapping="send.keep = x")
-
-
 @pytest.mark.parametrize("unit", ["msec", "MS", "in milliseconds", "sec"])
 def test_spellings_of_the_unit_of_a_column(outcome, unit):
     assert outcome(f'node,ts ({unit}),vc\na,5000,"{{""a"":1}}"\nb,10,"{{""a"":1,""b"":1}}"\n', skew="1s") == "rejected"
-
-
-def test_error_of_a_timestamp_has_its_unit(outcome):
-    assert "different units" in outcome("node,ts (ms),ts_err (us)\na,5000,9000\n")
 
 
 def test_capitalized_result_next_to_a_kind(outcome):

@@ -263,6 +263,5 @@ def test_possible_thousands_separator_is_noted() -> None:
     assert not any("1.500" in note for note in one(table.replace(";", ",")).notes)
 
 
-def test_start_and_end_in_different_units_are_refused() -> None:
-    with pytest.raises(TraceError, match="different units"):
-        read_source(source_of("client,op,value,start (ms),end (us)\n1,write,1,10,20000\n", "t.csv"))
+def test_start_and_end_in_different_units_are_doubted() -> None:
+    assert "ms and us" in one("client,op,value,start (ms),end (us)\n1,write,1,10,20000\n").unit_doubt

@@ -5,7 +5,6 @@ import json
 import pytest
 
 import dscheck
-from dscheck.traces.formats.readers import READERS
 
 COUNTER = "protocol Counter\n\nprocess Node[2]:\n    var n: 0..2 = 0\n    action tick when n < 2:\n        n += 1\n"
 JOBS = {"lock": "jobs"}
@@ -22,35 +21,6 @@ def verified(tmp_path):
 
 def json_lines(*records):
     return "".join(json.dumps(record) + "\n" for record in records)
-
-
-def refusal(report):
-    return " ".join(error.message for error in report.errors)
-
-
-@pytest.mark.parametrize("reader", [reader.name for reader in READERS])
-@pytest.mark.parametrize(
-    ("setting", "users"),
-    [
-        ("sort = time", "log ndjson text csv journald cloudwatch native"),
-        ("messages = in-order", "log ndjson text csv journald cloudwatch"),
-        (r"mentions = /(\w+)/ -> \1", "log ndjson text csv journald cloudwatch"),
-        ("carry = node", ""),
-        ("delimiter = ---", "shiviz"),
-        ("pattern = (?<node>.*)", "text shiviz journald cloudwatch"),
-    ],
-)
-def test_setting_that_a_reader_does_not_use_is_refused(verified, reader, setting, users):
-    report = verified("{}\n", format=reader, mapping=setting)
-    assert ("has no effect" in refusal(report)) == (reader not in users.split())
-
-
-def test_delimiter_of_a_service_log_is_refused(verified):
-    assert "`delimiter` has no effect" in refusal(verified("node=a role=leader\n", delimiter="---"))
-
-
-def test_shiviz_refuses_keep(verified):
-    assert "`keep` has no effect" in refusal(verified('a {"a":1}\nstart\n', format="shiviz", mapping="keep = false"))
 
 
 @pytest.mark.parametrize("header", [[], [{"format": "dscheck-trace/1"}]])
@@ -85,7 +55,7 @@ def test_name_of_a_column_gives_the_unit(verified, mapping):
 def test_tables_in_two_units_are_not_compared_at_face_value(tmp_path):
     (tmp_path / "a.csv").write_text("node,lock,hold,ts (ms)\na,j,true,1\na,j,false,5\n")
     (tmp_path / "b.csv").write_text("node,lock,hold,ts (us)\nb,j,true,2000\nb,j,false,3000\n")
-    assert "`unit` is" in refusal(dscheck.verify(tmp_path))
+    assert dscheck.verify(tmp_path).outcome == "rejected"
     assert dscheck.verify(tmp_path, time_unit="ms").outcome == "unknown"
 
 

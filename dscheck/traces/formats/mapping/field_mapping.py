@@ -245,6 +245,15 @@ class FieldMapping:
         """Return whether the `keep` rules accept a record."""
         return not self.keep or self._keep_value(of) is True
 
+    def drops_other_kind(self, of: Mapping[str, Any]) -> bool:
+        """Return whether a rule such as `send.keep`, which filters all records, has dropped one of another kind."""
+        if not (kinds := {rule.kind for rule in self.keep} - {None}):
+            return False
+        if any(rule.kind is None and not replace(self, keep=(rule,)).keeps(of) for rule in self.keep):
+            return False
+        values = [of.get("kind"), *(rule.value(of, "") for rule in self.rules if rule.name == "kind")]
+        return kinds != {str(next(value for value in reversed(values) if value is not ABSENT))}
+
     def _keep_value(self, of: Mapping[str, Any]) -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
         for rule in reversed(self.keep):
@@ -440,15 +449,13 @@ def _rule(name: str, value: str, place: Place) -> Rule:
         names = [*FIELDS, *_SETTINGS, *parts]
         help_text = hint(target, names, f"the fields are {', '.join(FIELDS)}; other.NAME for the rest")
         raise TraceError(place, f"there is no field `{target}`", help_text)
-    if kind and (part or target == "keep"):
-        raise TraceError(place, f"`{target}` cannot be restricted to a kind of event", f"remove `{kind}.`")
     if not value:
         raise TraceError(place, f"`{name}` has no value")
     path = _SEGMENT.match(value.partition("(")[2] or value)
     lines = (MappingLine(place.line, f"{name} = {value}", path[0].strip(" )") if path else ""),)
     if part and not may_be_a_path(part):
         held = setting(part, value, place)
-        return Rule(target, None, lambda _, __: held, (), lines)
+        return Rule(target, kind, lambda _, __: held, (), lines)
     function = _FUNCTION.fullmatch(value)
     if target in _TIME_FIELDS and function and function[1] != "own" and " + " not in value:
         return Rule(target, kind, _timestamp(function[1], _path(function[2], place)), (), lines)

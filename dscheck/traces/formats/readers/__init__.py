@@ -12,9 +12,10 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.header_fields import GUESSED
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.mapping.field_mapping import mapping_of, skips_unmatched, with_mapped_settings
+from dscheck.traces.formats.mapping.field_mapping import mapping_of, with_mapped_settings
 from dscheck.traces.formats.mapping.log_pattern import compiled
-from dscheck.traces.formats.mapping.mapped_headers import refuse_unused_settings, with_mapped_header
+from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
+from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.readers import (
     cloudwatch,
     csv_table,
@@ -170,10 +171,10 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     if mapping.names_a_spec:
         options = replace(options, unread=frozenset())
     try:
-        refuse_unused_settings(source.name, options, reader.name)
         with gc_paused():  # collecting among millions of live events would take a third of the time
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
-        traces = with_doubts_of_source(traces, source, permitted=skips_unmatched(options))
+        traces = with_doubts_of_source(traces, source, permitted=options.unmatched == "skip")
+        traces = [with_unused_settings(trace, options, mapping, source) for trace in traces]
         traces = [with_declared_time_bases(trace, source.name) for trace in traces]
         traces = [replace(trace, is_guessed=True) if trace.header.other.get(GUESSED) else trace for trace in traces]
         if reader.name not in _MAPPED:

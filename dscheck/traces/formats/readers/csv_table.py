@@ -24,6 +24,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.time_bases import UNIT_OF_TIME
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -121,6 +122,8 @@ def _at(lines: Sequence[str], at: int, separator: str) -> Table | None:
 def fields_of(names: Sequence[str]) -> tuple[str, ...]:
     """Map column names to native fields."""
     fields = tuple(map(_field, names))
+    if fields.count("result") > 1:  # Only the exact name is the field.
+        fields = tuple(name if field == "result" else field for name, field in zip(names, fields, strict=True))
     of_operations = _translated(fields, _OPERATION_ALIASES)
     if "kind" not in fields and {"node", "call", "return", "f"} <= set(of_operations):
         return of_operations
@@ -191,9 +194,12 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     notes: dict[str, str] = {}
     trace = reader.trace(_rows(source, table, reader.skipped, notes, named=not reader.mapping.rules), NAME, why)
     guesses = _column_notes(table, reader.mapping) if reader.mapping.is_partial else ()
-    if (units := _time_units(table)) and any(base.scale != UTC for base in trace.time_bases.values()):
+    if len(units := _time_units(table)) > 1:
+        doubt = f"The columns of times in {source.name} are in {' and '.join(units)}. Convert them to one unit."
+        trace = replace(trace, unit_doubt=doubt)
+    elif units and any(base.scale != UTC for base in trace.time_bases.values()):
         spelling = (units[0], Place(source.name, table.line))
-        trace = replace(trace, spellings={**trace.spellings, ("unit of time", None): spelling})
+        trace = replace(trace, spellings={**trace.spellings, (UNIT_OF_TIME, options.times.unit): spelling})
     return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
 
 
@@ -246,8 +252,6 @@ def _rows(
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
     if twice is not None:
         raise TraceError(place, f"two columns have the same name: {twice}")
-    if len(_time_units(table)) > 1:
-        raise TraceError(place, "the columns of times have different units", "convert one of them")
     unnamed = [at for at, name in enumerate(table.names) if not name]
     lines = islice(source.lines(), table.above, None)
     reader = csv.reader(

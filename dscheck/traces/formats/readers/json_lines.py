@@ -6,14 +6,23 @@ the fields.
 
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
-from dscheck.traces.events.packed_events import CHECKED_OTHER_FIELDS, EventColumns, EventList, nodes_in
+from dscheck.traces.events.packed_events import (
+    CHECKED_OTHER_FIELDS,
+    EventColumns,
+    EventList,
+    kinds_of,
+    marks_of,
+    nodes_in,
+    times_of,
+)
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
@@ -28,7 +37,7 @@ from dscheck.traces.formats.json_text import (
 )
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import mapping_of, with_mapped_settings
-from dscheck.traces.formats.mapping.mapped_headers import refuse_unused_settings
+from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.log_fields import is_from_logger, message_text
@@ -55,6 +64,7 @@ _SCANNED_FIELDS = {
     "lc": Column.LAMPORT,
 }
 _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
+_BOUNDS = {"clock": "skew", "delay": "max"}  # the objects of a header, and what a number in their place may mean
 _MAX_DROPPED_FIELDS = 32
 _REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
 _WITH_VALUES = ("key", "value", "args", "vars", "vars_before")
@@ -93,12 +103,12 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
 
 def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadOptions) -> tuple[Trace, ...]:
     """Read the executions in native records that are in memory. The position of a record is its line number."""
-    refuse_unused_settings(name, options, "records")
     options = with_mapped_settings(options)
     reader = _NativeReader(name, options, "the records were passed as Python objects", drafts_mapping=False)
     for number, record in enumerate(records, 1):
         reader.add(dict(record), number)
-    return tuple(replace(trace, format="records") for trace in reader.finish())
+    traces = (replace(trace, format="records") for trace in reader.finish())
+    return tuple(with_unused_settings(trace, options, mapping_of(options)) for trace in traces)
 
 
 class _NativeReader:
@@ -172,6 +182,7 @@ class _NativeReader:
                 header = _header({**record, "clock": {**clock, "unit": self._options.times.unit}}, place)
             self._finish_execution()
             self._start_execution(header)
+            self._zeros = {name: place for name in _BOUNDS if type(record.get(name)) in (int, float)}
             return
         if "node" not in record and self._header is None and len(self.events) and is_from_logger(record):
             watch_for_header(record, number, self._skipped)
@@ -219,6 +230,7 @@ class _NativeReader:
 
     def _start_execution(self, header: TraceHeader | None) -> None:
         self._header = header
+        self._zeros: dict[str, Place] = {}  # the fields of the header that are 0 instead of an object
         self._value_notes = ()
         times = self._options.times
         self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)
@@ -231,7 +243,7 @@ class _NativeReader:
         among_others = self._options.among_others
         timing = timing_of(self.events.events(), self._builder.times, self._header.unit if self._header else None)
         header = self._header or TraceHeader(self._options.order or "per-node", unit=timing.unit)
-        if self._sorts:
+        if self._sorts and _can_be_sorted(timing.events, header):
             header = header_with_field(header, "sort", "time")
         declared = replace(header, order=self._options.order or header.order)
         events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared)
@@ -252,8 +264,26 @@ class _NativeReader:
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
-        self._traces.append(self._skipped.attach_to(trace))
+        self._traces.append(self._skipped.attach_to(_with_unread_zeros(trace, self._zeros)))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
+
+
+def _can_be_sorted(events: Sequence[Event], header: TraceHeader) -> bool:
+    """Whether all events have timestamps, and sorting would do more than take back the order of the header."""
+    return bool(
+        marks_of(events, "time").all() and (header.order == "per-node" or (np.diff(times_of(events)) < 0).any())
+    )
+
+
+def _with_unread_zeros(trace: Trace, zeros: Mapping[str, Place]) -> Trace:
+    """Report a header field such as `"delay": 0`, which may be meant as a bound, but sets none."""
+    for name, place in zeros.items():
+        text = f"`{name}` of the header ({place}) is not an object, so it sets no bound."
+        if marks_of(trace.events, "time").any() and (name == "clock" or kinds_of(trace.events, ("recv",)).any()):
+            trace = replace(trace, unparsed=(*trace.unparsed, f'{text} Write {{"{_BOUNDS[name]}": 0}}, or remove it.'))
+        else:
+            trace = replace(trace, notes=(*trace.notes, text))
+    return trace
 
 
 def decoded(record: dict[str, Any], place: Place) -> dict[str, Any]:
@@ -302,8 +332,8 @@ def _header(record: dict[str, Any], place: Place) -> TraceHeader:
             raise TraceError(place, f"`{called or name}` of the header holds {shortened(str(value))}, not {words}")
         return value
 
-    clock: Any = {} if record.get("clock") is None else record["clock"]
-    delay: Any = {} if record.get("delay") is None else record["delay"]
+    clock = record.get("clock") or {}
+    delay = record.get("delay") or {}
     if not isinstance(clock, dict) or not isinstance(delay, dict):
         raise TraceError(place, "`clock` and `delay` of the header must be objects")
     settings = {name: taken(name) for name in HEADER_FIELDS if name in record}

@@ -17,7 +17,7 @@ from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
-from dscheck.traces.formats.mapping.field_mapping import mapping_of, skips_unmatched
+from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
@@ -73,7 +73,7 @@ class MappedReader:
         groups: Iterable[str] = (),
     ) -> None:
         self.mapping = mapping_of(options).with_groups(groups)
-        self.skipped = SkippedLines(file, permitted=skips_unmatched(options))
+        self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self._times = TimestampParser(point, options.times)
         self._spellings = Spellings()
         self._ambiguities = Ambiguities(self.mapping, self._spellings)
@@ -202,6 +202,8 @@ class MappedReader:
             if not mapping.keeps(logged):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
+                if mapping.drops_other_kind(logged):
+                    self.skipped.doubt(line, "is dropped by a `keep` for another kind, which applies to all records")
                 continue
             place = Place(self._file, line)
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)

@@ -9,7 +9,6 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.formats.mapping.field_mapping import skips_unmatched
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
@@ -46,7 +45,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         documents.append(document)
         starts.append(line)
     lines = span_lines(cursor.text, documents)
-    skipped = SkippedLines(source.name, permitted=skips_unmatched(options))
+    skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
     spans: list[Span] = []
     for line, document in zip(starts, documents, strict=True):
         if found := list(spans_of(_inside(document), source.name, lines)):

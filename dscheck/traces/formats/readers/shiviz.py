@@ -255,6 +255,8 @@ class _Execution:
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
+        if self.mapping.keep and not self.mapping.keeps({**groups, "clock": clock}):
+            self.skipped.doubt(line, "is checked although `keep` excludes it, because the clocks count every event")
         if self.mapping.rules:
             known: dict[str, Any] = {name: record[name] for name in ("node", "kind") if name in record}
             record.update(self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults=known))

@@ -1,0 +1,71 @@
+"""Accounts for the settings of a mapping file, and the options of the same names, that a format does not use.
+
+One mapping file may serve files of several formats, so such a setting is no error. It gets a note, or prevents an
+acceptance if it would have changed the events.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.formats.line_order import SORTED, has_falling_times
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.log_pattern import compiled
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import Source
+
+_EXPORTS = ("journald", "cloudwatch")
+_LOGS = ("log", "ndjson", "text", "csv", *_EXPORTS)
+# The formats that use each setting. The others choose the reader, or apply wherever the input leaves room for them.
+_USERS = {
+    "pattern": ("text", "shiviz", *_EXPORTS),
+    "delimiter": ("shiviz",),
+    "messages": _LOGS,
+    "mentions": _LOGS,
+    "carry": _LOGS,
+}
+
+
+def with_unused_settings(
+    trace: Trace, options: ReadOptions, mapping: FieldMapping, source: Source | None = None
+) -> Trace:
+    """Add a note or a doubt for each setting that did not apply to a trace, which was read with these options."""
+    notes = [f"{subject} has no effect {where}." for subject, where in _unused(trace, options, mapping)]
+    doubts = []
+    if mapping.sorts and SORTED not in trace.notes and not trace.spans and has_falling_times(trace):
+        reason = "in this format, or if an event has no `ts`"
+        doubts.append(f"The timestamps of {trace.name} fall, but `sort` has no effect {reason}. Sort it beforehand.")
+    delimiter = options.delimiter or mapping.delimiter
+    if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
+        doubts.append(f"`delimiter` does not split {source.name}, which is no ShiViz log. Pass one file per execution.")
+    return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
+
+
+def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterator[tuple[str, str]]:
+    """Yield each setting without an effect, and the circumstance that explains it."""
+    of_format = f"on the format `{trace.format}`"
+    for name, value in (("pattern", options.pattern), ("delimiter", options.delimiter)):
+        if value and trace.format not in _USERS[name]:
+            yield f"--{name}", of_format
+    selecting = [(rule.name, rule.line) for rule in (*mapping.keep, *mapping.header_rules) if trace.format == "shiviz"]
+    for name, line in (*mapping.settings, *selecting):
+        subject = f"`{name}` ({Place(mapping.file, line)})"
+        if name == "keep" or (name in _USERS and trace.format not in _USERS[name]):
+            yield subject, of_format
+        elif name == "sort" and SORTED not in trace.notes:
+            yield subject, f"on {trace.name}"
+        elif name == "carry" and "node" not in mapping.fields:
+            yield subject, "without a rule for `node`"
+    for rule in (*mapping.keep, *mapping.header_rules):
+        if rule.kind is not None:
+            yield f"`{rule.kind}.` ({Place(mapping.file, rule.line)})", f"on `{rule.name}`"
+
+
+def _may_contain(source: Source, delimiter: str) -> bool:
+    """Return whether a line may match the delimiter. Only the head of a consumed source is still known."""
+    with suppress(TraceError):
+        expression = compiled(delimiter, Place(source.name, 0), (), several_lines=True)
+        return not source.fits_in_head or expression.search(source.head) is not None
+    return False
