@@ -396,8 +396,10 @@ class _Checker:
             return None
         leaders = {one.node for election in self._checked for one in election.leaderships if one.term is None}
         seen: dict[tuple[str, str | None, str], str] = {}
-        for status in self._statuses:
-            event = self._trace.events[status.at]
+        events = self._trace.events
+        may_have_label = marks_of(events, "group") | marks_of(events, "other") | marks_of(events, "variables")
+        for status in (status for status in self._statuses if may_have_label[status.at]):
+            event = events[status.at]
             for name, value in group_labels(event) if status.node in leaders and status.role is not None else ():
                 if seen.setdefault((status.node, status.group if self.by_group else None, name), value) != value:
                     reason = f"The roles of {status.node} differ in `{name}` ({event.place}), but not in their group."

@@ -45,9 +45,9 @@ CHECKED_OTHER_FIELDS = (
     "observes",
 )  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {
-    "variables": (*CHECKED_VARIABLES, REPORTED_LEADER, "group", *GROUP_SYNONYMS),
-    "before": (*CHECKED_VARIABLES, REPORTED_LEADER),
-    "other": CHECKED_OTHER_FIELDS,
+    "variables": frozenset({*CHECKED_VARIABLES, REPORTED_LEADER, "group", *GROUP_SYNONYMS}),
+    "before": frozenset({*CHECKED_VARIABLES, REPORTED_LEADER}),
+    "other": frozenset(CHECKED_OTHER_FIELDS),
 }
 _QUALIFIED = ("role", "hold", "term", REPORTED_LEADER)  # the variables that are looked for under the name of a node
 _QUALIFIED_ENDINGS = tuple(f".{name}" for name in _QUALIFIED)
@@ -720,8 +720,8 @@ def of_other_nodes(variables: Mapping[str, Any], path: tuple[str, ...] = ()) -> 
 
 def _checked_entries(field: str, entries: Mapping[str, Any]) -> dict[str, Any]:
     """Return the entries that other checks need of a field that only conformance would read."""
-    names = _CHECKED_ENTRIES.get(field, ())
-    if not any(name in entries for name in names) and not (field != "other" and any(of_other_nodes(entries))):
+    names = _CHECKED_ENTRIES.get(field, frozenset())
+    if names.isdisjoint(entries) and not (field != "other" and any(of_other_nodes(entries))):
         return {}
     return {name: value for name, value in entries.items() if name in names or field != "other"}
 

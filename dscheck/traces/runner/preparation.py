@@ -152,6 +152,8 @@ def _has_reported_leader(event: Event) -> bool:
 
 def _group_variables(event: Event) -> dict[str, Any]:
     """Return the variables that name the group of the event's role or term."""
+    if event.variables.keys().isdisjoint(GROUP_NAMES):
+        return {}
     found = {name: plain(event.variables[name]) for name in GROUP_NAMES if event.variables.get(name) is not None}
     has_status = (event.role, event.term) != (None, None) or _checked_variables(event).keys() & {"role", "term"}
     return found if found and has_status and group_of(event)[0] is None else {}
