@@ -5,6 +5,7 @@ import io
 
 import pytest
 
+import dscheck
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers import read_source
@@ -213,6 +214,17 @@ def test_touching_operations_overlap_unless_in_one_process() -> None:
     assert [(event.node, event.kind) for event in trace.events][1:4] == [("c", "invoke"), ("a", "ok"), ("a", "invoke")]
     assert trace.notes[1:] == (DECIDED,)
     assert "the file's order decides" in one(names + "a,x,1,2\na,y,2,3\nb,x,1,2\nb,y,2,3\n").notes[2]
+
+
+@pytest.mark.parametrize(
+    ("unit", "read", "kind"), [("s", "7,5", "coarse timestamps"), ("s", "8,5", None), ("ms", "7,5", None)]
+)
+def test_whole_seconds_do_not_excuse_a_stale_read(unit: str, read: str, kind: str | None, tmp_path) -> None:
+    table = tmp_path / "history.csv"
+    table.write_text(f"client,op,value,start,end\na,write,7,1,2\na,write,8,3,5\nb,read,{read},6\n")
+    report = dscheck.verify(table, time_unit=unit)
+    assert report.ok == (kind is None)
+    assert kind is None or kind in [finding.kind for finding in report.traces[0].findings]
 
 
 def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
