@@ -18,6 +18,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
@@ -175,7 +176,7 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
     for part in parts:
         for name, value in _shared_settings(part):
             before, where = settings.setdefault(name, (value, part))
-            if type(before) is not type(value) or before != value:
+            if type(before) is not type(value) or frozen(before) != frozen(value):
                 raise TraceError(
                     _place(part),
                     f"`{name}` is {shortened(str(value))} here, and {shortened(str(before))} in {_place(where)}, which "

@@ -305,6 +305,7 @@ def test_compatible_headers_are_merged(written):
         ({"clock": {"skew": 1}}, {"clock": {"skew": 2}}, "`skew` is '2' here"),
         ({"clock": {"unit": "ms"}}, {}, "`unit` is 'ns' here, and 'ms' in a:1"),
         ({"init": {"x": 1}}, {"init": {"x": True}}, "`init.x` is 'True' here, and '1' in a:1"),
+        ({"init": {"value": {"x": 1}}}, {"init": {"value": {"x": True}}}, "`init.value` is "),
     ],
 )
 def test_conflicting_headers_are_reported_with_both_locations(one, other, message, written):
