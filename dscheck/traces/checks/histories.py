@@ -27,7 +27,7 @@ from dscheck.traces.events.history import (
 from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import GUESSED_TYPES, header_value
+from dscheck.traces.formats.header_fields import has_guessed_types, header_value
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
@@ -253,7 +253,7 @@ def _is_jepsen(trace: Trace) -> bool:
 
 def guesses_types(trace: Trace) -> bool:
     """Whether some events come from a log or a table, which leaves the types of their values to a guess."""
-    is_marked = trace.is_guessed or bool(trace.header.other.get(GUESSED_TYPES))
+    is_marked = trace.is_guessed or has_guessed_types(trace.header)
     return is_marked or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
 
 

@@ -120,6 +120,11 @@ def has_durations(header: TraceHeader) -> bool:
     return any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
 
 
+def has_guessed_types(header: TraceHeader) -> bool:
+    """Whether `dscheck convert` wrote the trace from a history in a log or a table."""
+    return bool(header.other.get(GUESSED_TYPES))
+
+
 def is_from_recorder(header: TraceHeader) -> bool:
     """Whether `TraceRecorder` wrote the trace, and therefore generated its vector clocks."""
     return bool(header.other.get("recorder"))

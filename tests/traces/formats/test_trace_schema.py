@@ -11,7 +11,7 @@ import pytest
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.header_fields import GUESSED, HEADER_FIELDS
+from dscheck.traces.formats.header_fields import GUESSED, GUESSED_TYPES, HEADER_FIELDS
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.json_lines import OF_HEADER
 from dscheck.traces.formats.reading import ReadOptions
@@ -35,7 +35,8 @@ def test_schema_is_valid_and_lists_every_field() -> None:
 
 
 def test_schema_lists_every_header_field_that_is_read() -> None:
-    assert SCHEMA["$defs"]["header"]["properties"].keys() == {*OF_HEADER, *HEADER_FIELDS, TIME_BASES, GUESSED}
+    read = {*OF_HEADER, *HEADER_FIELDS, TIME_BASES, GUESSED, GUESSED_TYPES}
+    assert SCHEMA["$defs"]["header"]["properties"].keys() == read
 
 
 # These copy, remove or report the fields that they do not know. Other code calls `header_value`, which knows only the
