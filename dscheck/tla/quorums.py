@@ -83,10 +83,16 @@ class QuorumHandler:
         if step.forging:
             catalogue.faults.append(effects.for_some(binders, step.forged(*own, *pools)))
         if self._sender in context.settings.byzantine:
-            senders = tla.subset("addr", "byzantine", context.has_role("addr", self._sender))
-            forged = f"[from: {senders}, to: {{{address}}}, body: {network.bodies(context, self._kind)}]"
+            senders, forged = self._byzantine_votes()
             with_forgeries = effects.for_some(binders, step.any_variant(*own, tla.union([heard, forged]), forged))
             catalogue.faults.append(tla.conjunction(f"{senders} # {{}}", with_forgeries))
+
+    def _byzantine_votes(self) -> tuple[str, str]:
+        """Return the Byzantine senders, and all the votes that they can send to this process."""
+        context = self._context
+        senders = tla.subset("addr", "byzantine", context.has_role("addr", self._sender))
+        bodies = network.bodies(context, self._kind)
+        return senders, f"[from: {senders}, to: {{{context.address(self._role)}}}, body: {bodies}]"
 
     def _add_obligations(self, catalogue: Catalogue, step: ExportedStep) -> tuple[str, str]:
         """Add fairness and the repeated runs of the handler. Returns the certain votes and the new ones."""
@@ -109,11 +115,16 @@ class QuorumHandler:
 
         keys = tla.image("msg", tla.subset("msg2", "Messages", self._counts("msg2")), self._key("msg"))
         arguments = (*own, agreeing(certain, "agreed"), pending)
+        # A Byzantine vote satisfies fairness too. That matters only if the step can omit a new vote.
+        lie = tla.FALSE
+        if self._sender in context.settings.byzantine and (self._node.sender or self._node.varying):
+            _, forged = self._byzantine_votes()
+            lie = step.any_variant(*own, agreeing(tla.union([heard, forged]), "agreed"), forged)
         catalogue.add_fairness(
             [*self._binders, ("agreed", keys)],
-            or_discharged(step.either(*arguments), step.forged(*arguments)),
+            or_discharged(step.either(*arguments), tla.disjunction(step.forged(*arguments), lie)),
             strong=self._node.fairness == "strong fair",
-            is_deterministic=self._kind not in effects.kinds_sent(context, self._node.body),
+            is_deterministic=lie == tla.FALSE and self._kind not in effects.kinds_sent(context, self._node.body),
         )
         repeated = step.any_variant(*own, heard, heard)
         pools = [

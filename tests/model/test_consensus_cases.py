@@ -420,6 +420,29 @@ check example: deadlock = false, {settings} expect holds
     assert result.assumptions == ((f"a Byzantine `Vote` joins a tally even if {listed}",) if listed else ())
 
 
+@pytest.mark.parametrize(("heal", "is_listed"), [("heal up to 0", True), ("heal", False)])
+def test_always_reachable_says_that_a_byzantine_vote_crosses_a_failed_link(heal, is_listed):
+    text = f"""protocol Severed
+message Vote kept
+process Voter:
+    action vote when false:
+        send Vote to Chair
+process Chair:
+    var done: bool = false
+    on 1 Vote:
+        done = true
+network:
+    cut up to 1
+    {heal}
+faults:
+    byzantine up to 1 of Voter
+always reachable ends: Chair.done or honest(Voter)
+final: true
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert result.assumptions == ("a Byzantine `Vote` joins a tally even if its link has failed for good",) * is_listed
+
+
 @pytest.mark.parametrize(
     ("header", "order", "is_listed"),
     [

@@ -16,8 +16,9 @@ discharge that one, so a message that is sent infinitely often is eventually han
 clocks attach, which differ with each send and are omitted unless some body, or a ghost, reads `now`.
 
 A quorum handler has one obligation for each process and set of field values, regardless of the senders.
-Redeliveries and Byzantine messages have none. A step that needs a Byzantine signature enables no obligation, but
-discharges those of the honest messages that it accepts.
+A Byzantine vote discharges it, as a new honest vote would, but does not enable it. Redeliveries and other Byzantine
+messages have none. A step that needs a Byzantine signature enables no obligation, but discharges those of the honest
+messages that it accepts.
 
 With real time, a deadline has the obligation of its timeout or message, whether it is then handled or waits, and every
 pause ends. That excludes the cycles on which a deadline stays pending, and so time stands still: time can pass on such
@@ -62,7 +63,7 @@ def with_obligations(
 
 def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Obligation, ...]:
     bound = {parameter.name: Bound(parameter.name, parameter.domain) for parameter in rule.parameters}
-    enables = not rule.torn and not rule.forges
+    enables = not rule.is_fault
     match rule.kind:
         case "action" if rule.fairness:
             group = f"{rule.fairness} action {rule.name} of {rule.process}"
@@ -77,7 +78,7 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             return _delivery_obligations(*ends, bound["message"], fifo=fifo, enables=True)
         case "resume":
             return (Obligation(f"resume of {rule.process}", "weak", (bound["self"],)),)
-        case _ if rule.fault_variant:
+        case _ if rule.fault_variant and (rule.kind, rule.fault_variant) != ("quorum", "lie"):
             return ()
         case "quorum" if rule.fairness or not rule.torn:
             key = (bound["self"], *(bound[parameter.name] for parameter in rule.parameters if parameter.shown))

@@ -332,6 +332,8 @@ class _Quorum:
         claim = f"a Byzantine `{self.kind}` joins a tally even if"
         if settings.may_crash(process) and settings.may_recover(process) and cut_variable(lowering, *self.mail.pair):
             lowering.approximate(f"{claim} its link has been down since the receiver recovered")
+        if lowering.checks_traps and cut_variable(lowering, *self.mail.pair) and settings.heal is not None:
+            lowering.approximate(f"{claim} its link has failed for good")
         if not self.mail.kept.stored and _has_ordinary_handler(lowering, self.kind, self.mail.pair):
             lowering.approximate(f"{claim} the ordinary handler would not accept it")
 
@@ -352,6 +354,8 @@ class _Quorum:
         is_willing = disjunction(self._has_sent(), is_byzantine)
         # The step is redundant while honest messages suffice and can still arrive, unless `said` records the liars.
         is_distinct = bool(recorded) or lowering.keeps_redundant_steps or lowering.for_traces
+        if self.handler.fairness == "strong fair" and lowering.checks_liveness and not lowering.link_format_1:
+            is_distinct = True  # Unlike a redelivery, it satisfies the handler's fairness.
         matters = TRUE if is_distinct else negation(self._can_repeat())
         if is_distinct or self.receipts.spent.stored:
             matters = conjunction(matters, self._some(is_byzantine))

@@ -88,10 +88,10 @@ class TranslatedSystem(System):
                     start = start._replace(state=network.signed(self.program, start.state, sender, message))
                 new = [sender for _, sender, _ in used & state["new", pid]]
                 is_fair = not forged and any(self._is_fifo or not network.is_cut(state, sender, pid) for sender in new)
-                if is_fair:
+                if is_fair or forged:
                     shared = tuple(names[name.name] for name in handler.parameters if name not in handler.varying)
                     start = start.noting(("takes", (handler.fairness or "fair", pid, id(handler), shared)))
-                elif not forged:
+                else:
                     start = start.noting(_needs_one_of(pid, votes))
                 start = start.noting(*(("uses", vote) for vote in votes))
                 for step in self._guarded(Executor(self.program, pid, names), handler, state, start):
