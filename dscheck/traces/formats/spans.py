@@ -23,8 +23,10 @@ from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import conflicting_keys
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
+from dscheck.traces.formats.span_names import Moment
 from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.span_states import REPEATED, STATE_FIELDS, Moment, SpanStates
+from dscheck.traces.formats.span_states import SpanStates
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
 _ID = re.compile(r"[0-9a-fA-F]+")

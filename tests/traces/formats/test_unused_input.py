@@ -114,6 +114,7 @@ def span(node, name, start, end, values, events=()):
         ("hold lock", JOBS, ["acquired connection", "released connection"], "unknown"),
         ("try payment", JOBS, [], "unknown"),
         ("publish release", JOBS | {"hold": True}, [], "unknown"),
+        ("work", JOBS, ["successfully acquired", "released successfully"], "accepted"),
         ("work", JOBS, ["acquired jobs", "released redis lock"], "accepted"),
     ],
 )

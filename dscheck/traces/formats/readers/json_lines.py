@@ -124,6 +124,7 @@ class _NativeReader:
         self._sample = RecordSample()
         self._skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self._value_notes: tuple[str, ...] = ()
+        self._zeros: dict[str, Place] = {}  # the fields of the header that are 0 instead of an object
         self._start_execution(None)
 
     def add_lines(self, lines: Iterable[tuple[int, str]]) -> None:
@@ -230,7 +231,7 @@ class _NativeReader:
 
     def _start_execution(self, header: TraceHeader | None) -> None:
         self._header = header
-        self._zeros: dict[str, Place] = {}  # the fields of the header that are 0 instead of an object
+        self._zeros = {}
         self._value_notes = ()
         times = self._options.times
         self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)

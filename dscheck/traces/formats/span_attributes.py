@@ -1,0 +1,104 @@
+"""Recognizes the attributes of spans that name a lock, a role, a term or a group.
+
+OpenTelemetry has no convention for them, so they are recognized by the names of the native fields.
+"""
+
+import re
+from collections.abc import Container, Mapping
+from functools import lru_cache
+from math import inf
+from typing import Any
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
+from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
+from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
+from dscheck.traces.formats.span_record import Span
+from dscheck.traces.lazy_pattern import lazy_pattern
+
+STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
+REPEATED = "@repeated"  # the attribute that lists the keys with several values
+
+_LOCK = r"(?:[\w.]*[._])?(?:lock|mutex)"
+_ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
+# Where several attributes give one field, the first expression wins.
+_ATTRIBUTES = (
+    *((field, re.compile(field)) for field in sorted(STATE_FIELDS)),
+    ("lock", re.compile(rf"{_LOCK}(?:[._](?:name|resource))?")),
+    ("lock", re.compile(rf"{_LOCK}[._](?:key|path)")),  # these may differ for each holder, as in etcd and ZooKeeper
+    ("lock", re.compile(rf"{_LOCK}[._]id")),
+    ("hold", re.compile(rf"{_LOCK}[._](?:hold|held|acquired)")),
+    ("role", re.compile(rf"{_ELECTION}role|raft[._]state|{_ELECTION}(?:is_)?leader")),
+    ("term", re.compile(rf"{_ELECTION}term")),
+    ("term", re.compile(rf"{_ELECTION}epoch")),
+    ("group", re.compile(rf"{_ELECTION}group")),
+    *((name, re.compile(_ELECTION + name.replace("_", "[._]"))) for name in GROUP_SYNONYMS),
+)
+_LOCK_SUFFIX = lazy_pattern(r"[._](?:name|resource|key|path|id)\Z")
+
+
+@lru_cache(maxsize=4096)
+def meaning_of(key: str) -> tuple[int, str, str] | None:
+    """Return the priority of an attribute, its field and its key."""
+    return next(((rank, field, key) for rank, (field, names) in enumerate(_ATTRIBUTES) if names.fullmatch(key)), None)
+
+
+def attribute_value(field: str, key: str, value: Any) -> Any:
+    """Return the value of a field, or None if the attribute evidently means something else."""
+    truth = {"true": True, "false": False}.get(str(value).lower())
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
+    if not isinstance(value, str | int):
+        return None
+    if value in (0, 1) and (field == "hold" or key.endswith("is_leader")):
+        truth = bool(value)
+    if field == "hold":
+        return truth
+    if key.endswith("leader"):
+        return None if truth is None else "leader" if truth else "follower"
+    if field == "role":
+        return value if is_role(value) or mentions_leader(str(value)) or value == RESIGNED else None
+    if field == "term":
+        return typed("term", str(value)) if is_term(value) else None
+    return str(value) if truth is None else None
+
+
+def attribute_sets(span: Span) -> tuple[Mapping[str, Any], ...]:
+    """Return the attributes of a span, and those of each of its events."""
+    return span.attributes, *(own for _, _, own in span.events)
+
+
+def role_attributes(attributes: Mapping[str, Any]) -> dict[str, str]:
+    """Return the attributes whose values are known roles."""
+    keys = (key for _, field, key in filter(None, map(meaning_of, attributes)) if field == "role")
+    return {key: role for key in keys if (role := attribute_value("role", key, attributes[key]))}
+
+
+def end_of(span: Span) -> float:
+    """Return the end of a span, which is infinite if it is not recorded."""
+    return inf if span.end is None else span.end
+
+
+def unread_part(span: Span, mapped: Container[str]) -> str:
+    """Describe a part of a span that may hold a lock or a role, but is not read."""
+    subject = f"The span {shortened(span.name)} ({span.place})"
+    if span.is_truncated:
+        return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
+    if end_of(span) < span.start and any(map(meaning_of, span.attributes)):
+        return f"{subject} ends before it starts. Record it again, with a clock that is not set back."
+    for attributes in attribute_sets(span):
+        roles = role_attributes(attributes)
+        if "role" not in roles and len(set(map(mentions_leader, roles.values()))) > 1:
+            return f"{subject} has both a leader's role and another one. Pass a mapping with `role = NAME`."
+        if twice := next((key for key in attributes.get(REPEATED, ()) if key in mapped or meaning_of(key)), None):
+            return f"{subject} gives {shortened(twice)} two values. Record one span, or span event, for each."
+        keys = [key for _, field, key in sorted(filter(None, map(meaning_of, attributes))) if field == "lock"]
+        names = {_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}
+        locks = [name for name in names.values() if name is not None and str(name).lower() not in ("true", "false")]
+        # A plain `lock` takes precedence, since it is what a mapping file sets.
+        if not isinstance(attributes.get("lock"), str) and (
+            len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)
+        ):
+            return f"{subject} names several locks. Record one span per lock, or pass a mapping with `lock = NAME`."
+    return ""

@@ -1,0 +1,188 @@
+"""Interprets the name of a span or span event as an acquire, a release or a change of role."""
+
+from bisect import bisect_right
+from collections.abc import Sequence
+from functools import lru_cache
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+from dscheck.traces.formats.service_logs.leader_claims import leader_claim
+from dscheck.traces.formats.service_logs.log_fields import is_role
+from dscheck.traces.formats.span_record import Span
+from dscheck.traces.lazy_pattern import lazy_pattern
+
+_WORD = lazy_pattern(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
+ACQUIRES = frozenset({"acquire", "acquired", "obtain", "obtained", "trylock", "try", "locked", "granted"})
+RELEASES = frozenset({"release", "released", "unlock", "unlocked"})
+ONLY_MENTIONS = frozenset({"wait", "waiting", "renew", "renewed", "extend", "refresh", "acquiring", "failed"})
+_DENIES = frozenset({"not", "cannot", "unable", "failed", "failure", "error", "denied", "skipped"})
+_FILLERS = frozenset({"for", "to", "successfully", "successful", "success", "succeeded"})  # These name no object.
+_NAMES_OF_LOCKS = frozenset({"lock", "locks", "mutex", "lease"})
+HOLDS = frozenset({"hold", "held", "holding", "with", "critical", "section"})
+CHANGES_ROLE = frozenset(
+    {"acquire", "become", "became", "campaign", "change", "changed", "elect", "elected", "election", "promote", "won"}
+)
+_GENERAL_VERBS = frozenset({"acquire", "change", "changed", "promote"})  # These may have any object.
+_OF_ELECTIONS = lazy_pattern(r"lead|role|state|term|lease|lock")
+_ERROR_CODES = (2, "STATUS_CODE_ERROR")
+
+Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or the position of one of its events
+
+
+class Mention(NamedTuple):
+    """A span or span event that mentions a lock or a role. `first` and `last` are equal for a span event."""
+
+    span: Span
+    first: Moment
+    last: Moment
+    words: frozenset[str]
+    fields: dict[str, Any]
+
+
+@lru_cache(maxsize=4096)
+def words_in(name: str) -> frozenset[str]:
+    """Split a name at separators and capitals, into words in lower case."""
+    return frozenset(word.lower() for word in _WORD.findall(name))
+
+
+@lru_cache(maxsize=4096)
+def announces_leader(name: str) -> bool:
+    """Whether a name says that its node leads, as `became leader` does."""
+    return bool(leader_claim({"name": " ".join(_WORD.findall(name))}, {}))
+
+
+def use_of(record: Mention) -> tuple[str, str]:
+    """Return the node and the lock."""
+    return record.span.node, record.fields["lock"]
+
+
+def time_of(span: Span, moment: Moment) -> int:
+    """Return the time of a moment of a span, or else that of its start."""
+    _, part = moment
+    time = span.events[part][0] if isinstance(part, int) else span.end if part == "end" else None
+    return span.start if time is None else time
+
+
+def only_mentions_lock(record: Mention) -> bool:
+    """Whether a verb such as `wait` refers to the lock. In `refresh token`, it may name the work done under it."""
+    rest = record.words - ONLY_MENTIONS - ACQUIRES
+    return not record.words.isdisjoint(ONLY_MENTIONS) and (not rest or not rest.isdisjoint(_NAMES_OF_LOCKS))
+
+
+def has_other_object(record: Mention) -> bool:
+    """Whether a verb such as `release` has words with it that do not name the lock, as in `connection released`."""
+    rest = record.words - ACQUIRES - RELEASES
+    # In the name of a span, that of the lock may also describe the work: `deploy release` under the lock `deploy`.
+    of_lock = _NAMES_OF_LOCKS | words_in(record.fields["lock"] if record.first == record.last else "")
+    return rest != record.words and bool(rest - ONLY_MENTIONS - _DENIES - _FILLERS) and rest.isdisjoint(of_lock)
+
+
+def is_vague(record: Mention) -> bool:
+    """Whether a span may be an acquire or a release, or an event a release, or else work done under the lock."""
+    if record.fields.get("hold") is False:
+        return False
+    if is_release(record):
+        return has_other_object(record) or not record.words.isdisjoint(("and", "acquire", "obtain"))
+    if record.first == record.last:
+        return False
+    has_no_verb = record.words.isdisjoint(ACQUIRES | ONLY_MENTIONS) and not record.words <= _NAMES_OF_LOCKS
+    return has_other_object(record) or (has_no_verb and is_acquire(record, is_released=True))
+
+
+def is_denied(record: Mention) -> bool:
+    """Whether the name says that the step failed, or is only awaited."""
+    return not record.words.isdisjoint(_DENIES | {"wait", "waiting"})
+
+
+def without_vain_steps(records: Sequence[Mention]) -> list[Mention]:
+    """Omit steps that did not happen: `release failed`, `wait for unlock`, or a job whose `lock.acquired` is false."""
+    successful = {record.words for record in records if record.fields.get("hold")}
+
+    def is_vain(record: Mention) -> bool:
+        if not record.words.isdisjoint(RELEASES):
+            return is_denied(record) and not has_other_object(record)
+        if record.fields.get("hold") is False:
+            is_attempt = record.first != record.last and any(key.endswith("acquired") for key in record.span.attributes)
+            return is_attempt and record.words in successful
+        is_refused = not (record.words.isdisjoint(ACQUIRES) or record.words.isdisjoint(_DENIES))
+        return is_refused and "hold" not in record.fields and not has_other_object(record)
+
+    return [record for record in records if not is_vain(record)]
+
+
+def without_repeated_steps(records: Sequence[Mention]) -> list[Mention]:
+    """Omit what only repeats a plain acquire or release.
+
+    That is a vague span or a failed release between a plain acquire and its release, and the later of a span such as
+    `acquire lock` and its own event `lock acquired`.
+    """
+    unsure = []
+    plain: dict[tuple[str, str], list[tuple[int, bool, Mention]]] = {}
+    for record in records:
+        releases = is_release(record)
+        if is_vague(record) or (releases and record.first != record.last and _failed(record.span)):
+            unsure.append(record)
+        elif releases or (is_acquire(record, is_released=True) and succeeds(record)):
+            time = time_of(record.span, record.first if releases else record.last)
+            plain.setdefault(use_of(record), []).append((time, releases, record))
+    omitted = set()
+    by_event = set()  # the spans with an event that acquires, and its lock
+    for steps in plain.values():
+        steps.sort(key=lambda step: step[0])
+        by_event |= {
+            (one.first[0], *use_of(one)) for _, releases, one in steps if not releases and one.first == one.last
+        }
+        for (_, released, before), (_, releases, record) in pairwise(steps):
+            if released and releases and before.first == (record.first[0], "start"):
+                omitted.add(record.first)
+    for record in records:
+        is_acquiring_span = (
+            record.first != record.last and not is_release(record) and is_acquire(record, is_released=True)
+        )
+        if is_acquiring_span and (record.first[0], *use_of(record)) in by_event and record.words.isdisjoint(HOLDS):
+            omitted.add(record.first)
+    for record in unsure:
+        steps = plain.get(use_of(record), [])
+        start, end = (time_of(record.span, moment) for moment in (record.first, record.last))
+        at = bisect_right(steps, start, key=lambda step: step[0])
+        if 0 < at < len(steps) and not steps[at - 1][1] and steps[at][1] and end <= steps[at][0]:
+            omitted.add(record.first)
+    return [record for record in records if record.first not in omitted]
+
+
+def succeeds(record: Mention) -> bool:
+    """Whether an acquire got its lock, by its `hold` or else the status of its span."""
+    return bool(record.fields.get("hold", record.first == record.last or not _failed(record.span)))
+
+
+def may_change_role(record: Mention) -> bool:
+    """Whether the verb of a span with a role may have another object, as in `apply config change`."""
+    verbs = record.words & CHANGES_ROLE
+    rest = record.words - verbs
+    is_of_role = any(is_role(word) or _OF_ELECTIONS.match(word) for word in rest)
+    is_general = bool(verbs and rest) and verbs <= _GENERAL_VERBS and not is_of_role
+    return is_general and "role" in record.fields and record.first != record.last
+
+
+def is_release(record: Mention) -> bool:
+    """A false `hold` is a release, except on an attempt to acquire."""
+    if not record.words.isdisjoint(RELEASES):
+        return True
+    return record.fields.get("hold") is False and record.words.isdisjoint(ACQUIRES | ONLY_MENTIONS | {"lock"})
+
+
+def is_acquire(record: Mention, *, is_released: bool) -> bool:
+    """Whether it is an attempt to acquire. `is_released` says that the trace records releases of its lock."""
+    if not record.words.isdisjoint(ONLY_MENTIONS):
+        return record.fields.get("hold") is True and not record.words.isdisjoint(("wait", "waiting", "acquiring"))
+    if not record.words.isdisjoint(ACQUIRES) or record.fields.get("hold") is False:
+        return True
+    if record.first == record.last:
+        return "hold" in record.fields
+    return is_released and record.words.isdisjoint(HOLDS) and ("hold" in record.fields or "lock" in record.words)
+
+
+def _failed(span: Span) -> bool:
+    """Whether a span has the error status of OTLP, or the tag that Jaeger uses for it."""
+    code = span.status.get("code") if isinstance(span.status, dict) else None
+    return code in _ERROR_CODES or span.attributes.get("error") in (True, "true")
