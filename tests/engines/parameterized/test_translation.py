@@ -257,6 +257,8 @@ def compared(text, steps, only=None, *, thorough=False):
     except SpecError:
         return 0
     for plan in plans:
+        if plan.configuration.durations.restricts_runs or plan.configuration.pause:
+            continue  # `every` is refused for these (DS0512).
         settings = replace(plan.configuration, assumptions=frozenset() if checked.assumes else None)
         try:
             lowering, system = Lowering(checked, settings), lower(checked, settings)
