@@ -16,7 +16,7 @@ from dscheck.tla.flow import Choice, Flow, Guard, Instruction, as_action
 from dscheck.tla.iteration import element_type, members_of
 from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, ExportedStep, define_step, enabled
+from dscheck.tla.steps import Binders, Catalogue, ExportedStep, define_step, enabled
 
 
 @record
@@ -29,6 +29,7 @@ class _Parameters:
         constant_binders: the same with constant sets, over which a fairness formula can quantify.
         in_range: the conditions that restrict `constant_binders` to `binders`.
         choices: the instructions that choose the values, including the hazards of evaluating their sets.
+        failures: for a fair action, each step in which evaluating a set fails, with the constant binders before it.
     """
 
     scope: ExportScope
@@ -36,6 +37,7 @@ class _Parameters:
     constant_binders: list[tuple[str, str]]
     in_range: list[str]
     choices: list[Instruction]
+    failures: list[tuple[Binders, str]]
 
     @property
     def names(self) -> list[str]:
@@ -78,6 +80,9 @@ def add_action(context: Context, catalogue: Catalogue, role: str, action: syntax
         catalogue.add_fairness(
             parameters.constant_binders, taken, strong=strong, is_deterministic=step.is_deterministic
         )
+        may_act = tla.guard(tla.conjunction(context.is_active(role), is_awake))
+        for binders, failure in parameters.failures:
+            catalogue.add_fairness(binders, tla.conjunction(may_act, failure), strong=strong, is_deterministic=True)
 
 
 def _translate_parameters(context: Context, role: str, action: syntax.Action) -> _Parameters:
@@ -87,12 +92,16 @@ def _translate_parameters(context: Context, role: str, action: syntax.Action) ->
     constant_binders = list(binders)
     choices: list[Instruction] = []
     in_range: list[str] = []
+    failures: list[tuple[Binders, str]] = []
     for parameter in action.parameters:
         collection = translate(scope, parameter.over)
         members = members_of(scope, parameter.over, collection)
         name = scope.fresh(parameter.name.name, members)
         binders.append((name, members))
         choices += [*scope.hazards, Choice(name, tla.group(members, tla.Precedence.TERM))]
+        if is_fair and scope.hazards:
+            condition = tla.guard(tla.conjunction(*in_range, fails(scope.hazards)))
+            failures.append(([*constant_binders], tla.conjunction(condition, f"Fail({failure_kinds(scope.hazards)})")))
         if is_fair and (scope.hazards or in_range or context.variables_in(members)):
             constant_binders.append((name, constant_superset(scope, parameter, collection)))
             in_range += [tla.negation(fails(scope.hazards)), tla.member(name, members)]
@@ -100,7 +109,7 @@ def _translate_parameters(context: Context, role: str, action: syntax.Action) ->
             constant_binders.append((name, members))
         value = Value(name, domains.element_of(collection.domain))
         scope = scope.assuming(tla.member(name, members)).bind(parameter.name.name, value)
-    return _Parameters(scope, binders, constant_binders, in_range, choices)
+    return _Parameters(scope, binders, constant_binders, in_range, choices, failures)
 
 
 def _with_some_arguments(context: Context, role: str, parameters: _Parameters, operator: str) -> str:
