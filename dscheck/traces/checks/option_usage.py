@@ -6,10 +6,10 @@ from dscheck.traces.checks.workloads import is_built_in
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import operation_names
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.header_fields import has_settings, header_value
 from dscheck.traces.options import VerifyOptions
 
-_OF_SPECS = ("check", "set", "settings", "hidden", "ignore", "processes")  # header fields that need a spec
+_OF_SPECS = ("check", "set", "hidden", "ignore", "processes")  # header fields that need a spec
 
 
 def checks_implied_by_options(trace: Trace, options: VerifyOptions) -> tuple[str, ...]:
@@ -47,7 +47,8 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         "--word": options.words and not (kinds_of(events, ("invoke",)) | marks_of(events, "role")).any(),
         "--node": options.processes,
         "--set": options.constants,
-        **{f"the header's `{name}`": header.other.get(name) for name in _OF_SPECS},
+        **{f"the header's `{name}`": header_value(header, name) for name in _OF_SPECS},
+        "the header's `settings`": has_settings(header),
     }
     unused = [option for option, value in spec_options.items() if value and not has_spec]
     if unused:

@@ -18,6 +18,7 @@ from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.steps import Process, Steps, process_set
 from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.formats.header_fields import has_settings
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
 Votes = frozenset[tuple[Process, Process, Value]]
@@ -53,7 +54,7 @@ def unmarked_tallies(trace: Trace, steps: Steps) -> dict[int, frozenset[int]]:
     A generated run has `settings` in its header. If it has no `TALLY` action, it names such deliveries after their
     quorum handler, and lists them directly before its step and without variables.
     """
-    if not steps.contested_votes or "settings" not in trace.header.other:
+    if not steps.contested_votes or not has_settings(trace.header):
         return {}
     rules = steps.system.rules
     tallies = {

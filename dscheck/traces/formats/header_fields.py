@@ -125,6 +125,11 @@ def has_guessed_types(header: TraceHeader) -> bool:
     return bool(header.other.get(GUESSED_TYPES))
 
 
+def has_settings(header: TraceHeader) -> bool:
+    """Whether the header records the settings of a spec, as that of a generated run does."""
+    return "settings" in header.other
+
+
 def is_from_recorder(header: TraceHeader) -> bool:
     """Whether `TraceRecorder` wrote the trace, and therefore generated its vector clocks."""
     return bool(header.other.get("recorder"))
