@@ -44,7 +44,15 @@ from dscheck.traces.histories.models.containers import (
 )
 from dscheck.traces.histories.models.locks import Lock, unmatched_release
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, format_value
-from dscheck.traces.histories.models.registers import COMPARE, DELETE, KEY_VALUE_STORE, WRITE, Cell, extended_scalar
+from dscheck.traces.histories.models.registers import (
+    COMPARE,
+    DELETE,
+    KEY_VALUE_STORE,
+    WRITE,
+    Cell,
+    ambiguous_comparison,
+    extended_scalar,
+)
 from dscheck.traces.histories.models.transactions import (
     MULTI_REGISTER,
     cells_of,
@@ -195,7 +203,7 @@ def prepare(
         groups = distinct_operations(operations, chosen)
         evidence = _evidence(history, groups, parts, ignored)
         if guesses_types(trace):
-            evidence = replace(evidence, omissions=(*evidence.omissions, *_split_arguments(groups, assumed)))
+            evidence = replace(evidence, omissions=(*evidence.omissions, *_confused_values(groups, parts)))
         # Jepsen echoes arguments by convention.
         echoing = [] if is_jepsen else _echoing_updates(groups, parts[0])
         if echoing and chosen is COUNTER:
@@ -218,9 +226,10 @@ def prepare(
     if chosen is MULTI_REGISTER:
         sentences += transaction_caveats(history, assumed)
     elif len(parts) > 1:
-        sentences += similar_keys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
-    if len(parts) > 1 and any(part.name is None for part in parts):
-        sentences.append("The operations without `key` are taken to use an object of their own.")
+        keys = dict.fromkeys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
+        sentences += similar_keys(keys)
+        if None in keys and len(keys) > 1:
+            sentences.append("The operations without `key` are taken to use an object of their own.")
     caveats = _caveats(counts) + drain_caveats + "".join(f" {sentence}" for sentence in sentences if sentence)
     return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, caveats)
 
@@ -260,19 +269,27 @@ def guesses_types(trace: Trace) -> bool:
 def of_two_types(name: str, values: Sequence[Any]) -> str | None:
     """Return a string among the values of a field that, without quotes, would be read as another one of them."""
     others = {frozen(one) for one in values if not isinstance(one, str | None)}
-    return next((one for one in values if others and isinstance(one, str) and frozen(typed(name, one)) in others), None)
+    texts = (one for one in values if others and isinstance(one, str))
+    # Python and R capitalize Booleans.
+    return next((one for one in texts if {frozen(typed(name, one)), frozen(typed(name, one.lower()))} & others), None)
 
 
-def _split_arguments(groups: Groups, assumed: Assumptions) -> Iterator[Omission]:
+def _confused_values(groups: Groups, parts: Sequence[Partition]) -> Iterator[Omission]:
     """Report a value of two types, which would excuse a failed comparison or a missing element."""
-    initial = frozen(assumed.value)
+    initial = frozen(parts[0].assumed.value)
     values = [initial, *(initial if isinstance(initial, tuple | frozenset) else ())]
     for operation in groups.representatives:
         argument = operation.argument
-        values += argument if isinstance(argument, tuple) and operation.function.lower() in COMPARE else [argument]
+        for value in argument if isinstance(argument, tuple) and operation.function.lower() in COMPARE else [argument]:
+            values += [value, *value] if isinstance(value, tuple) and parts[0].object is KEY_VALUE_STORE else [value]
     if (twice := of_two_types("value", values)) is not None:
         reason = f"The value {twice} is read both as a string and as another type, which were taken to differ."
         yield Omission("confused values", reason, "Write it in one way, in quotes if it is a string.")
+    cells = parts if parts[0].object is KEY_VALUE_STORE else ()
+    expected = (ambiguous_comparison(cell.initial, cell.distinct_calls[0]) for cell in cells)
+    if (missed := next((value for value in expected if value is not None), None)) is not None:
+        reason = f"A comparison with {format_value(missed)} failed, but appends may build it if the numbers are text."
+        yield Omission("confused values", reason, "Write strings in quotes, or record the history as JSON.")
 
 
 def unpaired(check: str, error: HistoryError) -> TraceFinding:

@@ -9,7 +9,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from decimal import MAX_PREC, Context, localcontext
 from functools import partial
-from itertools import islice
+from itertools import chain, islice
 
 from dscheck.host.terminal import shell_command
 from dscheck.spelling import hint
@@ -47,7 +47,7 @@ from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcom
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, witness
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS
 from dscheck.traces.histories.models.containers import READ
-from dscheck.traces.histories.models.object_type import format_value
+from dscheck.traces.histories.models.object_type import format_value, ignored_argument
 from dscheck.traces.histories.workloads.workload import NOT_CONVERGED, Category, Observation, Severity, Workload
 from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.wording import counted, listed
@@ -165,7 +165,8 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
     caveats = f"Not tested: {workload.untested_with(initial)}."
     caveats += f" Each of the {len(by_key):,} keys was tested separately." if len(by_key) > 1 else ""
     caveats += f" --ignore-result left the results of {listed_values(sorted(ignored))} unchecked." if ignored else ""
-    caveats += "".join(f" {sentence}" for sentence in header_caveats(trace, has_initial=assumed.given))
+    argument = ignored_argument(chain.from_iterable(by_key.values()), workload.queries, "a query")
+    caveats += "".join(f" {one}" for one in (argument, *header_caveats(trace, has_initial=assumed.given)) if one)
     unannounced = islice(unannounced_writes(history), 1)
     omissions = (*misread_results(history, ignored), *unannounced, *_unread_keys(workload, by_key))
     finding = _finding(workload, history, observations, caveats, omissions)

@@ -14,6 +14,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OK, Operation, OperationTable, history_of
 from dscheck.traces.histories.models.containers import DRAIN, ENQUEUE, drained_values
+from dscheck.traces.histories.models.object_type import ignored_argument
 from dscheck.wording import counted
 
 _STEP = ", step "  # in an operation id, between the drain and the number of the step
@@ -57,7 +58,7 @@ def with_expanded_drains(
         else:
             replacements[drain.call], replacements[drain.returned] = calls, returns
     events = [new for at, event in enumerate(history.events) for new in replacements.get(at, (event,))]
-    caveats = " Each step of a drain counts as an operation."
+    caveats = f" Each step of a drain counts as an operation. {ignored_argument(drains, DRAIN, 'a drain')}".rstrip()
     if indeterminate:
         caveats += f" {counted(indeterminate, 'indeterminate drain')} may explain any loss."
         caveats += " Values in `info` are not checked."

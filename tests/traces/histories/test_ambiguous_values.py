@@ -1,5 +1,6 @@
 """Results and names that can be read in two ways: echoes, fractions, IDs and methods."""
 
+import csv
 from math import inf, nan
 
 import pytest
@@ -240,6 +241,11 @@ def test_the_flag_of_a_delete_may_equal_its_argument(deletes, outcome):
         ([("add", 1, None), ("get", "other", 1)], "belongs in `key`", True),
         ([("add", 1, None), ("get", "other", [1])], "belongs in `key`", True),
         ([("add", 1, None), ("contains", 1, True), read([1])], "belongs in `key`", False),
+        ([("enqueue", 1, None), ("drain", "other", [1])], "belongs in `key`", True),
+        ([("write", 1, None), read(1), ("delete", 2, None), read(None)], "of a delete is ignored", True),
+        ([("write", 1, None), read(1), ("delete", None, True), read(None)], "is ignored", False),
+        ([("add", 5, None), ("remove", None, None), ("contains", 5, True)], "element null", True),
+        ([("add", 5, None), read([5])], "element null", False),
     ],
 )
 def test_an_acceptance_says_what_it_disregards(calls, sentence, is_said):
@@ -252,3 +258,62 @@ def test_an_acknowledgement_does_not_hide_another_stray_result():
     call = {"node": "a", "f": "cas", "value": [1, 2]}
     events = [call | {"kind": "invoke"}, call | {"kind": "ok", "result": "ok", "output": False}]
     assert dscheck.verify(events, initial=1).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("workload", "calls"),
+    [
+        ("set", [("add", 1, None), ("read", "other", [1])]),
+        ("counter", [("add", 1, None), ("read", "other", 1)]),
+        ("queue", [("enqueue", 1, None), ("drain", "other", [1])]),
+        ("bank", [("read", "one", [1, 2]), ("read", "other", [2, 1])]),
+        ("unique-ids", [("generate", 2, [1, 2]), ("generate", 2, [2, 3])]),
+    ],
+)
+def test_a_workload_says_that_it_ignores_the_argument_of_a_query(workload, calls):
+    assert "is ignored" in verify(calls, workload=workload).traces[0].answered[0].reason
+
+
+@pytest.mark.parametrize(("key", "is_said"), [(None, True), ("s", False)])
+def test_a_set_without_a_key_is_said_to_be_another_one(key, is_said):
+    add, contains = {"node": "a", "f": "add", "key": "s"}, {"node": "a", "f": "contains", "key": key}
+    events = [add | {"kind": "invoke", "value": 5}, add | {"kind": "ok"}]
+    events += [contains | {"kind": "invoke", "value": 6}, contains | {"kind": "ok", "value": False}]
+    assert ("without `key`" in dscheck.verify(events).traces[0].answered[0].reason) == is_said
+
+
+@pytest.mark.parametrize(
+    ("updates", "expected", "outcome"),
+    [
+        ([("append", 1), ("append", 2)], '"12"', "unknown"),
+        ([("append", 1), ("append", 2)], "12", "unknown"),
+        ([("append", '"1"'), ("append", '"2"')], "12", "unknown"),
+        ([("put", 1), ("append", "a")], '"1a"', "unknown"),
+        ([("append", 1)], '["1"]', "unknown"),
+        ([("put", True)], "true", "unknown"),
+        ([("append", 1), ("append", 2)], "[1]", "accepted"),
+        ([("append", "a"), ("append", "b")], '"a"', "accepted"),
+        ([("put", 1)], "2", "accepted"),
+    ],
+)
+def test_a_guessed_type_does_not_excuse_a_failed_comparison(tmp_path, updates, expected, outcome):
+    calls = [*((*update, None) for update in updates), ("cas", f"[{expected}, null]", "false")]
+    with (tmp_path / "history.csv").open("w") as file:
+        writer = csv.writer(file)
+        writer.writerow(["node", "kind", "f", "value"])
+        for function, argument, result in calls:
+            writer.writerows([("a", "invoke", function, argument), ("a", "ok", function, result)])
+    assert dscheck.verify(tmp_path / "history.csv").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("calls", "outcome"),
+    [
+        ([("cas", [["a", "b"], []], False)], "rejected"),
+        ([("cas", [["a", "b"], []], True)], "accepted"),
+        ([("append", 1, None), ("cas", [["a", "b", 1], []], False)], "rejected"),
+        ([("cas", [["a", "b"], []], False), read("ab")], "accepted"),
+    ],
+)
+def test_a_comparison_with_a_list_shows_that_appends_build_one(calls, outcome):
+    assert verify([("append", "a", None), ("append", "b", None), *calls]).outcome == outcome

@@ -251,6 +251,11 @@ class _Set(_CountingContainer):
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         return operation.function.lower() in READ or is_flag_or_acknowledgement(operation, assumed)
 
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        lacks_element = any(one.argument is None and one.function.lower() not in READ for one in operations)
+        meaning = "An invocation without `value` is taken to name the element null." if lacks_element else ""
+        return f"{super().ignored_fields(operations)} {meaning}".strip()
+
     def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
         return [operation.result] if isinstance(operation.result, Truth) else super().observed(operation, assumed)
 

@@ -307,12 +307,12 @@ def is_flag_or_acknowledgement(operation: Operation, assumed: Assumptions) -> bo
     return only_confirms or boolean_result(operation) is not None
 
 
-def ignored_argument(operations: Iterable[Operation], reads: frozenset[str]) -> str:
-    """Return a sentence if one of these reads has an argument, which may be meant to name the object."""
-    successful = (one for one in operations if one.outcome == "ok" and one.function.lower() in reads)
-    if all(read.argument in (None, read.result) for read in successful):
+def ignored_argument(operations: Iterable[Operation], names: frozenset[str], noun: str = "a read") -> str:
+    """Return a sentence if an operation of these names has an argument, which may be meant to name the object."""
+    successful = (one for one in operations if one.outcome == "ok" and one.function.lower() in names)
+    if all(one.argument in (None, one.result) for one in successful):
         return ""
-    return "The `value` in the invocation of a read is ignored; the name of an object belongs in `key`."
+    return f"The `value` in the invocation of {noun} is ignored; the name of an object belongs in `key`."
 
 
 def require_success(operation: Operation) -> None:

@@ -11,7 +11,7 @@ from operator import attrgetter
 from typing import Any
 
 from dscheck.traces.events.history import Aspect, Operation
-from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.histories.models.object_type import (
     Access,
     Assumptions,
@@ -99,6 +99,18 @@ def extended_scalar(initial: State, calls: Sequence[Call]) -> Hashable:
     return next((value for value in lists if value[0] in scalars and value not in written), None)
 
 
+def ambiguous_comparison(initial: State, calls: Sequence[Call]) -> Hashable:
+    """Find the expected value of a failed comparison that appends might build if numbers were taken for text."""
+    if not any(call.function in ("append", "concat") for call in calls):
+        return None
+    swaps: list[Any] = [call for call in calls if call.function == "cas"]
+    pieces = [initial, *(call.argument for call in calls), *(value for swap in swaps for value in swap.argument)]
+    if not any(isinstance(piece, int | float | Truth) for piece in pieces):
+        return None
+    missed = (swap.argument[0] for swap in swaps if swap.result is False)
+    return next((old for old in missed if isinstance(old, str | int | float) and old != ""), None)
+
+
 def is_wildcard_read(operation: Operation, assumed: Assumptions) -> bool:
     """Whether the operation is a read whose null result matches any value."""
     return assumed.null_is_wildcard and operation.result is None and operation.function.lower() in READ
@@ -180,7 +192,7 @@ class Cell(ObjectType):
         return function in READ or function in COMPARE or is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        return ignored_argument(operations, READ)
+        return f"{ignored_argument(operations, READ)} {ignored_argument(operations, DELETE, 'a delete')}".strip()
 
     def context(self, functions: set[str]) -> tuple[Aspect, ...]:
         return ("key",) if functions & APPEND else ()
@@ -192,7 +204,8 @@ class Cell(ObjectType):
             if function in READ:
                 reads.append((operation.key, operation.result))
             elif function in COMPARE and isinstance(operation.argument, tuple):
-                reads += [(operation.key, old) for old in operation.argument[:1] if isinstance(old, str)]
+                # A comparison may fail on any value, so like `[]`, its list yields to a string.
+                reads += [(operation.key, () if isinstance(old, tuple) else old) for old in operation.argument[:1]]
         return replace(assumed, list_keys=keys_of_lists(reads), numeric_results=DELETE & with_own_numbers(operations))
 
     def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
