@@ -15,10 +15,10 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
 from dscheck.traces.formats.header_fields import header_value, header_with_field, header_with_order, is_from_recorder
+from dscheck.traces.formats.line_order import OPERATIONS_SORTED
 from dscheck.traces.options import VerifyOptions
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
-SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."
 BY_CAUSES = (
     "The operations are sorted by their sequence numbers, messages and vector clocks, which contradict the lines."
 )
@@ -57,7 +57,11 @@ def in_real_time_order(trace: Trace) -> Trace:
 
 
 def _reordered(trace: Trace, order: Numbers, note: str) -> Trace:
-    return replace(trace, events=packed(trace.events).reordered(order), notes=(*trace.notes, note))
+    return _noted(replace(trace, events=packed(trace.events).reordered(order)), note)
+
+
+def _noted(trace: Trace, note: str) -> Trace:
+    return trace if note in trace.notes else replace(trace, notes=(*trace.notes, note))
 
 
 def _backwards(trace: Trace) -> tuple[str, ...]:
@@ -107,7 +111,7 @@ def _is_timed(trace: Trace) -> bool:
 
 def _lines_are_recorded(trace: Trace) -> bool:
     """Whether the events are in the order in which one file recorded them."""
-    return not (trace.files or header_value(trace.header, "sort") or {SORTED, BY_CAUSES} & set(trace.notes))
+    return not (trace.files or header_value(trace.header, "sort") or {OPERATIONS_SORTED, BY_CAUSES} & set(trace.notes))
 
 
 def rests_on_timestamps(trace: Trace) -> bool:
@@ -123,7 +127,7 @@ def _sorted_by_time(trace: Trace) -> Trace:
     times = times_of(trace.events)[of_history]
     in_order = times[:-1] <= times[1:] if _lines_are_recorded(trace) else times[:-1] < times[1:]
     if in_order.all() and trace.files:  # Nothing but the timestamps relates the files.
-        return replace(trace, notes=(*trace.notes, SORTED))
+        return _noted(trace, OPERATIONS_SORTED)
     if in_order.all() or _first_fall(trace, of_history) is not None:
         return trace
     columns = columns_of(trace)
@@ -133,7 +137,7 @@ def _sorted_by_time(trace: Trace) -> Trace:
     is_first = np.concatenate([[True], (time[1:] != time[:-1]) | (np.diff(columns.node) != 0)])
     goes_first = is_first & kinds_of(trace.events, ("invoke",))[columns.index]
     line = program_order.greatest_in_past(columns.index)
-    return _reordered(trace, columns.index[np.lexsort((line, ~goes_first, time))], SORTED)
+    return _reordered(trace, columns.index[np.lexsort((line, ~goes_first, time))], OPERATIONS_SORTED)
 
 
 def _has_causes(trace: Trace) -> bool:

@@ -14,6 +14,7 @@ from dscheck.traces.formats.header_fields import header_value
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."
+OPERATIONS_SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."
 NEWEST_FIRST = (
     "The timestamps never increase, so the log is read in reverse. This assumes that the newest line is first, and not "
     "that a clock was set back."

@@ -22,7 +22,7 @@ FIRST = 1_709_632_801_000_000_000
 HOUR = 3_600 * 10**9
 LAST_OF_MARCH = 1_711_879_200 * 10**9
 APRIL = LAST_OF_MARCH + 24 * HOUR
-DECIDED = "The operations are ordered by timestamp, assuming that all come from one clock."
+DECIDED = "The operations are sorted by timestamp, assuming that all come from one clock."
 
 
 def one(text: str | bytes, **options: str) -> Trace:
@@ -225,6 +225,22 @@ def test_whole_seconds_do_not_excuse_a_stale_read(unit: str, read: str, kind: st
     report = dscheck.verify(table, time_unit=unit)
     assert report.ok == (kind is None)
     assert kind is None or kind in [finding.kind for finding in report.traces[0].findings]
+
+
+@pytest.mark.parametrize(
+    ("rows", "skew", "outcome"),
+    [
+        ("a,write,8,30,50\nb,read,7,52,60\n", 10, "unknown"),
+        ("a,write,8,30,50\nb,read,7,72,80\n", 10, "rejected"),
+        ("a,write,8,30,50\nb,read,7,52,60\n", None, "rejected"),
+        ("a,write,8,30,50\nb,read,7,40,50\nb,read,7,50,60\n", None, "unknown"),
+    ],
+)
+def test_rows_are_ordered_only_as_far_as_their_times_say(rows: str, skew: int | None, outcome: str, tmp_path) -> None:
+    table = tmp_path / "history.csv"
+    table.write_text("client,op,value,start,end\na,write,7,1,2\n" + rows)
+    findings = dscheck.verify(table, skew=skew).traces[0].findings
+    assert [finding.outcome.value for finding in findings if finding.check == "linearizability"] == [outcome]
 
 
 def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:

@@ -11,6 +11,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
+from dscheck.traces.formats.line_order import OPERATIONS_SORTED
 
 FIELDS_OF_OPERATIONS = ("call", "return", "result")
 _OUTCOMES = ("ok", "fail", "info")
@@ -72,7 +73,7 @@ def in_real_time(operations: Iterable[tuple[Endpoint, Endpoint]]) -> tuple[list[
         if thread is not of_node[0]:
             begin.record["node"] = end.record["node"] = f"{begin.record.get('node')} ({of_node.index(thread) + 1})"
         thread += (begin, end)
-    notes = ["The operations are ordered by timestamp, assuming that all come from one clock."]
+    notes = [OPERATIONS_SORTED]
     returned = [
         end.time > begin.time
         for of_node in threads.values()

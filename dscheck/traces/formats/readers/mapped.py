@@ -123,8 +123,7 @@ class MappedReader:
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
         header = self.mapping.header(inferred, self._header_record)
-        is_coarse = header.unit == "s" or any(base.scale for base in timing.bases.values())
-        if self.mapping.sort or (self._is_sorted and is_coarse):
+        if self.mapping.sort or self._is_sorted:
             header = header_with_field(header, "sort", "time")
         if options.order is not None:
             header = replace(header, order=options.order)
