@@ -13,7 +13,16 @@ from dscheck.tla.features import Route
 from dscheck.tla.flow import Flow, Guard, Let
 from dscheck.tla.scope import ExportScope, Value
 from dscheck.tla.statements import guarded, require
-from dscheck.tla.steps import Catalogue, ExportedStep, Repetition, define_handler_step, fair, or_discharged
+from dscheck.tla.steps import (
+    Catalogue,
+    ExportedStep,
+    Repetition,
+    define_handler_step,
+    enabled,
+    fair,
+    or_discharged,
+    recurs,
+)
 
 # A test that TLC refutes quickly, before it compares timestamps.
 _IS_SIMILAR = tla.conjunction(*(f"msg.{field} = msg2.{field}" for field in ("from", "to", "body.type")))
@@ -243,6 +252,21 @@ def _add_fairness(context: Context, catalogue: Catalogue, handlers: list[Handler
             for_each = tla.forall(name, tla.subset("msg", "Messages", network.on_routes(context, group)), formula)
             catalogue.fairness.append(for_each if shift == tla.FALSE else rf"({for_each}) \/ []<><<{shift}>>_vars")
 
+    def of_handler(handler: Handler, *, strong: bool) -> str:
+        """Return the condition that the handler runs, if only by a redelivery or with Byzantine signatures."""
+        step = handler.step
+        linked = partial(tla.conjunction, network.linked(context))
+        runs = selected(linked(step.either(*handler.arguments)))
+        fault = selected(linked(step.forged(*handler.arguments))) if step.forging else tla.FALSE
+        if handler.may_stay:
+            fault = tla.disjunction(fault, selected(linked(step.any_variant("msg", tla.TRUE))))
+        elif strong and handler.node.message.name in context.features.kept:
+            fault = tla.disjunction(fault, linked(r"msg \in keptMsgs", step.any_variant("msg")))
+        formula = fair(runs, strong=strong, may_stutter=may_stutter, fault=fault)
+        if strong and handler.may_stay:  # The head must leave its queue all the same.
+            return rf"({formula}) /\ (<>[]~({enabled(runs)}) \/ {recurs(selected(taken))})"
+        return formula
+
     features = context.features
     add(features.routes if is_fifo else features.handled, fair(selected(taken), strong=False, may_stutter=may_stutter))
     for handler in handlers:
@@ -257,7 +281,7 @@ def _add_fairness(context: Context, catalogue: Catalogue, handlers: list[Handler
                 formula = fair(selected(handled), strong=True, may_stutter=may_stutter)
                 add(handler.routes, rf"{formula} \/ []<><<{selected(taken)}>>_vars")
         elif is_fifo or not (is_stamped or features.events):
-            add(handler.routes, fair(selected(handled), strong=is_strong, may_stutter=may_stutter))
+            add(handler.routes, of_handler(handler, strong=is_strong))
         else:
             condition = partial(fair, strong=is_strong, may_stutter=may_stutter)
             catalogue.fairness += (_for_each_body(context, route, handled, condition) for route in handler.routes)

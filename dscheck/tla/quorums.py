@@ -20,7 +20,7 @@ from dscheck.tla.features import signed_kinds
 from dscheck.tla.flow import Choice, Flow, Fork, Guard, Instruction, Let
 from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds
 from dscheck.tla.statements import conjuncts_of, guarded, require
-from dscheck.tla.steps import Catalogue, ExportedStep, Repetition, define_handler_step, enabled, or_discharged
+from dscheck.tla.steps import Catalogue, ExportedStep, Repetition, define_handler_step, enabled
 
 
 class QuorumHandler:
@@ -115,16 +115,18 @@ class QuorumHandler:
 
         keys = tla.image("msg", tla.subset("msg2", "Messages", self._counts("msg2")), self._key("msg"))
         arguments = (*own, agreeing(certain, "agreed"), pending)
-        # A Byzantine vote satisfies fairness too. That matters only if the step can omit a new vote.
+        # A Byzantine vote satisfies fairness too. For weak fairness, that matters only if it can omit a new vote.
+        is_strong = self._node.fairness == "strong fair"
         lie = tla.FALSE
-        if self._sender in context.settings.byzantine and (self._node.sender or self._node.varying):
+        if self._sender in context.settings.byzantine and (is_strong or self._node.sender or self._node.varying):
             _, forged = self._byzantine_votes()
             lie = step.any_variant(*own, agreeing(tla.union([heard, forged]), "agreed"), forged)
         catalogue.add_fairness(
             [*self._binders, ("agreed", keys)],
-            or_discharged(step.either(*arguments), tla.disjunction(step.forged(*arguments), lie)),
-            strong=self._node.fairness == "strong fair",
-            is_deterministic=lie == tla.FALSE and self._kind not in effects.kinds_sent(context, self._node.body),
+            step.either(*arguments),
+            strong=is_strong,
+            is_deterministic=self._kind not in effects.kinds_sent(context, self._node.body),
+            fault=tla.disjunction(step.forged(*arguments), lie),
         )
         repeated = step.any_variant(*own, heard, heard)
         pools = [

@@ -91,17 +91,24 @@ class Catalogue:
         self.deliveries.append(at_any_time or action)
         self.progress.append(enabled(action))
 
-    def add_fairness(self, binders: Binders, action: str, *, strong: bool, is_deterministic: bool) -> None:
+    def add_fairness(
+        self, binders: Binders, action: str, *, strong: bool, is_deterministic: bool, fault: str = tla.FALSE
+    ) -> None:
         """Add a fairness condition for each binding."""
-        self.fairness.append(effects.for_all(binders, fair(action, strong=strong, may_stutter=not is_deterministic)))
+        condition = fair(action, strong=strong, may_stutter=not is_deterministic, fault=fault)
+        self.fairness.append(effects.for_all(binders, condition))
 
 
-def fair(action: str, *, strong: bool, may_stutter: bool) -> str:
-    """Return the fairness condition of an action.
+def fair(action: str, *, strong: bool, may_stutter: bool, fault: str = tla.FALSE) -> str:
+    """Return the fairness condition of an action, which `fault` satisfies too, but never enables.
 
     In dscheck a step that changes nothing counts as taken. `WF` and `SF` ignore such steps, which makes a difference
     only if the action `may_stutter` in a state in which it could also change something.
     """
+    if fault != tla.FALSE:
+        if strong:  # The fault may occur while the action is disabled.
+            return rf"{fair(action, strong=True, may_stutter=may_stutter)} \/ {recurs(fault)}"
+        action, may_stutter = or_discharged(action, fault), True
     if not may_stutter:
         return f"{'SF' if strong else 'WF'}_vars({action})"
     stutters = enabled(tla.conjunction(action, "vars' = vars"))
@@ -109,6 +116,12 @@ def fair(action: str, *, strong: bool, may_stutter: bool) -> str:
         return rf"SF_vars({action}) \/ []<>({stutters})"
     # This is the same disjunction as one condition. Each temporal disjunction would double TLC's work.
     return f"WF_vars({tla.conjunction(action, tla.negation(stutters))})"
+
+
+def recurs(action: str) -> str:
+    """Return the formula that an action is taken infinitely often, if a step that changes nothing counts."""
+    stutters = enabled(tla.conjunction(action, "vars' = vars"))
+    return rf"[]<><<{action}>>_vars \/ []<>({stutters})"
 
 
 def enabled(action: str) -> str:

@@ -44,3 +44,69 @@ def test_a_stop_that_cannot_be_split_from_a_distribution_is_a_stated_assumption(
     text = CASES[0].with_stem("stop_beside_a_draw").read_text()
     (result,) = check_text(text, CheckOptions(checks=("weighted",), engine="reference")).checks
     assert any("`toss` of Node always counts as stopping" in assumption for assumption in result.assumptions)
+
+
+_BYZANTINE_BEATS = """
+    on start:
+        start t
+    on 1 Beat:
+        start t
+process Voter[2]:
+    on start:
+        send Beat to Leader
+faults:
+    byzantine up to 1 of Voter
+"""
+_REDELIVERED_BEATS = """
+    var seen: bool = false
+    on start:
+        start t
+        send Beat to self
+    on Beat when not seen:
+        seen = true
+    on Beat when seen:
+        seen = false
+        start t
+        send Beat to self
+"""
+
+
+@pytest.mark.parametrize("beats", [_BYZANTINE_BEATS, _REDELIVERED_BEATS], ids=["Byzantine", "redelivered"])
+def test_a_timer_that_only_faults_keep_restarting_is_a_stated_assumption(beats):
+    text = f"""protocol Watched
+message Beat kept
+process Leader:
+    var done: bool = false
+    timer t
+    on timeout t:
+        done = true
+{beats}
+eventually ends: Leader.done
+final: true
+"""
+    (result,) = check_text(text, CheckOptions(engine="reference")).checks
+    assert result.assumptions == ("timer Leader.t expires even if `start` keeps restarting it (ends needs this)",)
+
+
+@pytest.mark.parametrize(("crashes", "is_listed"), [("down up to 1", True), ("crash up to 1", False)])
+def test_a_vote_that_is_redelivered_after_each_crash_is_a_stated_assumption(crashes, is_listed):
+    text = f"""protocol Forgetful
+message Vote kept
+process Chair:
+    durable var late: bool = false
+    durable var won: bool = false
+    on start:
+        send Vote to self
+    on recover:
+        late = true
+    strong fair on 1 Vote when not won:
+        won = not late
+        late = false
+        send Vote to self
+faults:
+    {crashes} of Chair
+eventually always rests: Chair.won or Chair.late or not up(Chair)
+final: true
+"""
+    (result,) = check_text(text, CheckOptions(engine="reference")).checks
+    assert ("a `Vote` redelivered after a crash does not satisfy strong fairness" in result.assumptions) == is_listed

@@ -13,12 +13,13 @@ torn delivery discharges it too, but does not enable it.
 
 A `fair` or `strong fair` handler has an additional obligation for each channel or message. A loss does not
 discharge that one, so a message that is sent infinitely often is eventually handled. It ignores the timestamps that
-clocks attach, which differ with each send and are omitted unless some body, or a ghost, reads `now`.
+clocks attach, which differ with each send and are omitted unless some body, or a ghost, reads `now`. A redelivery to
+that handler discharges it.
 
 A quorum handler has one obligation for each process and set of field values, regardless of the senders.
-A Byzantine vote discharges it, as a new honest vote would, but does not enable it. Redeliveries and other Byzantine
-messages have none. A step that needs a Byzantine signature enables no obligation, but discharges those of the honest
-messages that it accepts.
+A Byzantine vote discharges it, as a new honest vote would, but does not enable it. Other redeliveries and
+Byzantine messages have none. A step that needs a Byzantine signature enables no obligation, but discharges those of the
+honest messages that it accepts.
 
 With real time, a deadline has the obligation of its timeout or message, whether it is then handled or waits, and every
 pause ends. That excludes the cycles on which a deadline stays pending, and so time stands still: time can pass on such
@@ -56,9 +57,27 @@ def with_obligations(
     for rule in rules:
         obligations = _obligations(rule, has_come(rule) if has_come else TRUE, fifo=fifo)
         result.append(replace(rule, obligations=(*obligations, *rule.obligations)))
+    if fifo:
+        result = _with_heads_leaving(lowering, result)
     if lowering.checks_liveness and not lowering.link_format_1:
         return with_stops_discharging(lowering, with_restarts_postponing(lowering, result))
     return result
+
+
+def _with_heads_leaving(lowering: Lowering, rules: list[Rule]) -> list[Rule]:
+    """Keep the redeliveries to a `strong fair` handler from blocking a queue: some step must remove its head."""
+
+    def insists(rule: Rule) -> bool:
+        is_strong = rule.kind == "arrival" and rule.fairness == "strong fair"
+        return is_strong and not rule.is_fault and lowering.is_persistent(rule.about)
+
+    queues = {rule.obligations[0].group for rule in rules if insists(rule)}
+
+    def leaving(rule: Rule) -> Iterable[Obligation]:
+        removals = (one for one in rule.obligations if one.group in queues)
+        return (replace(one, group=f"strong {one.group}", strength="strong", enables=insists(rule)) for one in removals)
+
+    return [replace(rule, obligations=(*rule.obligations, *leaving(rule))) for rule in rules]
 
 
 def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Obligation, ...]:
@@ -78,7 +97,10 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             return _delivery_obligations(*ends, bound["message"], fifo=fifo, enables=True)
         case "resume":
             return (Obligation(f"resume of {rule.process}", "weak", (bound["self"],)),)
-        case _ if rule.fault_variant and (rule.kind, rule.fault_variant) != ("quorum", "lie"):
+        case _ if rule.fault_variant and (rule.kind, rule.fault_variant) not in {
+            ("quorum", "lie"),
+            ("arrival", "repeat"),
+        }:
             return ()
         case "quorum" if rule.fairness or not rule.torn:
             key = (bound["self"], *(bound[parameter.name] for parameter in rule.parameters if parameter.shown))
@@ -97,6 +119,8 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
                     replace(obligation, group=f"{obligation.group} {message.domain.kinds[0].name}")
                     for obligation in arrival
                 )
+            if rule.fault_variant:
+                arrival = ()
             if rule.kind == "discard" or not rule.fairness:
                 return arrival
             return (*arrival, *(own for shared in unstamped for own in _of_handler(rule, shared, has_come)))

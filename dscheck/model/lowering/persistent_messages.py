@@ -331,6 +331,14 @@ def nothing_expired(lowering: Lowering) -> Expression:
     return conjunction(*parts)
 
 
+def marks_repetition(effect: Effect) -> bool:
+    """Return whether an effect marks a message as repeated."""
+    match effect:
+        case Write(variable, _, Apply("union")):
+            return variable.startswith("repeated ")
+    return False
+
+
 def may_repeat(receipts: DeliveryStatus, ends: Ends, message: Expression) -> Expression:
     """Return the formula that the network can still redeliver a message."""
     return negation(receipts.spent.has(ends, message))

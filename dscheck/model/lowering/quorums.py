@@ -19,7 +19,7 @@ from dscheck.language.checked import ProcessInfo
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.intervals import as_interval, cardinality
-from dscheck.model.analysis.read_sets import reads_in
+from dscheck.model.analysis.read_sets import reads_in, writes_in
 from dscheck.model.domains import Int, Map, Set, Tuple, members
 from dscheck.model.effects import Effects, ForEach, If, Note
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Let, Literal, Quantified
@@ -285,11 +285,22 @@ class _Quorum:
         steps = list(self._handler_steps())
         if self.receipts.due.stored:
             self.lowering.listeners[self.receipts.due.variable.name] = list(self._listeners(steps[0].rule))
+        self._list_unfair_repetitions()
         for step in steps:
             yield from self._honest_steps(step)
         if self.may_be_byzantine:
             self._list_undeliverable_votes()
             yield from self._byzantine_steps(steps)
+
+    def _list_unfair_repetitions(self) -> None:
+        """List that a redelivered vote is not new, if endless crashes can clear every new one before its step."""
+        settings, process = self.lowering.configuration, self.info.name
+        is_endless = (
+            settings.total is None and settings.crash.get(process, 0) is settings.recover.get(process, 0) is None
+        )
+        is_strong = self.handler.fairness == "strong fair" and self.lowering.checks_liveness
+        if is_endless and is_strong and self.mail.kept.stored:
+            self.lowering.approximate(f"a `{self.kind}` redelivered after a crash does not satisfy strong fairness")
 
     def _honest_steps(self, step: ProcessStep) -> Iterator[ProcessStep]:
         hearing = self._hearing(self._has_sent())
@@ -354,8 +365,10 @@ class _Quorum:
         is_willing = disjunction(self._has_sent(), is_byzantine)
         # The step is redundant while honest messages suffice and can still arrive, unless `said` records the liars.
         is_distinct = bool(recorded) or lowering.keeps_redundant_steps or lowering.for_traces
-        if self.handler.fairness == "strong fair" and lowering.checks_liveness and not lowering.link_format_1:
-            is_distinct = True  # Unlike a redelivery, it satisfies the handler's fairness.
+        if lowering.checks_liveness and not lowering.link_format_1:
+            # Unlike a redelivery, it satisfies the handler's fairness, and can restart a timer forever.
+            roles = {lowering.variables[write.variable].role for write in writes_in(steps[0].rule.body)}
+            is_distinct = is_distinct or self.handler.fairness == "strong fair" or "timer" in roles
         matters = TRUE if is_distinct else negation(self._can_repeat())
         if is_distinct or self.receipts.spent.stored:
             matters = conjunction(matters, self._some(is_byzantine))

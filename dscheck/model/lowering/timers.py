@@ -13,6 +13,7 @@ from dscheck.model.effects import Effect, ForEach, Write
 from dscheck.model.expressions import Expression
 from dscheck.model.lowering.context import FALSE, TRUE, Lowering
 from dscheck.model.lowering.paths import always_runs, avoiding, reaching
+from dscheck.model.lowering.persistent_messages import marks_repetition
 from dscheck.model.system import Obligation, Rule
 
 
@@ -53,16 +54,19 @@ def with_starts_discharging(rules: Sequence[Rule], timers: Iterable[str]) -> lis
     obligations = timeout_obligations(rules)
     result = list(rules)
     for timer in timers:
-        # A redelivery that only starts a running timer changes no state, so nothing else keeps it from recurring.
-        # If its message is sent forever, first deliveries do the same.
-        result = [
-            part
-            for rule in result
-            for part in (
-                (rule,) if rule.fault_variant == "repeat" else _discharging(rule, timer, TRUE, obligations[timer])
-            )
-        ]
+        result = [part for rule in result for part in _restarting(rule, timer, obligations[timer])]
     return result
+
+
+def _restarting(rule: Rule, timer: str, obligation: Obligation) -> list[Rule]:
+    """Let the paths that start the timer discharge its obligation, unless they could recur without a cause."""
+    if rule.fault_variant != "repeat":
+        return list(_discharging(rule, timer, TRUE, obligation))
+    # A redelivery that changes no state is not marked, so nothing keeps it from recurring. If its message is sent
+    # forever, first deliveries do the same.
+    marked = replace(rule, body=reaching(rule.body, marks_repetition))
+    parts = list(_discharging(marked, timer, TRUE, obligation))
+    return [rule] if parts == [marked] else [replace(rule, body=avoiding(rule.body, marks_repetition)), *parts]
 
 
 def _sets(timer: str, value: Expression, effect: Effect) -> bool:
