@@ -26,7 +26,7 @@ from dscheck.traces.checks.elections import (
 )
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_LEADER, Event, Trace, is_observation
-from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in, of_other_nodes, packed
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.exclusion.sections import acquires_and_releases
 from dscheck.traces.formats.header_fields import header_value
@@ -142,7 +142,9 @@ class _Coverage:
             chosen |= marks_of(events, "variables") | marks_of(events, "before")
             for claim in _claims_in(trace.header.initial):
                 if claim.name != "lock" and may_conflict(claim.name, claim.value, self._words):
-                    yield self._unread(claim, "the nodes", "in the header's `init`", is_of_node=True)
+                    # In a history without locks or roles, `init` describes the object.
+                    is_of_node = not kinds_of(events, ("invoke",)).any() or self._has_locks_or_roles()
+                    yield self._unread(claim, "the nodes", "in the header's `init`", is_of_node=is_of_node)
         roles = marks_of(events, "role")
         if roles.any() and any(role and ARROW.search(role) for role in set(column_of(events, "role"))):
             chosen |= roles
@@ -164,6 +166,9 @@ class _Coverage:
             yield from filter(None, [self._judge(at, event, claim) for claim in claims if not claim.is_before])
             if event.term is not None:
                 self._terms[self._member(event, NOTHING)] = event.term
+
+    def _has_locks_or_roles(self) -> bool:
+        return bool((marks_of(self._trace.events, "holds") | marks_of(self._trace.events, "role")).any())
 
     def _judge(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
         name = claim.name
