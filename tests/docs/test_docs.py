@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.cli import commands
 from tests.support.manual import PAGES, ROOT, blocks
 
 SECONDS = re.compile(r"\d+\.\d+ s\b")
@@ -76,7 +77,10 @@ def test_the_catalogue_matches_the_specs(spec: str, row: str) -> None:
     assert set(re.findall(r"`(\w+)`", row)) <= set(declared)
 
 
-def test_generated_pages_are_current():
+def test_generated_pages_are_current(monkeypatch):
+    # click caches a command's help option, which lacks `-h` if a test has run the command outside its group.
+    for name in commands.COMMANDS:
+        monkeypatch.setattr(commands.dscheck.get_command(None, name), "_help_option", None, raising=False)
     for name, generate in runpy.run_path(str(ROOT / "docs" / "make_reference.py"))["PAGES"].items():
         assert (ROOT / "docs" / name).read_text("utf-8") == generate(), "run python docs/make_reference.py"
 
