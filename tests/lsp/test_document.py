@@ -1,5 +1,6 @@
 """Tests domain sizes, name resolution, and the mapping of offsets across edits."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -104,6 +105,9 @@ def test_every_name_of_an_example_is_declared_somewhere():
                 seen = set()  # resolve each name once per spec, for speed
             if isinstance(node, syntax.Linearizable) and isinstance(node.target, syntax.Name):
                 seen.add(node.target.name)  # A built-in sequential object has no declaration.
+            if isinstance(node, syntax.Refines):  # A mapping may use the enum values of the other spec.
+                other = path.with_name(node.target.value).read_text("utf-8")
+                seen |= set(re.findall(r"\w+", " ".join(re.findall(r"\w+(?: \| \w+)+", other))))
             if isinstance(node, syntax.Name) and node.name not in WORDS | seen:
                 seen.add(node.name)
                 named = name_at(parsed, node.span.start)

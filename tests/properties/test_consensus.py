@@ -79,6 +79,7 @@ def test_unbounded_duplication_matches_a_sufficient_budget(seed, order):
     handlers = ending(handlers_of(seed, quorums=False))
     networks = [f"order {order}\n    duplicate{most}" for most in ("", " up to 4")]
     free, counted = (by_dscheck(*systems(text_of(handlers, network=network))) for network in networks)
+    assert free is not None
     assert free == counted
     sent_once = [handler._replace(sends=None) if at else handler for at, handler in enumerate(handlers)]
     late = (PROPERTIES + PROGRESS).replace("phase > 1", f"phase > {1 + seed % 2}")

@@ -156,7 +156,7 @@ def test_the_product_counts_against_the_memory_limit():
         "limits": Limits(max_memory=resident_bytes() + (200 << 20)),
         "native": NativeOptions(workers=1),
     }
-    system = NODES.format(size=12, fairness="fair")
+    system = NODES.format(size=13, fairness="fair")
     assert outcome(checked(system, "always eventually true", **options)) == "holds"
     formula = "(forall n in Node: eventually always n.peer == none) implies eventually false"
     assert outcome(checked(system, formula, **options)) == "unknown"
