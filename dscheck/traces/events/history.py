@@ -251,8 +251,10 @@ def operation_names(events: Sequence[Event], words: Mapping[str, str]) -> tuple[
 
 
 def _has_stray_result(operation: Operation) -> bool:
-    if operation.stray_result is None or operation.result not in (None, operation.argument):
+    if operation.stray_result is None:
         return False
+    if operation.result not in (None, operation.argument):
+        return operation.result in ACKNOWLEDGEMENTS and operation.stray_result[1] is Truth.FALSE
     return operation.stray_result[1] not in (*ACKNOWLEDGEMENTS, operation.argument)
 
 

@@ -244,6 +244,9 @@ def test_the_flag_of_a_delete_may_equal_its_argument(deletes, outcome):
         ([("enqueue", 1, None), ("drain", "other", [1])], "belongs in `key`", True),
         ([("write", 1, None), read(1), ("delete", 2, None), read(None)], "of a delete is ignored", True),
         ([("write", 1, None), read(1), ("delete", None, True), read(None)], "is ignored", False),
+        ([("write", 1, None), read(1), ("delete", "other", "other"), read(None)], "of a delete is ignored", True),
+        ([("write", 1, None), read(1), ("delete", "other", None, "info"), read(None)], "of a delete is ignored", True),
+        ([("push", 1, None), ("pop", "other", None, "info"), ("pop", None, None)], "is ignored", True),
         ([("add", 5, None), ("remove", None, None), ("contains", 5, True)], "element null", True),
         ([("add", 5, None), read([5])], "element null", False),
     ],
@@ -254,9 +257,10 @@ def test_an_acceptance_says_what_it_disregards(calls, sentence, is_said):
     assert (sentence in report.traces[0].answered[0].reason) == is_said
 
 
-def test_an_acknowledgement_does_not_hide_another_stray_result():
+@pytest.mark.parametrize("field", ["result", "value"])
+def test_an_acknowledgement_does_not_hide_another_stray_result(field):
     call = {"node": "a", "f": "cas", "value": [1, 2]}
-    events = [call | {"kind": "invoke"}, call | {"kind": "ok", "result": "ok", "output": False}]
+    events = [call | {"kind": "invoke"}, call | {"kind": "ok", field: "ok", "output": False}]
     assert dscheck.verify(events, initial=1).outcome == "unknown"
 
 
@@ -317,3 +321,7 @@ def test_a_guessed_type_does_not_excuse_a_failed_comparison(tmp_path, updates, e
 )
 def test_a_comparison_with_a_list_shows_that_appends_build_one(calls, outcome):
     assert verify([("append", "a", None), ("append", "b", None), *calls]).outcome == outcome
+
+
+def test_a_comparison_with_a_list_does_not_excuse_one_with_the_empty_string():
+    assert verify([("append", "", None), ("cas", ["", "x"], False), ("cas", [["q"], "x"], False)]).outcome == "rejected"

@@ -307,10 +307,12 @@ def is_flag_or_acknowledgement(operation: Operation, assumed: Assumptions) -> bo
     return only_confirms or boolean_result(operation) is not None
 
 
-def ignored_argument(operations: Iterable[Operation], names: frozenset[str], noun: str = "a read") -> str:
+def ignored_argument(
+    operations: Iterable[Operation], names: frozenset[str], noun: str = "a read", *, returns_values: bool = True
+) -> str:
     """Return a sentence if an operation of these names has an argument, which may be meant to name the object."""
-    successful = (one for one in operations if one.outcome == "ok" and one.function.lower() in names)
-    if all(one.argument in (None, one.result) for one in successful):
+    effective = (one for one in operations if one.outcome != "fail" and one.function.lower() in names)
+    if all(one.argument is None or (returns_values and one.argument == one.result) for one in effective):
         return ""
     return f"The `value` in the invocation of {noun} is ignored; the name of an object belongs in `key`."
 

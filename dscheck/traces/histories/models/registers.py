@@ -192,20 +192,25 @@ class Cell(ObjectType):
         return function in READ or function in COMPARE or is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        return f"{ignored_argument(operations, READ)} {ignored_argument(operations, DELETE, 'a delete')}".strip()
+        of_deletes = ignored_argument(operations, DELETE, "a delete", returns_values=False)
+        return f"{ignored_argument(operations, READ)} {of_deletes}".strip()
 
     def context(self, functions: set[str]) -> tuple[Aspect, ...]:
         return ("key",) if functions & APPEND else ()
 
     def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
         reads: list[tuple[Hashable, Hashable]] = []
+        compared: list[tuple[Hashable, Hashable]] = []
         for operation in operations:
             function = operation.function.lower()
             if function in READ:
                 reads.append((operation.key, operation.result))
             elif function in COMPARE and isinstance(operation.argument, tuple):
-                # A comparison may fail on any value, so like `[]`, its list yields to a string.
-                reads += [(operation.key, () if isinstance(old, tuple) else old) for old in operation.argument[:1]]
+                compared += [(operation.key, old) for old in operation.argument[:1]]
+        # A comparison may fail on any value, so like `[]`, its list yields to a string.
+        strings = {key for key, old in compared if isinstance(old, str)}
+        reads += [(key, old) for key, old in compared if isinstance(old, str)]
+        reads += [(key, ()) for key, old in compared if isinstance(old, tuple) and key not in strings]
         return replace(assumed, list_keys=keys_of_lists(reads), numeric_results=DELETE & with_own_numbers(operations))
 
     def wildcards(self, operation: Operation, assumed: Assumptions) -> int:
