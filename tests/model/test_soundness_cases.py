@@ -69,9 +69,24 @@ _REDELIVERED_BEATS = """
         start t
         send Beat to self
 """
+_UNCHANGING_BEATS = """
+    var seen: bool = false
+    on start:
+        start t
+        send Beat to self
+    on Beat:
+        if seen:
+            start t
+        seen = true
+    fair action again when seen:
+        seen = false
+        send Beat to self
+"""
 
 
-@pytest.mark.parametrize("beats", [_BYZANTINE_BEATS, _REDELIVERED_BEATS], ids=["Byzantine", "redelivered"])
+@pytest.mark.parametrize(
+    "beats", [_BYZANTINE_BEATS, _REDELIVERED_BEATS, _UNCHANGING_BEATS], ids=["Byzantine", "redelivered", "unchanging"]
+)
 def test_a_timer_that_only_faults_keep_restarting_is_a_stated_assumption(beats):
     text = f"""protocol Watched
 message Beat kept

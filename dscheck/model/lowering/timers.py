@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.model.analysis.traversal import effects_in, has_probabilistic_choice
-from dscheck.model.effects import Effect, ForEach, Write
+from dscheck.model.effects import Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Expression
 from dscheck.model.lowering.context import FALSE, TRUE, Lowering
 from dscheck.model.lowering.paths import always_runs, avoiding, reaching
@@ -62,11 +62,16 @@ def _restarting(rule: Rule, timer: str, obligation: Obligation) -> list[Rule]:
     """Let the paths that start the timer discharge its obligation, unless they could recur without a cause."""
     if rule.fault_variant != "repeat":
         return list(_discharging(rule, timer, TRUE, obligation))
-    # A redelivery that changes no state is not marked, so nothing keeps it from recurring. If its message is sent
-    # forever, first deliveries do the same.
-    marked = replace(rule, body=reaching(rule.body, marks_repetition))
-    parts = list(_discharging(marked, timer, TRUE, obligation))
-    return [rule] if parts == [marked] else [replace(rule, body=avoiding(rule.body, marks_repetition)), *parts]
+
+    # A restart changes no state, but must mark the redelivery all the same. Otherwise nothing keeps it from recurring.
+    def always_marking(effect: Effect) -> Effects:
+        if isinstance(effect, If) and any(map(marks_repetition, effects_in(effect.then))):
+            return effect.then
+        return (effect,)
+
+    marked = replace(rule, body=tuple(part for effect in rule.body for part in always_marking(effect)))
+    restarts = (part for part in _discharging(marked, timer, TRUE, obligation) if part.obligations != rule.obligations)
+    return [rule, *restarts]
 
 
 def _sets(timer: str, value: Expression, effect: Effect) -> bool:
