@@ -50,6 +50,10 @@ def read(value):
         (0, [("add", 1e8, None), ("add", 0.1, None), ("dec", 1e8, None), read(1e8 + 0.1 - 1e8)], "accepted"),
         (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 0.1), read(0.3)], "accepted"),
         (0, [("add", 1.1, 1.1), ("add", -1, 0.1), ("fetch-add", 0.2, 1.1), read(0.3)], "rejected"),
+        (0, [("add", 0.1, None), ("add", 0.2, None), ("fetch-add", 1, 0.1 + 0.2)], "accepted"),
+        (0, [("add", 0.1, None), ("add", 0.2, None), ("fetch-add", 1, 0.3000000000000001)], "rejected"),
+        (0, [("fetch-sub", 2**60, 5.0)], "rejected"),
+        (0, [("fetch-add", 2**60 + 1, 0.0), read(2**60 + 1)], "accepted"),
     ],
 )
 def test_counter_results(initial, calls, outcome):

@@ -33,8 +33,13 @@ class _LossyCounter(Counter):
         if call.function == "read":
             return super().step(state, call)
         if call.result is not None:
-            return (call.result,)
+            return (_new_count(call),)
         return count_after(state or 0, call.argument), count_after(0, call.argument), state
+
+
+def _new_count(update: Call) -> Any:
+    """Return the count after an update according to its result; None if it has no result."""
+    return count_after(update.result, update.argument) if update.function == "fetch-add" else update.result
 
 
 def ambiguous_echo(parts: Sequence[Partition], *, in_real_time: bool) -> Operation | None:
@@ -86,7 +91,7 @@ def _reads_a_count_out_of_reach(part: Partition) -> bool:
     """Whether a read is further from every count that an update returns than the other updates can account for."""
     calls: list[Any] = part.calls_at(range(len(part)))
     updates = [call for call in calls if call.function != "read"]
-    counts = sorted({0, part.initial or 0, *(update.result or 0 for update in updates)})
+    counts = sorted({0, part.initial or 0, *(_new_count(update) or 0 for update in updates)})
     amounts = [update.argument for update in updates if update.result is None]
     rise, fall = sum(max(amount, 0) for amount in amounts), sum(min(amount, 0) for amount in amounts)
     values = {call.result or 0 for call in calls if call.function == "read"}

@@ -96,11 +96,11 @@ class Counter(_CountingContainer):
         count: Any = state or 0
         if call.function == "read":
             return (state,) if call.result in (state, count) else ()
-        count = count_after(count, call.argument)
-        return (count,) if call.result in (None, count) else ()
+        after = count_after(count, call.argument)
+        return (after,) if call.result in (None, count if call.function == "fetch-add" else after) else ()
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
-        """Return a `read`, or an `add` whose result is the new value if one was recorded."""
+        """Return a `read`, an `add` with the new count if one was recorded, or a `fetch-add` with the previous one."""
         function = operation.function.lower()
         result: Any = operation.result
         if function in READ:
@@ -113,7 +113,8 @@ class Counter(_CountingContainer):
         amount = Fraction(str(_amount(operation))) if assumed.adds_decimals else _amount(operation)
         if not has_numeric_result(operation, assumed):
             return Call("add", amount, None)
-        return Call("add", amount, count_after(result, amount) if function in RETURNS_PREVIOUS else result)
+        # The new count cannot stand for the previous one, because different doubles can round to the same sum.
+        return Call("fetch-add" if function in RETURNS_PREVIOUS else "add", amount, result)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         function = operation.function.lower()
@@ -160,7 +161,8 @@ class Counter(_CountingContainer):
             return None
         if result is None:
             return Transition(True, (None,)) if call.function == "read" else Transition(effect="add", operand=amount)
-        states = (result - amount,) if result != amount else (0, None)
+        before = result if call.function == "fetch-add" else result - amount
+        states = (before,) if before else (0, None)
         return Transition(True, states) if call.function == "read" else Transition(True, states, "add", amount)
 
     def describe(self, state: State, call: Call) -> str:
