@@ -27,7 +27,7 @@ from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
 from dscheck.traces.formats.spans import trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
-from dscheck.traces.formats.time_bases import depends_on_unit, in_common_unit, joined_time_bases
+from dscheck.traces.formats.time_bases import depends_on_unit, in_common_unit, joined_time_bases, wrapping_nodes
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
@@ -104,12 +104,13 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
+    wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     if rotated:
         header = replace(header, order=traces[0].header.order)
-    elif several and all(marks_of(trace.events, "time").all() for trace in traces):
+    elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
-    events, assumed, overlap = _events(traces, several, by_time=by_time, rotated=rotated)
+    events, assumed, overlap = _events(traces, several, wrapping, by_time=by_time, rotated=rotated)
     notes = (*notes, *assumed)
     unread["overlap"] = unread["overlap"] or overlap
     header = replace(header, nodes=tuple(nodes))
@@ -149,7 +150,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 
 def _events(
-    traces: list[Trace], several: Collection[str], *, by_time: bool, rotated: bool
+    traces: list[Trace], several: Collection[str], wrapping: Collection[str], *, by_time: bool, rotated: bool
 ) -> tuple[Sequence[Event], tuple[str, ...], str]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
@@ -164,7 +165,9 @@ def _events(
     events = packed(traces.pop(0).events)
     while traces:
         events.absorb(packed(traces.pop(0).events))
-    notes, overlap = resolve_restarts(events, sizes, several, by_time=by_time, rotated=rotated) if several else ((), "")
+    notes, overlap = (
+        resolve_restarts(events, sizes, several, wrapping, by_time=by_time, rotated=rotated) if several else ((), "")
+    )
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
     return events, notes, overlap

@@ -14,7 +14,13 @@ _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflo
 
 
 def resolve_restarts(
-    events: PackedEvents, sizes: Sequence[int], nodes: Collection[str], *, by_time: bool, rotated: bool
+    events: PackedEvents,
+    sizes: Sequence[int],
+    nodes: Collection[str],
+    wrapping: Collection[str],
+    *,
+    by_time: bool,
+    rotated: bool,
 ) -> tuple[tuple[str, ...], str]:
     """Renumber the events of the nodes whose sequence numbers restart, and drop vector clocks that restart.
 
@@ -22,6 +28,7 @@ def resolve_restarts(
         events: the concatenated files.
         sizes: the number of events in each file.
         nodes: those that appear in several files.
+        wrapping: those of them whose timestamps may start again in another file, and so do not order the files.
         by_time: the user asked to sort by timestamp.
         rotated: the files are the rotations of one log, oldest first.
 
@@ -45,7 +52,7 @@ def resolve_restarts(
         order = np.concatenate(parts)
         steps = np.concatenate([_steps(seq[part], seq[own]) for part in parts])
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
-        if not rotated and timed[own].all():
+        if not rotated and name not in wrapping and timed[own].all():
             starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
             ranks = np.argsort(np.concatenate(starts), kind="stable")
             if not (must_pair and _falls_between_files(order[ranks], times, file)):

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import pairwise
 from typing import Any
 
 from dscheck.record import record
@@ -266,6 +267,23 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
     return bases, (*_zone_notes(bases), *_year_notes(bases, times))
+
+
+def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> set[str]:
+    """Return the nodes that omit the date or year, and whose files are closer if midnight or New Year lies between."""
+    ranges: dict[str, list[tuple[int, int]]] = {node: [] for node, base in bases.items() if base.period}
+    for trace in traces if ranges else ():
+        names, codes = packed(trace.events).nodes()
+        times, timed = times_of(trace.events), marks_of(trace.events, "time")
+        size = NANOSECONDS[trace.header.unit]
+        for code, node in enumerate(names):
+            if node in ranges and len(own := times[timed & (codes == code)]):
+                ranges[node].append((int(own.min()) * size, int(own.max()) * size))
+    return {
+        node
+        for node, of_node in ranges.items()
+        if any(bases[node].period < 2 * (start - end) for (_, end), (start, _) in pairwise(sorted(of_node)))
+    }
 
 
 def _year_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:

@@ -61,3 +61,12 @@ def test_complete_timestamps_give_the_right_verdict(tmp_path, workload, division
             paths = write_logs(tmp_path / f"{seed}-{broken}", facts, division, styles)
             report = dscheck.verify(paths, merge=True)
             assert report.outcome == right, shown(report, paths)
+
+
+@pytest.mark.parametrize(("terms", "outcome"), [((2, 3), "accepted"), ((3, 2), "rejected")])
+def test_files_on_both_sides_of_midnight_keep_their_order(tmp_path, terms, outcome):
+    paths = [tmp_path / "first.log", tmp_path / "second.log"]
+    for path, time, term in zip(paths, ("23:59:58", "00:00:01"), terms, strict=True):
+        roles = {"n1": "leader", "n2": "follower"}
+        path.write_text("".join(f"{time}.250 node={node} role={role} term={term}\n" for node, role in roles.items()))
+    assert dscheck.verify(paths, merge=True).outcome == outcome
