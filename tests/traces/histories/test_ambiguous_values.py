@@ -329,3 +329,15 @@ def test_a_comparison_with_a_list_shows_that_appends_build_one(calls, outcome):
 
 def test_a_comparison_with_a_list_does_not_excuse_one_with_the_empty_string():
     assert verify([("append", "", None), ("cas", ["", "x"], False), ("cas", [["q"], "x"], False)]).outcome == "rejected"
+
+
+@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
+@pytest.mark.parametrize(("first", "second", "outcome"), [(1.0, 1, "rejected"), (1, 1.0, "accepted")])
+def test_only_the_counter_with_a_double_rounds(check, first, second, outcome):
+    calls = [("x", "add", first, None), ("y", "add", 2**60, None), ("y", "add", second, None), ("y", *read(2**60))]
+    events = [
+        {"node": "a", "kind": kind, "f": function, "key": key, "value": value}
+        for key, function, *values in calls
+        for kind, value in zip(("invoke", "ok"), values, strict=True)
+    ]
+    assert dscheck.verify(events, checks=check).outcome == outcome

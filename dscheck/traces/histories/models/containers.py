@@ -73,6 +73,15 @@ class _CountingContainer(_Container):
         return is_wildcard_read(operation, assumed)
 
 
+class _Double(float):
+    """An amount whose sums may round. It differs from the equal integer, because equal calls are interchangeable."""
+
+    __hash__ = float.__hash__
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, float) and float(self) == float(other)
+
+
 class Counter(_CountingContainer):
     """A number to which updates add."""
 
@@ -181,7 +190,8 @@ def _amount(update: Operation) -> float:
     amount = 1 if update.argument is None else update.argument
     if not isinstance(amount, int | float):
         raise ValueError(f"{update.invoked}: a counter adds a number, not {text_of(amount)}")
-    return -amount if update.function.lower() in DECREMENT else amount
+    amount = -amount if update.function.lower() in DECREMENT else amount
+    return _Double(amount) if isinstance(amount, float) else amount
 
 
 def _adds_decimals(operations: Sequence[Operation]) -> bool:
