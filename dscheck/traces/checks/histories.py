@@ -424,8 +424,9 @@ def _unmatched_releases(parts: Sequence[Partition]) -> Iterator[Omission]:
 def _stray_results(history: OperationTable, ignored: frozenset[str]) -> Iterator[Omission]:
     """Find results that were recorded in another field, while `value` is absent or only echoes the argument."""
     for operation in history.with_stray_result():
-        if operation.stray_result is not None and operation.function.lower() not in ignored:
-            name, _ = operation.stray_result
+        assert operation.stray_result is not None
+        name, result = operation.stray_result
+        if result is Truth.FALSE or operation.function.lower() not in ignored:
             reason = f"The field `{name}` at {operation.completed} looks like a result, but only `value` is checked."
             yield Omission("unchecked result", reason, "Record the result in `value`, or move it there with --mapping.")
 

@@ -341,3 +341,12 @@ def test_only_the_counter_with_a_double_rounds(check, first, second, outcome):
         for kind, value in zip(("invoke", "ok"), values, strict=True)
     ]
     assert dscheck.verify(events, checks=check).outcome == outcome
+
+
+@pytest.mark.parametrize("options", [{}, {"workload": "set"}])
+@pytest.mark.parametrize(("stray", "outcome"), [(False, "unknown"), (17, "accepted")])
+def test_a_stray_false_is_not_ignored(options, stray, outcome):
+    add, query = {"node": "a", "f": "add", "value": "x"}, {"node": "a", "f": "read"}
+    events = [add | {"kind": "invoke"}, add | {"kind": "ok", "result": stray}]
+    events += [query | {"kind": "invoke"}, query | {"kind": "ok", "value": ["x"]}]
+    assert dscheck.verify(events, ignore_results="add", **options).outcome == outcome
