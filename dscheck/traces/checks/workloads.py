@@ -150,9 +150,10 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
         )
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, reason)
     ignored = workload.updates & {*conventions.ignored_results, *map(words.get, conventions.ignored_results)}
+    history = history.changed(lambda operation: without_result(operation, ignored))
     by_key: dict[Hashable, list[Operation]] = {}
     for operation in history:
-        by_key.setdefault(operation.key, []).append(without_result(operation, ignored))
+        by_key.setdefault(operation.key, []).append(operation)
     assumed = assumptions_of(trace, options.initial, conventions)
     initial = frozen(assumed.value)
     try:

@@ -352,7 +352,7 @@ def _operations(
         ending, completed_key, result, completed, other = completion
         key = completed_key if key is None else key
         if ending.kind == "ok":
-            extras = (_revision(other), _stray_result(other)) if other else ()
+            extras = (_revision(other), _stray_result(other, argument)) if other else ()
             yield Operation(row.node, name, key, argument, result, call, end, "ok", invoked, completed, *extras)
             continue
         if argument is None and name.lower() in TRANSACTION and isinstance(result, tuple):
@@ -366,10 +366,11 @@ def _revision(other: Mapping[str, Any]) -> int | None:
     return next((value for value in values if isinstance(value, int) and not isinstance(value, bool)), None)
 
 
-def _stray_result(other: Mapping[str, Any]) -> tuple[str, Hashable] | None:
-    """Return the first field that looks like a result, preferring one that says more than an acknowledgement."""
+def _stray_result(other: Mapping[str, Any], argument: Hashable) -> tuple[str, Hashable] | None:
+    """Return a field that may be a result, preferring one that says more than an acknowledgement, above all false."""
     fields = ((name, frozen(other[name])) for name in RESULT_FIELDS if name in other)
-    return min(fields, key=lambda field: field[1] in ACKNOWLEDGEMENTS, default=None)
+    confirming = (*ACKNOWLEDGEMENTS, argument)
+    return min(fields, key=lambda field: (field[1] in confirming, field[1] is not Truth.FALSE), default=None)
 
 
 def _name(event: Event | SharedFields) -> str:

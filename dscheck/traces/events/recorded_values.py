@@ -54,6 +54,21 @@ class Truth(Enum):
         return self.name.lower()
 
 
+class _NotANumber(float):
+    """A recorded NaN. Unlike a double, it equals itself, as the string does that a file has in its place."""
+
+    __slots__ = ()
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _NotANumber)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return 0
+
+
 _EXACT_DIGITS = 15  # a double distinguishes all decimal numbers of this length
 SCALAR_TYPES = frozenset({type(None), int, str})  # common types whose values are equal only if they are the same
 _ATOMIC_TYPES = SCALAR_TYPES | {bool, float, bytes}
@@ -101,6 +116,8 @@ def frozen(value: Any) -> Hashable:
         return scalar
     if value.__class__ is list and SCALAR_TYPES.issuperset(map(type, value)):
         return tuple(value)
+    if (isinstance(value, float) and math.isnan(value)) or (isinstance(value, Decimal) and value.is_nan()):
+        return _NotANumber("nan")
     if isinstance(value, str | int | float | Truth):
         return Truth(value) if isinstance(value, bool) else value
     if isinstance(value, list | tuple):

@@ -1,6 +1,7 @@
 """Results and names that can be read in two ways: echoes, fractions, IDs and methods."""
 
 import csv
+from decimal import Decimal
 from math import inf, nan
 
 import pytest
@@ -350,3 +351,30 @@ def test_a_stray_false_is_not_ignored(options, stray, outcome):
     events = [add | {"kind": "invoke"}, add | {"kind": "ok", "result": stray}]
     events += [query | {"kind": "invoke"}, query | {"kind": "ok", "value": ["x"]}]
     assert dscheck.verify(events, ignore_results="add", **options).outcome == outcome
+
+
+@pytest.mark.parametrize("options", [{}, {"workload": "set"}])
+@pytest.mark.parametrize("fields", [{"result": 17}, {"result": "x"}, {"value": 17}])
+def test_another_result_does_not_hide_a_stray_false(options, fields):
+    add, query = {"node": "a", "f": "add", "value": "x"}, {"node": "a", "f": "read"}
+    events = [add | {"kind": "invoke"}, add | {"kind": "ok", "output": False} | fields]
+    events += [query | {"kind": "invoke"}, query | {"kind": "ok", "value": ["x"]}]
+    assert dscheck.verify(events, ignore_results="add", **options).outcome == "unknown"
+
+
+@pytest.mark.parametrize("number", [float, Decimal])
+def test_nan_equals_itself_in_python_as_it_does_in_a_file(number):
+    one, other = number("nan"), number("nan")
+    assert verify([("write", one, None), ("cas", [one, 1], False)]).outcome == "rejected"
+    assert verify([("add", [one], None), ("contains", [other], False)]).outcome == "rejected"
+    assert verify([("generate", None, one), ("generate", None, other)]).outcome == "rejected"
+    assert verify([("write", one, None), read(other)]).outcome == "accepted"
+    assert verify([("write", one, None), read("NaN")]).outcome == "rejected"
+
+
+def test_a_python_model_receives_an_ordinary_nan():
+    class Comparer:
+        def reflexive(self, number):
+            return number == number
+
+    assert verify([("reflexive", nan, False)], model=Comparer).outcome == "accepted"

@@ -95,6 +95,8 @@ def _thawed(value: Any) -> Any:
     """Return a fresh value of the types that a JSON parser would produce."""
     if isinstance(value, Truth):
         return value.value
+    if isinstance(value, float):
+        return float(value)  # A model's own code compares NaN as Python does.
     if isinstance(value, tuple):
         return list(map(_thawed, value))
     if isinstance(value, Map):

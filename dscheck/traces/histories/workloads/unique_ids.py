@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Hashable, Iterator, Sequence
-from math import isnan, nan
+from math import isnan
 from typing import Any
 
 from dscheck.traces.events.history import Operation
@@ -53,9 +53,9 @@ class UniqueIds(Workload):
 
 
 def _as_written(value: Hashable) -> Hashable:
-    """Return a form in which 1e23 equals 10**23, and NaN equals NaN."""
+    """Return a form in which 1e23 equals 10**23."""
     if isinstance(value, float):
-        return nan if isnan(value) else exact(value)  # Collections take one object to be equal to itself.
+        return value if isnan(value) else exact(value)
     if isinstance(value, tuple):
         return tuple(map(_as_written, value))
     if isinstance(value, Map):
