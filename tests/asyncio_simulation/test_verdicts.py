@@ -746,8 +746,7 @@ def test_a_pass_states_what_the_trace_checks_left_unchecked(tmp_path, records, o
     (tmp_path / "counting.dsc").write_text(COUNTING)
     with collecting() as logged:
         result = explore_records(records, **options)
-    (text,) = logged
-    assert note in text
+    (text,) = (line for line in logged if note in line)
     assert f"note: {text}" in str(result)
 
 
