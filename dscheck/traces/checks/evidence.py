@@ -45,6 +45,7 @@ from dscheck.traces.events.packed_events import (
     packed,
     times_of,
 )
+from dscheck.traces.events.recorded_values import parts_of
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
@@ -211,6 +212,12 @@ def unless_confused(trace: Trace, finding: TraceFinding, initial: object, *, has
     for marks in _confusion_marks(trace, initial):
         if reason := marks.get(CONFUSED) or (has_own_model and marks.get(ALIKE)):
             return TraceFinding(finding.check, TraceOutcome.UNKNOWN, str(reason), kind="confused values")
+    if initial is not UNSET and not has_own_model and trace.format != "records":
+        for part, simpler in parts_of(initial):
+            if simpler is part and type(part).__eq__ is object.__eq__:
+                name = type(part).__name__
+                reason = f"`{name}` in the initial value has no `__eq__`, so no recorded copy equals it. Use an id."
+                return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="confused values")
     return finding
 
 

@@ -93,6 +93,13 @@ def encode(value: Any, *, hashable: bool = False, big: int | None = None) -> Any
     return {"#unserializable": repr(value)} if simpler is value else encode(simpler, hashable=hashable, big=big)
 
 
+def as_saved(value: Any) -> Any:
+    """Return the value that reading it back from a file gives, if a file holds some part of it only as text."""
+    text = json.dumps(encode(value))
+    has_text = any(mark in text for mark in ('"#unserializable"', "NaN", "Infinity"))
+    return decode(json.loads(text, parse_constant=str)) if has_text else value
+
+
 def _is_record(value: dict[Any, Any]) -> bool:
     if isinstance(value, Map) or not all(isinstance(name, str) for name in value):
         return False
