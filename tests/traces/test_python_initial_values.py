@@ -39,3 +39,10 @@ class Members:
 def test_a_model_class_receives_an_initial_value_that_equals_the_arguments(tmp_path, recorded, initial):
     recorder = membership_test(recorded, False, tmp_path / "history.jsonl")
     assert dscheck.verify(recorder, model=Members, initial=[initial]).outcome == "rejected"
+
+
+@pytest.mark.parametrize("model", [None, Members])
+@pytest.mark.parametrize(("recorded", "initial"), [(bytearray(b"a"),) * 2, (float("inf"),) * 2, (2, Decimal(2))])
+def test_an_initial_value_equals_what_a_file_has_without_a_tag(tmp_path, recorded, initial, model):
+    recorder = membership_test(recorded, False, tmp_path / "history.jsonl")
+    assert dscheck.verify(recorder, model=model, initial=[initial]).outcome == "rejected"

@@ -24,11 +24,11 @@ from dscheck.traces.events.history import (
     history_of,
     operation_names,
 )
-from dscheck.traces.events.recorded_values import Truth, Unserializable, frozen, parts_of
+from dscheck.traces.events.recorded_values import Truth, frozen, parts_of
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import has_guessed_types, header_value
-from dscheck.traces.formats.tagged_values import as_saved
+from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
@@ -192,7 +192,7 @@ def prepare(
         operations = history.effective
     is_jepsen = _is_jepsen(trace)
     allows_wildcards = is_jepsen and not conventions.strict_null
-    assumed = assumptions_of(trace, initial, conventions, has_own_model=chosen.is_opaque)
+    assumed = assumptions_of(trace, initial, conventions)
     drain_caveats = ""
     try:
         if chosen is QUEUE and functions & DRAIN:
@@ -240,19 +240,20 @@ def built_in_words(conventions: Conventions) -> dict[str, str]:
     return {word: name for word, name in conventions.words.items() if name in BUILT_IN_FUNCTIONS}
 
 
-def assumptions_of(trace: Trace, initial: Any, conventions: Conventions, *, has_own_model: bool = False) -> Assumptions:
+def assumptions_of(trace: Trace, initial: Any, conventions: Conventions) -> Assumptions:
     """Return the initial value from the options or the header, and whether null is a wildcard."""
     value = trace.header.initial.get("value") if initial is UNSET else initial
-    is_for_file = initial is not UNSET and trace.format not in ("recorded", "records")
-    # A user's model may compute with the object, so it receives the text only if the history has such texts.
-    if is_for_file and (not has_own_model or _has_objects_as_text(trace)):
+    if initial is not UNSET and trace.format not in ("recorded", "records") and _needs_saved_form(trace, initial):
         value = as_saved(initial)
     given = initial is not UNSET or "value" in trace.header.initial
     return Assumptions(value, given, _is_jepsen(trace) and not conventions.strict_null and value is not None)
 
 
-def _has_objects_as_text(trace: Trace) -> bool:
-    return any(isinstance(part, Unserializable) for event in trace.events for part, _ in parts_of(event.value))
+def _needs_saved_form(trace: Trace, initial: Any) -> bool:
+    """Whether a file may have a part of a Python value in another form. Otherwise `Decimal(2)` stays a number."""
+    if any(isinstance(part, bytearray | memoryview) for part, _ in parts_of(initial)):
+        return True
+    return may_be_saved_as_text(initial) and any(may_be_saved_as_text([one.key, one.value]) for one in trace.events)
 
 
 def header_caveats(trace: Trace, *, has_initial: bool) -> Iterator[str]:

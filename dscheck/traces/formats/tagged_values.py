@@ -94,10 +94,14 @@ def encode(value: Any, *, hashable: bool = False, big: int | None = None) -> Any
 
 
 def as_saved(value: Any) -> Any:
-    """Return the value that reading it back from a file gives, if a file holds some part of it only as text."""
+    """Return the value that reading it back from a file gives."""
+    return decode(json.loads(json.dumps(encode(value)), parse_constant=str))
+
+
+def may_be_saved_as_text(value: Any) -> bool:
+    """Whether a file may hold some part of a value only as text, or the value was read from such a text."""
     text = json.dumps(encode(value))
-    has_text = any(mark in text for mark in ('"#unserializable"', "NaN", "Infinity"))
-    return decode(json.loads(text, parse_constant=str)) if has_text else value
+    return any(mark in text for mark in ('"#unserializable"', "NaN", "Infinity"))
 
 
 def _is_record(value: dict[Any, Any]) -> bool:
