@@ -447,7 +447,6 @@ final: true
     ("header", "order", "is_listed"),
     [
         ("2 Vote", "unordered", True),
-        ("2 Vote from Q in Voter", "fifo", True),
         ("2 Vote", "fifo", False),
         ("3 Vote", "unordered", False),
         ("2 Vote when not ran", "unordered", False),
@@ -468,3 +467,24 @@ check late: network.order = {order} expect holds
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert any("leaves no new vote" in assumption for assumption in result.assumptions) is is_listed
+
+
+@pytest.mark.parametrize("order", ["unordered", "fifo"])
+@pytest.mark.parametrize("ghost", ["seen = {}", "seen = Q"])
+def test_a_vote_outside_the_named_senders_disturbs_quiet_whatever_a_ghost_reads(order, ghost):
+    text = f"""protocol Late
+message Vote kept
+process Voter[3]:
+    on start:
+        send Vote to Leader
+process Leader:
+    var ran: bool = false
+    ghost var seen: set[Voter] = {{}}
+    on 2 Vote from Q in Voter:
+        ran = true
+        {ghost}
+invariant over: Leader.ran implies quiet
+check late: network.order = {order} expect violates over
+"""
+    (result,) = dscheck.check_text(text, engine="definition").checks
+    assert result.met

@@ -175,10 +175,11 @@ class _Quorum:
         is_read = handler.varying or (handler.sender is not None and syntax.Name(name) in walk(handler))
         # Which votes were delivered is irrelevant if they form a quorum for every later step that counts them.
         is_reused = len(self.mail.quorums) > 1 or self.may_be_byzantine or bool(reads_in(self.threshold))
-        if not is_read and not (self.mail.counted.stored and is_reused):
-            # A vote that is late, or outside the named senders, could run the handler again. Only `quiet` sees that.
-            may_omit = least < size and (self.mail.kept.stored or handler.sender is not None)
-            if may_omit and self.receipts.due.stored and self.lowering.uses_quiescence:
+        # A vote that is late, or outside the named senders, could run the handler again. Only `quiet` sees that.
+        shows_leftovers = least < size and self.receipts.due.stored and self.lowering.uses_quiescence
+        is_distinct = (self.mail.counted.stored and is_reused) or (shows_leftovers and handler.sender is not None)
+        if not is_read and not is_distinct:
+            if shows_leftovers and self.mail.kept.stored:
                 self.lowering.approximate(f"a quorum of `{self.kind}` leaves no new vote to disturb `quiet`")
             return None
         if size > MAX_SENDERS and not is_read:
@@ -295,9 +296,8 @@ class _Quorum:
     def _list_unfair_repetitions(self) -> None:
         """List that a redelivered vote is not new, if endless crashes can clear every new one before its step."""
         settings, process = self.lowering.configuration, self.info.name
-        is_endless = (
-            settings.total is None and settings.crash.get(process, 0) is settings.recover.get(process, 0) is None
-        )
+        budgets = (settings.total, settings.crash.get(process, 0), settings.recover.get(process, 0))
+        is_endless = all(budget is None for budget in budgets)
         is_strong = self.handler.fairness == "strong fair" and self.lowering.checks_liveness
         if is_endless and is_strong and self.mail.kept.stored:
             self.lowering.approximate(f"a `{self.kind}` redelivered after a crash does not satisfy strong fairness")
