@@ -11,8 +11,7 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.known_order import KnownOrder, certain_order, is_declared_total, known_order
-from dscheck.traces.causality.time_intervals import Intervals
+from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.checks.elections import (
     ARROW,
     GROUP_NAMES,
@@ -28,8 +27,9 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_LEADER, Event, Trace, is_observation
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.exclusion.sections import acquires_and_releases
+from dscheck.traces.exclusion.sections import Section, acquires_and_releases, lock_uses
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.real_time.lease_overlap import event_beyond_lease
 
 CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
 _Unchecked = tuple[bool, str, str]  # whether a claim prevents an acceptance, its name, and a sentence about it
@@ -132,6 +132,7 @@ class _Coverage:
         self._reads_variables = reads_variables
         self._held: dict[str, dict[str | None, int]] = {}  # the last acquire so far, by node and lock
         self._terms: dict[tuple[str, str | None], int] = {}  # the last term so far, by node and group
+        self._leased: list[Section] = []  # from an acquire to each later claim that needs its lease
 
     def unchecked(self) -> Iterator[_Unchecked]:
         """Yield the claims that they do not account for."""
@@ -166,6 +167,8 @@ class _Coverage:
             yield from filter(None, [self._judge(at, event, claim) for claim in claims if not claim.is_before])
             if event.term is not None:
                 self._terms[self._member(event, NOTHING)] = event.term
+        if self._leased and (late := event_beyond_lease(trace, self._leased)) is not None:
+            yield self._beyond_lease(events[late])
 
     def _has_locks_or_roles(self) -> bool:
         return bool((marks_of(self._trace.events, "holds") | marks_of(self._trace.events, "role")).any())
@@ -180,10 +183,11 @@ class _Coverage:
             is_of_node = claim.owner in self._nodes or event.node in (EVERYWHERE, NETWORK)
             is_relevant = is_of_node or name in ("role", "hold")
             return self._unread(claim, "the nodes", where, is_of_node=is_of_node) if is_relevant else None
-        if name == "role":
-            return self._judge_leader(at, event, claim)
-        if name == "hold":
-            return self._judge_holder(at, event, claim)
+        if name in ("role", "hold"):
+            unchecked = (self._judge_leader if name == "role" else self._judge_holder)(at, event, claim)
+            # Any other value, such as a list, may also speak of other nodes or locks. An object names its owners.
+            is_read = isinstance(claim.value, Mapping) or field_value(name, claim.value) is not None
+            return unchecked or (None if is_read else self._unread(claim, event.node, where, is_of_node=False))
         own = event.other.get(name) if name == REPORTED_LEADER else getattr(event, name)
         if claim.is_before:
             is_read = name == "lock"
@@ -206,9 +210,19 @@ class _Coverage:
         if not since:
             is_doubt = field_value("hold", claim.value) is not None or marks_of(self._trace.events, "holds").any()
             return bool(is_doubt), "hold", f"{subject} without an acquire ({event.place}). Record the acquire."
-        if lease is not None and all(self._elapsed(one, at) > lease or self._is_taken(one, at) for one in since):
-            return True, "hold", f"{subject} beyond its lease ({event.place}). Record each renewal."
+        if not (since := [one for one in since if one == at or one not in self._unreleased]):
+            return True, "hold", f"{subject} in a section whose release is missing ({event.place}). Record the release."
+        if lease is None or at in since:
+            return None
+        if not (since := [one for one in since if not self._has_expired(one, at, lease)]):
+            return self._beyond_lease(event)
+        self._leased.append(Section(event.node, max(since, key=columns_of(self._trace).row.__getitem__), at))
         return None
+
+    @staticmethod
+    def _beyond_lease(event: Event) -> _Unchecked:
+        text = f"{event.node} is observed with a lock beyond its lease ({event.place}). Record each renewal."
+        return True, "hold", text
 
     def _judge_leader(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
         member = self._member(event, claim.state)
@@ -254,23 +268,18 @@ class _Coverage:
         return found
 
     @cached_property
-    def _times(self) -> Intervals | None:
-        """The interval of each event, by its index. The timestamps of the events around it narrow it."""
-        header = self._trace.header
-        order = known_order(replace(self._trace, header=replace(header, order="per-node")))
-        if not isinstance(order, KnownOrder) or order.times is None:
-            return None
-        earliest, latest = order.times.earliest[order.columns.row], order.times.latest[order.columns.row]
-        if is_declared_total(self._trace) and (header.drift_ppm is None or header.skew is not None):
-            return Intervals(np.maximum.accumulate(earliest), np.minimum.accumulate(latest[::-1])[::-1])
-        return Intervals(earliest, latest)
+    def _unreleased(self) -> set[int | None]:
+        """The acquires to which gaps reduce their sections. A lease that is checked lasts until its renewal."""
+        trace = self._trace
+        is_timed = marks_of(trace.events, "time")[acquires_and_releases(trace)]
+        if not trace.header.gaps or (header_value(trace.header, "lease") is not None and is_timed.any()):
+            return set()
+        return {one.start for use in lock_uses(trace).values() for one in use.sections if one.start == one.end}
 
-    def _elapsed(self, start: int, end: int) -> int:
-        """Return the time between two events of a node. An untimed one lies between its causes and effects."""
-        begins, ends = self._trace.events[start].time, self._trace.events[end].time
-        if begins is not None and ends is not None:
-            return ends - begins
-        return 0 if self._times is None else int(self._times.earliest[end]) - int(self._times.latest[start])
+    def _has_expired(self, acquire: int, end: int, lease: int) -> bool:
+        """Whether the holder's own clock or another acquire shows that a lease is over at a later event."""
+        begins, ends = self._trace.events[acquire].time, self._trace.events[end].time
+        return (begins is not None and ends is not None and ends - begins > lease) or self._is_taken(acquire, end)
 
     @cached_property
     def _order(self) -> KnownOrder | None:

@@ -28,7 +28,7 @@ from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcom
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
-from dscheck.traces.real_time.lease_overlap import find_lease_overlap, late_release, released_sections
+from dscheck.traces.real_time.lease_overlap import describe_limits, find_lease_overlap, late_release, released_sections
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
 from dscheck.wording import counted
 
@@ -94,6 +94,7 @@ def _check_bounds(trace: Trace) -> TraceFinding:
     reason = f"the timestamps satisfy {all_of(len(system.why), 'bound')} ({_describe_model(model, header.unit)})"
     if leases:
         reason += f"; no two nodes can have held {'the lock' if len(leases) == 1 else 'a lock'} simultaneously"
+        reason += describe_limits(trace, leases)
     reason += "".join(f"; {clause}" for clause in _unchecked(trace, model))
     reason += _describe_offsets(data["offsets"], header.unit)
     counts["rounds"] = solved.rounds

@@ -394,8 +394,9 @@ def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
 
 
 def _missing_fields(trace: Trace, check: str) -> Iterator[Omission]:
+    checks_leases = check == clock_bounds.CHECK and header_value(trace.header, "lease") is not None
     for pair in _FIELD_PAIRS:
-        if check in pair.checks:
+        if check in pair.checks or (checks_leases and mutual_exclusion.CHECK in pair.checks):
             text, affects_all = _incomplete_events(trace.events, pair)
             if text and (affects_all or pair.if_partial == "unknown"):
                 remedy = "Record the missing field, supply it with --mapping, or select other checks with --checks."

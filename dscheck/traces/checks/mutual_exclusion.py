@@ -16,13 +16,25 @@ from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
-from dscheck.traces.exclusion.sections import LockUse, Section, acquires_and_releases, leases_by_lock, lock_uses
+from dscheck.traces.exclusion.sections import (
+    LockUse,
+    acquires_and_releases,
+    describe_unpaired,
+    leases_by_lock,
+    lock_uses,
+)
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.models.locks import ACQUIRE, was_refused
 from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.traces.real_time.lease_overlap import OUTLASTS_LEASE, find_lease_overlap, late_release, released_sections
+from dscheck.traces.real_time.lease_overlap import (
+    describe_limits,
+    event_beyond_lease,
+    find_lease_overlap,
+    late_release,
+    released_sections,
+)
 from dscheck.traces.real_time.proofs import steps_of
 from dscheck.wording import counted
 
@@ -43,12 +55,15 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     locks = tuple(sorted({str(event.lock) for event in used}))
     examined = sum(event.holds is not None for event in mentions)
     evidence = Evidence(examined, locks, (*_omissions(mentions, used), *_acquires_without_hold(trace, used, words)))
-    if lease is not None and marks_of(trace.events, "time").any():
-        finding = _by_lease(trace, lease, evidence)
-        # The timestamps of other events may still show that a section outlasts its lease.
-        if finding.kind == OUTLASTS_LEASE or any(event.time is not None for event in used):
-            return finding
+    if lease is not None and (any(event.time is not None for event in used) or _outlasts_lease(trace)):
+        return _by_lease(trace, lease, evidence)
     return replace(_by_order(trace, lease), evidence=evidence)
+
+
+def _outlasts_lease(trace: Trace) -> bool:
+    """Whether a release is late. The timestamps of other events can show that even if it has none."""
+    released = released_sections(trace, leases_by_lock(trace)) if marks_of(trace.events, "time").any() else []
+    return bool(released) and event_beyond_lease(trace, released) is not None
 
 
 def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omission]:
@@ -111,7 +126,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     plain = ""
     if reported.outcome is TraceOutcome.ACCEPTED:
         plain = "" if by_timestamps else reason
-        reason += _describe_unpaired(sections) + describe_assumed_messages(trace)
+        reason += describe_unpaired(sections) + describe_assumed_messages(trace)
         reason += "" if lease is None else "; the lease is not checked, because no acquire or release has a timestamp"
         reason += f"\nnote: {counted(unfinished, 'section')} not released in the trace" if unfinished else ""
         reason += f"\nnote: {counted(begun, 'section')} begun before the trace" if begun else ""
@@ -148,8 +163,7 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         agree = IF_CLOCKS_AGREE
     locks = leases_by_lock(trace)
     sections = sum(map(len, locks.values()))
-    released = released_sections(trace, locks)
-    system = time_system(trace, clock_model(trace), released)
+    system = time_system(trace, clock_model(trace), released_sections(trace, locks))
     solved = system.solved()
     if isinstance(solved, NegativeCycle):
         result = _contradicted(trace, system, solved)
@@ -168,13 +182,7 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     elif agree and result.outcome is not TraceOutcome.UNKNOWN:
         reason += f"\nThis holds {agree}." if "\n" in reason else f", {agree}"
     if result.outcome is TraceOutcome.ACCEPTED:
-        reason += _describe_unpaired([section for of_lock in locks.values() for section in of_lock])
-        timed = marks_of(trace.events, "time")
-        if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
-            reason += f"; the length of {counted(untimed, 'section')} is not checked in full, for lack of timestamps"
-        reason += describe_assumed_messages(trace)
-        if begun := sum(one.start is None for of_lock in locks.values() for one in of_lock):
-            reason += f"\nnote: {counted(begun, 'section')} begun before the trace, of unknown length"
+        reason += describe_limits(trace, locks) + describe_assumed_messages(trace)
     return TraceFinding(
         CHECK,
         result.outcome,
@@ -188,17 +196,10 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     )
 
 
-def _describe_unpaired(sections: Sequence[Section]) -> str:
-    """Return a clause about the sections that gaps reduce to one event, or an empty string."""
-    unpaired = sum(section.start == section.end for section in sections)
-    clause = f"; {counted(unpaired, 'section')} with a missing acquire or release checked only at the recorded end"
-    return clause if unpaired else ""
-
-
 def _repeated_release(trace: Trace) -> Exclusion | None:
-    """Find a release of a lease that its node has released before. A second acquire is only a renewal."""
+    """Find a release of a lease that its node has released before."""
     for name, use in lock_uses(trace).items():
-        if (misuse := _misuse(trace, replace(use, again=[]))) is not None:
+        if (misuse := _misuse(trace, use)) is not None:
             return replace(misuse, reason=f"lock {name}: {misuse.reason}")
     return None
 

@@ -64,7 +64,8 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     omissions = (*_role_omissions(sorted(roles), checker), *checker.omissions())
     others = [role for role in sorted(roles) if role not in checker.roles.leading]
     if result.outcome is TraceOutcome.ACCEPTED and others:
-        result = replace(result, reason=f"{result.reason}; other roles: {listed_values(others)}")
+        shown = listed_values([role.strip() or "(empty)" for role in others])
+        result = replace(result, reason=f"{result.reason}; other roles: {shown}")
     leaders = dict.fromkeys(
         (election.group, leadership.term, leadership.node)
         for election in checker.elections

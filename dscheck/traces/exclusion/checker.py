@@ -12,7 +12,7 @@ from typing import Literal
 
 from dscheck.record import record
 from dscheck.traces.causality.columns import once_per_trace
-from dscheck.traces.causality.happens_before import NoOrder, has_unrecorded_causes
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, has_unrecorded_causes
 from dscheck.traces.causality.known_order import (
     DECLARE_SKEW,
     IF_CLOCKS_AGREE,
@@ -137,6 +137,14 @@ class _Checker:
                 steps[node] = max(steps.get(node, 0), int(self._times.latest[row]) - int(order.recorded.latest[row]))
         return steps
 
+    @cached_property
+    def _times_within_nodes(self) -> Intervals:
+        """The intervals as they would be without messages and vector clocks."""
+        recorded = self._order.recorded
+        assert recorded is not None
+        by_node = HappensBefore(self._order.columns, None, "program order")
+        return recorded.reconciled(recorded.narrowed(by_node)).narrowed(by_node)
+
     def by_causes(self, trace: Trace, sections: Sequence[Section]) -> Exclusion:
         """Check that happens-before orders the sections, and that the timestamps do not show an overlap."""
         causal = self._order.causal
@@ -158,7 +166,7 @@ class _Checker:
         order = self._order
         if order.contradiction is None or order.recorded is None or is_declared_total(trace):
             return None
-        overlap = self._seen(sections, order.recorded)
+        overlap = self._seen(sections, order.recorded) or self._seen(sections, self._times_within_nodes)
         if overlap is None:
             return None
         doubt = f"They overlap {IF_CLOCKS_AGREE}, but {basis} order them. {DECLARE_SKEW.rstrip('.')}"

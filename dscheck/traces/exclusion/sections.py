@@ -23,6 +23,8 @@ from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.event import Event, Trace, is_observation
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Witness
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.wording import counted
 
 OverlapKind = Literal["overlap seen", "overlap possible"]
 
@@ -119,6 +121,13 @@ def describe_acquisition(event: Event) -> str:
     return f"{event.node} acquires {event.lock} ({event.place})" if by_lock else placed(event)
 
 
+def describe_unpaired(sections: Sequence[Section]) -> str:
+    """Return a clause about the sections that gaps reduce to one event, or an empty string."""
+    unpaired = sum(section.start == section.end for section in sections)
+    clause = f"; {counted(unpaired, 'section')} with a missing acquire or release checked only at the recorded end"
+    return clause if unpaired else ""
+
+
 def _begins(section: Section) -> int:
     return -1 if section.start is None else section.start
 
@@ -195,8 +204,9 @@ def lock_uses(trace: Trace) -> dict[str, LockUse]:
     """Return the uses of each lock.
 
     In a trace with gaps, an unmatched acquire or release means that its partner is missing. The lock is then only
-    known to be held at that one event.
+    known to be held at that one event. Otherwise a second acquire of a lease continues its section.
     """
+    renews = header_value(trace.header, "lease") is not None and not trace.header.gaps
     uses: dict[str, LockUse] = {}
     since: dict[tuple[str, str], int | None] = {}  # the open acquire of each lock and node; None after a release
     for index in acquires_and_releases(trace):
@@ -206,6 +216,8 @@ def lock_uses(trace: Trace) -> dict[str, LockUse]:
         holder = (event.lock, event.node)
         used = holder in since
         start = since.get(holder)
+        if renews and event.holds and start is not None:
+            continue
         since[holder] = index if event.holds else None
         if event.holds:
             if start is not None:

@@ -14,6 +14,7 @@ from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import (
     NOT_ORDERED,
     RECORD_CAUSES,
@@ -23,7 +24,7 @@ from dscheck.traces.exclusion.checker import (
     lines_overlap,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, describe_acquisition
+from dscheck.traces.exclusion.sections import Section, describe_acquisition, describe_unpaired
 from dscheck.traces.finding import TraceOutcome, Witness
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
@@ -33,9 +34,10 @@ from dscheck.traces.real_time.bounds_on_time import (
     clock_model,
     time_system,
 )
-from dscheck.traces.real_time.difference_constraints import Times
+from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
 from dscheck.traces.real_time.proofs import ProofStep, clock_witness, contradiction, describe_steps, steps_of
 from dscheck.traces.time_formatting import format_duration, format_timeline
+from dscheck.wording import counted
 
 OUTLASTS_LEASE = "held beyond its lease"
 
@@ -63,6 +65,36 @@ def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[ProofStep]) -
         reason = f"{fault.reason}\nHowever, the trace has gaps, so a renewal may be missing."
         return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, fault.core)
     return Exclusion(TraceOutcome.REJECTED, OUTLASTS_LEASE, fault.reason, fault.core)
+
+
+def event_beyond_lease(trace: Trace, sections: Sequence[Section]) -> int | None:
+    """Return the end of a section that cannot lie within its lease.
+
+    Clocks without bounds are assumed to agree or, if the trace refutes that, to run at the right rate.
+    """
+    model = clock_model(trace)
+    is_unbounded = model.skew is None and model.drift_ppm is None
+    for clocks in (replace(model, skew=0), replace(model, drift_ppm=0), model) if is_unbounded else (model,):
+        system = time_system(trace, clocks, sections)
+        if not isinstance(solved := system.solved(), NegativeCycle):
+            return None
+        for at in solved.bounds:
+            if system.why[at] is BoundKind.LEASE:
+                return system.bounds.target[at]
+    return None
+
+
+def describe_limits(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> str:
+    """Return clauses about what an acceptance of leases assumes or leaves unchecked."""
+    sections = [section for of_lock in locks.values() for section in of_lock]
+    clauses = describe_unpaired(sections)
+    if begun := sum(section.start is None for section in sections):
+        clauses += f"; {counted(begun, 'section')} begun before the trace, of unknown length"
+    timed = marks_of(trace.events, "time")
+    released = released_sections(trace, locks)
+    if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
+        clauses += f"; the length of {counted(untimed, 'section')} is not checked in full, for lack of timestamps"
+    return clauses + ("; it is assumed that the gaps hide no renewal" if trace.header.gaps else "")
 
 
 def find_lease_overlap(
@@ -260,7 +292,7 @@ def _describe_overlap(trace: Trace, model: ClockModel, real: RealTime, first: Se
         held += f" and does not release it, so it may hold it for {lease}"
     elif timed_out:
         held += f" and again at {trace.events[first.end].place}, so it may hold it until then, for at most {lease}"
-    else:
+    elif first.end != first.start:
         held += f" and releases it at {trace.events[first.end].place}"
     if second.start is None:
         other = f"{second.node} has held it since before the trace"

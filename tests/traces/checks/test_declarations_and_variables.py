@@ -39,6 +39,11 @@ FAILED_RELEASE = [
     event("b", kind="invoke", f="release"),
     event("b", kind="fail", f="release", lock="L", hold=False, vars_before=HAD_LOCK),
 ]
+GAPS = {"gaps": True, **TOTAL}
+LEASE = {"lease": 100, "clock": {"skew": 0}}
+OBSERVED = FREE | HAD_LOCK
+TIMED_TURNS = [turn | {"ts": time} for turn, time in zip(TURNS, (1, 10, 130, 140), strict=True)]
+LATE_MESSAGE = [TIMED_TURNS[0], event("c", kind="send", msg="m", ts=90), RECV | {"node": "a"}]
 
 
 def following_elsewhere(fields):
@@ -91,6 +96,26 @@ VERDICTS = {
         [TURNS[0] | {"ts": 1}, FREE | HAD_LOCK, TURNS[2] | {"ts": 45}],
         0,
     ),
+    "observation that a delay makes late": (
+        LEASE | {"delay": {"min": 50}},
+        [*LATE_MESSAGE, OBSERVED, *TIMED_TURNS[2:]],
+        3,
+    ),
+    "observation after a fast message": (LEASE, [*LATE_MESSAGE, OBSERVED, *TIMED_TURNS[2:]], 0),
+    "late observation with an inexact time": (
+        LEASE,
+        [*LATE_MESSAGE, event("a", ts=120), OBSERVED | {"ts": 90, "ts_err": 50}, *TIMED_TURNS[2:]],
+        3,
+    ),
+    "observation in a section without a release": (GAPS, [TURNS[0], *TURNS[2:], OBSERVED, *TURNS[:2]], 3),
+    "observation in a whole section": (GAPS, [TURNS[0], *TURNS[2:], TURNS[0], OBSERVED, TURNS[1]], 0),
+    "observation before a renewal": (
+        GAPS | LEASE,
+        [TIMED_TURNS[0], OBSERVED, TURNS[0] | {"ts": 5}, *TIMED_TURNS[1:]],
+        0,
+    ),
+    "renewal without a time": ({"lease": 5, **TOTAL}, [TURNS[0], *TURNS], 0),
+    "renewal without a time after another holder": ({"lease": 5, **TOTAL}, [TURNS[0], *TURNS[2:], *TURNS[:2]], 3),
     "leader only in a transition": (TOTAL, [SUCCESSION[0], event("b", role="leader->follower")], 3),
     "known leader in a transition": (TOTAL, [SUCCESSION[0], event("a", role="leader->follower"), SUCCESSION[2]], 0),
     "transition after a follower": ({}, [*ELECTED, event("b", role="leader->follower", term=2)], 3),
@@ -173,7 +198,61 @@ def test_verdict(verify, header, events, exit_code):
     assert report.exit_code() == exit_code, str(report)
 
 
+HANDED_OVER = [TIMED_TURNS[0], event("a", ts=200), TURNS[1], SEND, RECV, *TIMED_TURNS[2:]]
+DISAGREEMENT = [SEND | {"ts": 60}, RECV | {"ts": 20}]
+SINGLE_CHECKS = {
+    "untimed release against a message": ("mutual-exclusion", {}, HANDED_OVER, 3),
+    "untimed release against a skew": ("mutual-exclusion", {"clock": {"skew": 0}}, HANDED_OVER, 1),
+    "untimed step down against a message": (
+        "single-leader",
+        {},
+        [
+            SUCCESSION[0] | {"ts": 1},
+            event("a", ts=9),
+            event("a", role="follower"),
+            SEND,
+            RECV,
+            SUCCESSION[2] | {"ts": 5},
+        ],
+        3,
+    ),
+    "late observation among clocks that disagree": (
+        "mutual-exclusion",
+        {"lease": 10},
+        [TURNS[0], event("a", ts=1), event("a", ts=50), OBSERVED, *DISAGREEMENT],
+        3,
+    ),
+    "late release among clocks that disagree": (
+        "mutual-exclusion",
+        {"lease": 10},
+        [TURNS[0], event("a", ts=1), event("a", ts=50), TURNS[1], *DISAGREEMENT, *TURNS[2:]],
+        3,
+    ),
+    "late release without a time, with gaps": (
+        "mutual-exclusion",
+        {"lease": 10, **GAPS},
+        [TURNS[0], event("a", ts=1), event("a", ts=50), *TURNS[1:]],
+        3,
+    ),
+    "holder of no lock": ("clock-bounds", LEASE, [event("b", hold=True, ts=5), *TIMED_TURNS], 3),
+}
+
+
+@pytest.mark.parametrize(("check", "header", "events", "exit_code"), SINGLE_CHECKS.values(), ids=SINGLE_CHECKS)
+def test_verdict_of_a_single_check(verify, check, header, events, exit_code):
+    report = verify(header, events, checks=check)
+    assert report.exit_code() == exit_code, str(report)
+
+
 ASSUMPTIONS = {
+    **{
+        f"renewal in a gap, {check}": (GAPS | LEASE, TIMED_TURNS, {"checks": check}, "the gaps hide no renewal")
+        for check in ("mutual-exclusion", "clock-bounds")
+    },
+    "lease from before the trace": (LEASE, TIMED_TURNS[1:], {"checks": "clock-bounds"}, "begun before the trace"),
+    "list of holds": (TOTAL, [TURNS[0] | {"vars": {"hold": ["L", "M"]}}, *TURNS[1:]], {}, "`hold` of a at"),
+    "list of roles": ({}, [ELECTED[0] | {"vars": {"role": ["leader"] * 2}}, ELECTED[1]], {}, "`role` of a at"),
+    "empty role": (TOTAL, [SUCCESSION[0], event("a", role=""), SUCCESSION[2]], {}, "other roles: (empty)"),
     "initial term": ({"init": {"b.term": 5}}, ELECTED, {}, "`term` of b in the header's `init` is not checked"),
     "term beside the field": ({}, [*ELECTED, event("b", term=1, vars={"term": 0})], {}, "`term` of b at"),
     "term before a step": (
