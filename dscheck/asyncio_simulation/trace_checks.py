@@ -196,7 +196,7 @@ class TraceChecks:
 
     def _verdict(self, result: TraceResult) -> Verdict:
         for text in result.assumptions:
-            self._assumptions.setdefault(re.sub(r"\d+", "", text), text.replace("\n", " "))
+            self._assumptions.setdefault(re.sub(r"\d+|Example: .*", "", text), text.replace("\n", " "))
         unknown = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:

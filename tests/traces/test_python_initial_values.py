@@ -1,6 +1,9 @@
 """An initial value from Python must equal the same value in the history, wherever that was recorded."""
 
+from collections import deque
+from datetime import date
 from decimal import Decimal
+from enum import Enum
 from uuid import UUID
 
 import pytest
@@ -22,8 +25,12 @@ def test_an_initial_value_equals_its_text_in_a_file(tmp_path, element, result, o
     assert dscheck.verify(recorder, initial=[element]).outcome == outcome
 
 
+class Job:
+    pass
+
+
 def test_an_initial_value_that_equals_no_copy_is_unknown():
-    element = object()
+    element = Job()
     assert dscheck.verify(membership_test(element, False, None), initial=[element]).outcome == "unknown"
 
 
@@ -46,3 +53,119 @@ def test_a_model_class_receives_an_initial_value_that_equals_the_arguments(tmp_p
 def test_an_initial_value_equals_what_a_file_has_without_a_tag(tmp_path, recorded, initial, model):
     recorder = membership_test(recorded, False, tmp_path / "history.jsonl")
     assert dscheck.verify(recorder, model=model, initial=[initial]).outcome == "rejected"
+
+
+def judge(test):
+    class Judge:
+        def __init__(self, initial=None):
+            self.initial = initial
+
+        def contains(self, element):
+            return test(self.initial, element)
+
+    return Judge
+
+
+@pytest.mark.parametrize("model", [None, Members])
+@pytest.mark.parametrize("is_saved", [False, True])
+def test_a_sentinel_keeps_its_identity(tmp_path, model, is_saved):
+    element = object()
+    recorder = membership_test(element, False, None)
+    recorder.save(path := tmp_path / "history.jsonl")
+    assert dscheck.verify(path if is_saved else recorder, model=model, initial=[element]).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("initial", "element", "test", "outcome"),
+    [
+        (Decimal(100), Decimal(20), lambda limit, amount: amount <= limit, "unknown"),
+        (Decimal(100), Decimal(20), lambda limit, amount: limit + amount == 120, "unknown"),
+        (date(2020, 9, 1), date(2020, 10, 1), lambda first, day: day > first, "unknown"),
+        (date(2020, 9, 1), date(2020, 8, 1), lambda first, day: day > first, "accepted"),
+        (UUID(int=5), UUID(int=16), lambda first, other: not other or other < first, "accepted"),
+        (None, {True}, lambda _, flags: True in flags, "rejected"),
+    ],
+)
+def test_a_model_class_does_not_compute_with_the_text_of_an_object(tmp_path, initial, element, test, outcome):
+    recorder = membership_test(element, False, tmp_path / "history.jsonl")
+    assert dscheck.verify(recorder, model=judge(test), initial=initial).outcome == outcome
+
+
+def test_an_object_that_a_model_class_returns_matches_its_text(tmp_path):
+    recorder = membership_test(1, Decimal(2), tmp_path / "history.jsonl")
+    assert dscheck.verify(recorder, model=judge(lambda *_: Decimal(2))).outcome == "accepted"
+
+
+Colour, Side = Enum("Colour", "R"), Enum("Side", "R")
+
+
+def examples_in(report):
+    assert report.outcome == "accepted"
+    return [text.partition("Example: ")[2] for text in report.traces[0].assumptions if "Example: " in text]
+
+
+@pytest.mark.parametrize("file", [None, "history.jsonl"])
+@pytest.mark.parametrize(
+    ("element", "examples"),
+    [
+        ([Colour.R], ["<Colour.R: 1>"]),
+        ({"a": deque([1])}, ["deque([1])"]),
+        (Job(), [f"<{__name__}.Job object>"]),
+        (float("inf"), ["inf"]),
+        ([(1, 2)], ["(1, 2)"]),
+        ("0.12345678901234567890123", ["'0.12345678901234567890123'"]),
+        ([1, 2.5, "a", None, {"b": {True}}], []),
+    ],
+)
+def test_an_acceptance_names_a_value_that_a_model_class_got_in_another_form(tmp_path, file, element, examples):
+    recorder = membership_test(element, False, file and tmp_path / file)
+    assert examples_in(dscheck.verify(recorder, model=judge(lambda *_: False))) == examples
+
+
+@pytest.mark.parametrize(
+    ("element", "initial", "model", "example"),
+    [
+        (Side.R, [Colour.R], None, "<Side.R: 1>"),
+        ("R", [Colour.R], None, "<Colour.R: 1>"),
+        (Decimal(0), 0, judge(lambda _, amount: bool(amount)), "Decimal('0')"),
+    ],
+)
+def test_an_acceptance_names_a_value_that_a_file_has_in_another_form(tmp_path, element, initial, model, example):
+    recorder = membership_test(element, True, tmp_path / "history.jsonl")
+    assert examples_in(dscheck.verify(recorder, model=model, initial=initial)) == [example]
+
+
+def test_a_model_class_receives_each_of_two_equal_arguments():
+    recorder = membership_test(1, True, None)
+    with recorder.call(0, "contains", 1.0) as call:
+        call.ok(True)
+    assert dscheck.verify(recorder, model=judge(lambda _, number: 2**60 + number > 2**60)).outcome == "rejected"
+
+
+class Owned:
+    def contains(self, element, caller):
+        return element == caller
+
+
+class Unset:
+    MISSING = Job()
+
+    def __init__(self):
+        self.value = self.MISSING
+
+    def contains(self, element):
+        return self.value is self.MISSING
+
+
+@pytest.mark.parametrize(
+    ("model", "example"), [(Owned, "the caller 0, as a string"), (Unset, "`MISSING`, which has no `__eq__`")]
+)
+def test_an_acceptance_names_a_caller_or_a_constant_that_a_model_class_got_in_another_form(model, example):
+    assert examples_in(dscheck.verify(membership_test(0, False, None), model=model)) == [example]
+
+
+def test_an_acceptance_says_that_a_lock_with_the_initial_value_0_is_free():
+    recorder = dscheck.TraceRecorder()
+    recorder.call(1, "acquire").ok()
+    (result,) = dscheck.verify(recorder, model="owned-lock", initial=0).traces
+    assert "taken for a free lock" in " ".join(result.assumptions)

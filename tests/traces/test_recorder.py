@@ -214,7 +214,7 @@ def test_an_object_without_equality_is_copied_again_after_a_change():
     recorder.call(0, "write", secret).ok()
     recorder.call(0, "read").ok(secret)
     assert [event.value.text for event in recorder.trace.events if event.value] == ["old", "new", "new"]
-    (note,) = dscheck.verify(recorder).traces[0].assumptions
+    note, *_ = dscheck.verify(recorder).traces[0].assumptions
     assert "`Secret` has no `__eq__`" in note
 
 
@@ -230,8 +230,8 @@ def test_a_file_says_that_it_has_only_the_repr_of_an_object(tmp_path, earlier):
             recorder.call(0, "write", number).ok()
         recorder.call(0, "write", Secret("new")).ok()
         recorder.call(1, "read").ok(Secret("old"))
-    (note,) = dscheck.verify(recorder).traces[0].assumptions
-    assert f"as at line {2 * earlier + 2}, are assumed to be equal" in note
+    note, *_ = dscheck.verify(recorder).traces[0].assumptions
+    assert f"at line {2 * earlier + 2}, are assumed equal" in note
 
 
 class Wrapper:

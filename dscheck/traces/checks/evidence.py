@@ -29,12 +29,19 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.checks.claims import CLAIMED_NAMES
 from dscheck.traces.checks.elections import GROUP_NAMES
-from dscheck.traces.checks.histories import guesses_types, of_two_types
+from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.event_descriptions import counted_with, listed_values, shortened
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.confused_values import ConfusedValues
-from dscheck.traces.events.event import ALIKE, CONFUSED, REPORTED_LEADER, Event, Trace
+from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
+from dscheck.traces.events.lossy_values import (
+    equals_no_copy,
+    is_lossy,
+    is_lossy_for_class,
+    is_lossy_in_file,
+    lossy_example,
+)
 from dscheck.traces.events.packed_events import (
     REVISION_FIELDS,
     at_nodes,
@@ -51,7 +58,7 @@ from dscheck.traces.formats.header_fields import header_value, is_from_recorder
 from dscheck.traces.formats.time_bases import scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
-from dscheck.traces.options import UNSET
+from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted, listed
 
 INPUT = "input"  # the name of findings about the input as a whole
@@ -205,27 +212,47 @@ def require_evidence(
     return tuple(reviewed)
 
 
-def unless_confused(trace: Trace, finding: TraceFinding, initial: object, *, has_own_model: bool) -> TraceFinding:
-    """Make a finding about a history unknown if it confuses two values. Either verdict may be wrong."""
+def unless_confused(
+    trace: Trace, finding: TraceFinding, options: VerifyOptions, *, has_own_model: bool
+) -> TraceFinding:
+    """Make a finding about a history unknown if it confuses two values. Either verdict may be wrong.
+
+    Otherwise an acceptance names a value that was checked in a lossy form, if there is one.
+    """
     if finding.outcome is TraceOutcome.NOT_ASKED:
         return finding
+    initial, example = options.initial, None
     for marks in _confusion_marks(trace, initial):
+        example = example or marks.get(LOSSY)
         if reason := marks.get(CONFUSED) or (has_own_model and marks.get(ALIKE)):
             return TraceFinding(finding.check, TraceOutcome.UNKNOWN, str(reason), kind="confused values")
     if initial is not UNSET and not has_own_model and trace.format != "records":
         for part, simpler in parts_of(initial):
-            if simpler is part and type(part).__eq__ is object.__eq__:
+            if simpler is part and equals_no_copy(part):
                 name = type(part).__name__
                 reason = f"`{name}` in the initial value has no `__eq__`, so no recorded copy equals it. Use an id."
                 return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="confused values")
-    return finding
+    if finding.outcome is not TraceOutcome.ACCEPTED:
+        return finding
+    return with_lossy_value(finding, example or _unmarked_example(trace, options))
+
+
+def _unmarked_example(trace: Trace, options: VerifyOptions) -> str | None:
+    """Return a lossy value that no recorder can have marked: in the option `initial`, or for a model class."""
+    given = [] if options.initial is UNSET else [options.initial]
+    example = lossy_example(given, is_lossy if trace.format in ("recorded", "records") else is_lossy_in_file)
+    if example or not isinstance(options.object, type):
+        return example
+    arguments = (part for event in trace.events if event.kind == "invoke" for part in (event.key, event.value))
+    return lossy_example([*(given or [trace.header.initial.get("value")]), *arguments], is_lossy_for_class)
 
 
 def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, object]]:
     """Yield those of the recorder, and those for Python values that no recorder has seen."""
-    for index in np.flatnonzero(packed(trace.events).with_other_fields([CONFUSED, ALIKE])):
+    for index in np.flatnonzero(packed(trace.events).with_other_fields([CONFUSED, ALIKE, LOSSY])):
         yield trace.events[int(index)].other
-    if trace.format == "records" or (trace.format == "recorded" and initial is not UNSET):
+    formats = trace.format.split(" and ")
+    if "records" in formats or ("recorded" in formats and initial is not UNSET):
         confused = ConfusedValues(trace.header.initial.get("value") if initial is UNSET else initial)
         for event in trace.events:
             if event.function is not None:

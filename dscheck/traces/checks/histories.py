@@ -68,6 +68,7 @@ from dscheck.wording import counted
 _DEFAULT_SEARCH_SECONDS = 60.0
 _MALFORMED = "malformed history"
 _UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
+_LOSSY = "some values were checked as text, a name, their elements or a copy, and are assumed to behave the same."
 ONLY_NULL = "Every read returned null."
 
 
@@ -219,6 +220,8 @@ def prepare(
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
     sentences = [chosen.ignored_fields(groups.representatives)]
     sentences += header_caveats(trace, has_initial=assumed.given or chosen.has_variables)
+    if isinstance(chosen, Lock) and frozen(assumed.value) == 0:
+        sentences.append("The initial value 0 is taken for a free lock, not for the name of its holder.")
     if echoing:
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
@@ -536,13 +539,23 @@ def _first_overlap(operations: OperationTable) -> Operation | None:
     return None
 
 
+def with_lossy_value(acceptance: TraceFinding, example: object) -> TraceFinding:
+    """Add a note, once, that a value was replaced on its way to a model or a comparison. None adds nothing."""
+    if example is None or _LOSSY in acceptance.reason:
+        return acceptance
+    return replace(acceptance, reason=f"{acceptance.reason}\nnote: {_LOSSY} Example: {example}")
+
+
 def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) -> TraceFinding:
     """Qualify an acceptance by a Python class that returns data classes or enum members. A file lacks their classes."""
     if finding.outcome is not TraceOutcome.ACCEPTED or not model.is_opaque:
         return finding
     from dscheck.traces.histories.models.python_object import PythonObject
 
-    if not isinstance(model, PythonObject) or not model.result_classes:
+    if not isinstance(model, PythonObject):
+        return finding
+    finding = with_lossy_value(finding, model.lossy_value)
+    if not model.result_classes:
         return finding
     if reason := model.confused_result(event.value for event in trace.events if event.kind == "ok"):
         return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="confused values")

@@ -13,7 +13,8 @@ from dataclasses import fields, is_dataclass
 from enum import Enum
 from typing import Any, NamedTuple
 
-from dscheck.traces.events.event import ALIKE, CONFUSED
+from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY
+from dscheck.traces.events.lossy_values import lossy_example
 from dscheck.traces.events.recorded_values import COLLECTIONS, frozen, plain
 from dscheck.traces.events.snapshots import differ
 
@@ -50,7 +51,7 @@ class ConfusedValues:
         self._found: dict[str, str] = {}
 
     def examine(self, function: object, key: object, value: Any) -> dict[str, str]:
-        """Add an event of an operation. Return its fields `CONFUSED` and `ALIKE`, each at most once in a history."""
+        """Add an event of an operation. Return its fields `CONFUSED`, `ALIKE` and `LOSSY`, each once in a history."""
         if CONFUSED in self._found:
             return {}
         earlier = set(self._found)
@@ -58,6 +59,8 @@ class ConfusedValues:
         if function == "txn" and isinstance(value, list) and all(isinstance(step, list) for step in value):
             key, keys, values = None, [step[1:2] for step in value], [step[2:] for step in value]
         initial, self._initial = self._initial, []
+        if LOSSY not in self._found and (example := lossy_example([*initial, *keys, *values])) is not None:
+            self._found[LOSSY] = example
         for role, roots, under in (("keys", keys, None), ("values", initial, None), ("values", values, key)):
             for part, field in _comparable_parts(roots):
                 if (problem := self._add(role, part, _place_of(under), field)) is not None:

@@ -20,6 +20,7 @@ NETWORK = "network"  # the node of message loss, duplication and link failures
 REPORTED_LEADER = "reported_leader"  # the entry of `Event.other` in which a node names the leader that it follows
 RESIGNED = "resigned"  # the role that marks the very moment at which a node stops leading
 ALIKE = "alike_values"  # like CONFUSED, for values under different keys or fields, which only a user's model compares
+LOSSY = "lossy_value"  # in `Event.other`: the first value of a history whose recorded form is not the value itself
 CONFUSED = "confused_values"  # in `Event.other`: why the values of a history do not compare as in the recorded program
 # Fields of `Event.other` that stand for `group`, best first.
 GROUP_SYNONYMS = (

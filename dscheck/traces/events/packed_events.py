@@ -21,6 +21,7 @@ from dscheck.traces.events.event import (
     ALIKE,
     CONFUSED,
     GROUP_SYNONYMS,
+    LOSSY,
     NOTHING,
     REPORTED_LEADER,
     Event,
@@ -38,6 +39,7 @@ REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in 
 CHECKED_OTHER_FIELDS = (
     ALIKE,
     CONFUSED,
+    LOSSY,
     *RESULT_FIELDS,
     *GROUP_SYNONYMS,
     *REVISION_FIELDS,

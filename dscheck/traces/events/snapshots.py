@@ -48,6 +48,8 @@ class Snapshots:
         return deepcopy(value, kept) if kept else copy
 
     def _copy_of(self, original: object) -> object:
+        if type(original) is object:  # It cannot change.
+            return original
         copies, address, state = self._copies, id(original), _state_of(original)
         if address not in copies or copies[address].state != state:
             try:

@@ -365,12 +365,12 @@ class _Verification:
     def _findings(
         self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None
     ) -> Iterator[TraceFinding]:
-        initial, is_own = self._options.initial, model is not None or self._options.object is not None
+        options, is_own = self._options, model is not None or self._options.object is not None
         # A spec may define operations that have the names of a workload.
         for check in checks_for(trace, self._options) if model is None and spec is None else self._checks:
             checked = trace if check.of_history else lines
             finding = self._supervised(trace, check.name, partial(self._run_and_blame, check, checked, file, model))
-            yield unless_confused(trace, finding, initial, has_own_model=is_own) if check.of_history else finding
+            yield unless_confused(trace, finding, options, has_own_model=is_own) if check.of_history else finding
         if not self._checks_conformance:
             return
         if spec is None:

@@ -14,6 +14,7 @@ from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.lossy_values import lossy_example
 from dscheck.traces.events.packed_events import (
     CHECKED_OTHER_FIELDS,
     EventColumns,
@@ -23,6 +24,7 @@ from dscheck.traces.events.packed_events import (
     nodes_in,
     times_of,
 )
+from dscheck.traces.events.recorded_values import Unserializable
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
@@ -157,10 +159,12 @@ class _NativeReader:
     def add_parsed(self, text: str, record: dict[str, Any], number: int) -> None:
         """Add an event or a header, and report each field to which its text gives two values."""
         repeated = repeated_keys(text, record)
-        self.add(decoded(record, Place(self._file, number)) if '"#' in text else record, number)
+        fields = decoded(record, Place(self._file, number)) if '"#' in text else record
+        self.add(fields, number)
         if not self._value_notes and '"#unserializable"' in text:
+            example = lossy_example([fields], lambda part: isinstance(part, Unserializable)) or "one"
             self._value_notes = (
-                f"Values saved only as text, as at line {number}, are assumed to be equal if their texts are.",
+                f"Values saved only as text, like {example} at line {number}, are assumed equal if their texts are.",
             )
         for key in repeated:
             if str(record.get("format")).startswith(FORMAT_FAMILY) or key.partition(".")[0] in FIELDS:

@@ -134,9 +134,9 @@ class Counter(_CountingContainer):
         return is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        rounds = any(isinstance(operation.argument, float) for operation in operations)
-        rounding = "Amounts with a fraction or an exponent give sums that are doubles, which may round."
-        return f"{super().ignored_fields(operations)} {rounding if rounds else ''}".strip()
+        double = next((one.argument for one in operations if isinstance(one.argument, float)), None)
+        rounding = f"Amounts with a fraction or an exponent ({double}) give sums that are doubles, which may round."
+        return f"{super().ignored_fields(operations)} {'' if double is None else rounding}".strip()
 
     def fits(self, operations: Sequence[Operation]) -> bool:
         """Whether a history of adds and reads belongs to a counter rather than a set."""

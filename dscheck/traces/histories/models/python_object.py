@@ -7,15 +7,18 @@ defining equality or copying, and two states are merged only if they cannot beha
 import inspect
 import io
 import pickle
+import re
 import traceback
 from collections.abc import Callable, Hashable, Iterable, Mapping, MutableMapping, MutableSequence, MutableSet
+from decimal import Decimal
 from types import FunctionType
-from typing import Any
+from typing import Any, NoReturn
 
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.recorded_values import Map, Truth, frozen, plain, text_of
+from dscheck.traces.events.lossy_values import equals_no_copy
+from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
     Call,
@@ -31,6 +34,7 @@ from dscheck.traces.histories.models.object_type import (
 
 _REFUSALS = (AssertionError, LookupError, ValueError)  # Raising one means that a call is impossible in this state.
 _MAX_DESCRIPTION_LENGTH = 200
+_NUMERIC_TEXT = re.compile(r"Decimal\('(-?\d+(?:\.\d+)?(?:E[-+]\d+)?)'\)|datetime\.\w+\((\d+(?:, \d+)+)")
 
 
 @record
@@ -47,6 +51,48 @@ class _Method:
     is_void: bool
 
 
+class _SavedText(str):
+    """The `repr` that a file has in place of an object. It raises `ModelError` where it visibly acts otherwise."""
+
+    __slots__ = ()
+
+    def _refuse(self, _other: object) -> NoReturn:
+        remedy = "Record a number or a string instead, or verify the trace in memory."
+        raise ModelError(f"The model computes with {self}, which a file has only as text. {remedy}")
+
+    __add__ = __radd__ = __mul__ = __rmul__ = _refuse
+
+    def _compared(self, other: Any) -> int:
+        """Return the sign of the comparison of two texts, unless their numbers or dates have another order."""
+        sign = _sign(str(self), str(other) if isinstance(other, str) else other)
+        own, others = _numbers_in(self), _numbers_in(other)
+        if own and others and _sign(own, others) != sign:
+            self._refuse(other)
+        return sign
+
+    def __lt__(self, other: str) -> bool:
+        return self._compared(other) < 0
+
+    def __le__(self, other: str) -> bool:
+        return self._compared(other) <= 0
+
+    def __gt__(self, other: str) -> bool:
+        return self._compared(other) > 0
+
+    def __ge__(self, other: str) -> bool:
+        return self._compared(other) >= 0
+
+
+def _sign(one: Any, other: Any) -> int:
+    return int(one > other) - int(one < other)
+
+
+def _numbers_in(text: str) -> list[Decimal]:
+    """Return the fields of the `repr` of a `Decimal`, a date or a time, and none for any other text."""
+    match = _NUMERIC_TEXT.match(text)
+    return [Decimal(number) for number in (match[1] or match[2]).split(", ")] if match else []
+
+
 def _methods_of(model: type) -> dict[str, _Method]:
     methods = {}
     for name in dir(model):
@@ -58,8 +104,19 @@ def _methods_of(model: type) -> dict[str, _Method]:
     return methods
 
 
+def _constants_of(model: type) -> dict[int, tuple[str, object]]:
+    """Return by id the class attributes and the global variables, with their names, that no copy would equal."""
+    scopes: list[Mapping[str, object]] = [vars(base) for base in model.__mro__[:-1]]
+    scopes += [one.__globals__ for scope in scopes for one in scope.values() if isinstance(one, FunctionType)]
+    named = (entry for scope in {id(scope): scope for scope in scopes}.values() for entry in scope.items())
+    return {id(value): (name, value) for name, value in named if equals_no_copy(value)}
+
+
 def _call(method: _Method, operation: Operation) -> Call:
-    """Return a call whose argument is the name and value of each parameter that is given."""
+    """Return a call whose argument is the name, value and `repr` of each parameter that is given.
+
+    Equal calls are interchangeable, but a model can tell 1 from 1.0, and the orders of a map apart.
+    """
     parameters = method.signature.parameters
     context = {"key": operation.key, "caller": operation.process}
     arguments = {name: value for name, value in context.items() if name in parameters and value is not None}
@@ -81,7 +138,8 @@ def _call(method: _Method, operation: Operation) -> Call:
         raise _wrong_arguments(method, operation) from None
     if method.is_void:
         require_success(operation)
-    return Call(method.name, tuple(arguments.items()), Unknown.RESULT if method.is_void else result_of(operation))
+    given = tuple((name, value, repr(value)) for name, value in arguments.items())
+    return Call(method.name, given, Unknown.RESULT if method.is_void else result_of(operation))
 
 
 def _wrong_arguments(method: _Method, operation: Operation) -> ValueError:
@@ -91,23 +149,28 @@ def _wrong_arguments(method: _Method, operation: Operation) -> ValueError:
     )
 
 
-def _thawed(value: Any) -> Any:
-    """Return a fresh value of the types that a JSON parser would produce."""
+def _thawed(value: Any, *, hashable: bool = False) -> Any:
+    """Return a fresh value of the types that a JSON parser would produce, or of their hashable counterparts."""
+    if isinstance(value, Unserializable):
+        return _SavedText(value)
     if isinstance(value, Truth):
         return value.value
     if isinstance(value, float):
         return float(value)  # A model's own code compares NaN as Python does.
     if isinstance(value, tuple):
-        return list(map(_thawed, value))
+        return (tuple if hashable else list)(_thawed(element, hashable=hashable) for element in value)
     if isinstance(value, Map):
-        return {key: _thawed(entry) for key, entry in value.items()}
-    return set(value) if isinstance(value, frozenset) else value
+        entries = ((_thawed(key, hashable=True), _thawed(entry, hashable=hashable)) for key, entry in value.items())
+        return Map(entries) if hashable else dict(entries)
+    if isinstance(value, frozenset):
+        return (frozenset if hashable else set)(_thawed(element, hashable=True) for element in value)
+    return value
 
 
 def _matches(returned: Any, recorded: Hashable) -> bool:
     """Compare a returned value with a recorded one. A set may be recorded as a list in any order."""
     value = frozen(returned)
-    if value == recorded:
+    if value == recorded or (isinstance(recorded, Unserializable) and repr(returned) == recorded):
         return True
     if isinstance(value, frozenset) and isinstance(recorded, tuple):
         return len(recorded) == len(value) and frozenset(recorded) == value
@@ -136,7 +199,9 @@ class PythonObject(ObjectType):
         self.functions = frozenset(self._named)
         self.updates = frozenset(name for name, method in self._named.items() if method.is_void)
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
+        self.lossy_value: str | None = None  # describes something that the class has received in another form
         self._model = model
+        self._constants = _constants_of(model)
         self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
         self._shared: list[Any] = []  # the class attributes whose contents are watched
         self._class_state = self._pickled_class_state()
@@ -150,7 +215,7 @@ class PythonObject(ObjectType):
             raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
         self._shared = list(filter(self._is_watched, self._class_attributes()))
         self._class_state = self._pickled_class_state()
-        return self._pickled(instance)
+        return self._pickled(instance, self._id_in_state)
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         method = self._methods[call.function]
@@ -158,10 +223,10 @@ class PythonObject(ObjectType):
         arguments: Any = call.argument
         name = f"{self._model.__name__}.{method.name}"
         try:
-            returned = getattr(instance, method.name)(**{name: _thawed(value) for name, value in arguments})
+            returned = getattr(instance, method.name)(**{name: _thawed(value) for name, value, _ in arguments})
         except _REFUSALS:
             return ()
-        except MemoryError:
+        except (MemoryError, ModelError):
             raise
         except Exception as error:
             remedy = "Correct the class. To refuse an operation, raise ValueError, LookupError or AssertionError."
@@ -177,7 +242,7 @@ class PythonObject(ObjectType):
         if is_legal and call.result is not Unknown.RESULT:
             for form, class_name in classes_in(returned):
                 self.result_classes.setdefault(form, set()).add(class_name)
-        return (self._pickled(instance),) if is_legal else ()
+        return (self._pickled(instance, self._id_in_state),) if is_legal else ()
 
     def confused_result(self, results: Iterable[object]) -> str | None:
         """Return a reason for doubt if a result has matched although it may have had another class."""
@@ -198,6 +263,8 @@ class PythonObject(ObjectType):
         method = self._named[operation.function.lower()]
         if len({getattr(self._model, name) for name in self._methods if name.lower() == method.name.lower()}) > 1:
             raise ValueError(f"{operation.invoked}: {method.name} differs from another method only in case. Rename one")
+        if "caller" in method.signature.parameters and operation.process.lstrip("-").isdigit():
+            self.lossy_value = f"the caller {operation.process}, as a string"
         return _call(method, operation)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
@@ -226,17 +293,22 @@ class PythonObject(ObjectType):
     def _pickled_class_state(self) -> tuple[Any, ...]:
         return (self._pickled(self._shared) if self._shared else b"", *self._class_attributes())
 
-    def _pickled(self, value: Any) -> bytes:
+    def _pickled(self, value: Any, identify: Callable[[Any], int | None] | None = None) -> bytes:
         output = io.BytesIO()
         try:
-            _Pickler(output, self._definition_id).dump(value)
+            _Pickler(output, identify or self._definition_id).dump(value)
         except (pickle.PicklingError, TypeError, AttributeError, RecursionError) as error:
             remedy = "Keep only plain data in its attributes."
             raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}. {remedy}") from error
         return output.getvalue()
 
+    def _id_in_state(self, value: Any) -> int | None:
+        if id(value) in self._constants:
+            self.lossy_value = f"`{self._constants[id(value)][0]}`, which has no `__eq__`"
+        return self._definition_id(value)
+
     def _definition_id(self, value: Any) -> int | None:
-        if not isinstance(value, type | FunctionType):
+        if not isinstance(value, type | FunctionType) and type(value) is not object:  # A sentinel keeps its identity.
             return None
         self._definitions[id(value)] = value
         return id(value)
