@@ -169,3 +169,40 @@ def test_an_acceptance_says_that_a_lock_with_the_initial_value_0_is_free():
     recorder.call(1, "acquire").ok()
     (result,) = dscheck.verify(recorder, model="owned-lock", initial=0).traces
     assert "taken for a free lock" in " ".join(result.assumptions)
+
+
+class Ticket:
+    def __init__(self, owner):
+        self.owner, self.uses = owner, 0
+
+    def __eq__(self, other):
+        return isinstance(other, Ticket) and self.owner == other.owner
+
+    def __hash__(self):
+        return 0
+
+    def is_reused(self):
+        self.uses += 1
+        return self.uses > 1
+
+
+def records_of(element, *results):
+    events = [({"kind": "invoke", "value": element}, {"kind": "ok", "value": result}) for result in results]
+    return [{"node": "a", "f": "contains", **event} for pair in events for event in pair]
+
+
+def test_a_model_class_cannot_change_a_recorded_argument():
+    ticket = Ticket(1)
+    dscheck.verify(records_of(ticket, False), model=judge(lambda _, given: given.is_reused()))
+    assert ticket.uses == 0
+
+
+def test_an_acceptance_names_an_object_whose_equality_needs_an_identity():
+    ticket = Ticket(Job())
+    report = dscheck.verify(records_of(ticket, False), model=Members, initial=[ticket])
+    assert examples_in(report) == [f"<{__name__}.Ticket object>"]
+
+
+def test_the_mark_of_a_lossy_value_is_not_an_unread_field(tmp_path):
+    (result,) = dscheck.verify(membership_test(Colour.R, False, tmp_path / "history.jsonl")).traces
+    assert not result.notes

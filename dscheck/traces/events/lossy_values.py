@@ -7,6 +7,7 @@ import math
 import re
 import reprlib
 from collections.abc import Callable, Iterable
+from copy import deepcopy
 from enum import Enum
 from types import FunctionType
 from typing import Any
@@ -41,12 +42,21 @@ def equals_no_copy(part: object) -> bool:
     return not is_shared and type(part).__eq__ is object.__eq__
 
 
+def equal_copy(value: object) -> object:
+    """Return a deep copy that equals a value, or None if there is none."""
+    try:
+        copy = deepcopy(value)
+        return copy if copy == value else None
+    except Exception:  # noqa: BLE001 - the object's own methods may raise anything
+        return None
+
+
 def is_lossy(part: Any) -> bool:
     """Whether recording loses the class or the identity of a value. In memory, a `Decimal` or a UUID stays itself."""
     if not is_lossy_in_file(part):
         return False
     is_converted = plain(part) is not part or isinstance(part, (str, int, float, *COLLECTIONS))
-    return is_converted or frozen(part) is not part or equals_no_copy(part)
+    return is_converted or frozen(part) is not part or (type(part) is not object and equal_copy(part) is None)
 
 
 def is_lossy_for_class(part: Any) -> bool:

@@ -14,6 +14,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import first_occurrences
 from dscheck.traces.events.event import (
     GROUP_SYNONYMS,
+    LOSSY,
     NOTHING,
     REPORTED_LEADER,
     Dot,
@@ -44,7 +45,7 @@ _QUOTED_COUNT = re.compile(r"\s*\d{1,19}\s*", re.ASCII)
 _INT = {int}
 _AUXILIARY_FIELDS = frozenset(
     {"other", "step", "observes", "torn", "message", "revision", "mod_revision", "version", "token", *GROUP_SYNONYMS}
-    | {REPORTED_LEADER}
+    | {REPORTED_LEADER, LOSSY}
 )
 _MAX_UNREAD_FIELDS = 6
 _LIKELY_MEANT = {

@@ -17,7 +17,7 @@ from typing import Any, NoReturn
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.lossy_values import equals_no_copy
+from dscheck.traces.events.lossy_values import equal_copy, equals_no_copy
 from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
@@ -164,7 +164,7 @@ def _thawed(value: Any, *, hashable: bool = False) -> Any:
         return Map(entries) if hashable else dict(entries)
     if isinstance(value, frozenset):
         return (frozenset if hashable else set)(_thawed(element, hashable=True) for element in value)
-    return value
+    return value if isinstance(value, str | int | None) or (copy := equal_copy(value)) is None else copy
 
 
 def _matches(returned: Any, recorded: Hashable) -> bool:
