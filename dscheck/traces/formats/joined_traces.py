@@ -25,13 +25,15 @@ from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
-from dscheck.traces.formats.spans import trace_of_spans
+from dscheck.traces.formats.spans import in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import depends_on_unit, in_common_unit, joined_time_bases, wrapping_nodes
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
+_OF_MAPPING = lazy_pattern(r":\d+: (?:no record|values such as) | no effect ")  # notes on its unused lines
 _NOT_RECOGNIZED = (
     "{} was not read with the named mapping of the other files, so its elections may have been skipped. Pass --mapping "
     "with that name, or check the file separately."
@@ -84,13 +86,15 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if mentions := [trace.mentioned for trace in traces if trace.mentioned is not None]:
         unread["mentioned"] = frozenset().union(*mentions)
         unread["unparsed"] += tuple(_NOT_RECOGNIZED.format(trace.name) for trace in traces if trace.is_guessed)
-    if len(formats) == 1 and all(trace.spans for trace in traces):  # messages connect spans of different files
-        spans = [span for trace in traces for span in trace.spans]
+    if all(trace.spans for trace in traces):  # messages connect spans of different files
+        coarser = "jaeger" if len(formats) > 1 else None
+        spans = [in_nanoseconds(span) if trace.format == coarser else span for trace in traces for span in trace.spans]
         count = _combined_notes(traces)[-1:] if unread["skipped"] else ()
-        of_lines = [note for trace in traces for note in trace.notes if note.startswith(files)]
+        notes = tuple(dict.fromkeys(note for trace in traces for note in trace.notes))
+        of_lines = [note for note in notes if note.startswith(files) or _OF_MAPPING.search(note)]
         traces.clear()
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
-        made = trace_of_spans(spans, name, NO_OPTIONS, formats[0], chosen, unit)
+        made = trace_of_spans(spans, name, NO_OPTIONS, " and ".join(formats), chosen, unit)
         header = replace(header, nodes=made.header.nodes)
         # Another file may settle a doubt about a span, or raise one. Those about lines remain.
         unread["unparsed"] = (*made.unparsed, *(doubt for doubt in unread["unparsed"] if doubt.endswith(REMEDY)))

@@ -23,6 +23,8 @@ CHANGES_ROLE = frozenset(
     {"acquire", "become", "became", "campaign", "change", "changed", "elect", "elected", "election", "promote", "won"}
 )
 _GENERAL_VERBS = frozenset({"acquire", "change", "changed", "promote"})  # These may have any object.
+_NAMES_OF_WORK = frozenset({"under", "holding", "inside"})  # These put other work within the lock.
+_QUALIFIER = lazy_pattern(r".*[./:#]")  # as in `etcd.Campaign`
 _OF_ELECTIONS = lazy_pattern(r"lead|role|state|term|lease|lock")
 _ERROR_CODES = (2, "STATUS_CODE_ERROR")
 
@@ -37,6 +39,12 @@ class Mention(NamedTuple):
     last: Moment
     words: frozenset[str]
     fields: dict[str, Any]
+
+    @property
+    def name(self) -> str:
+        """The name of the span or span event."""
+        _, part = self.first
+        return self.span.events[part][1] if isinstance(part, int) else self.span.name
 
 
 @lru_cache(maxsize=4096)
@@ -66,7 +74,8 @@ def time_of(span: Span, moment: Moment) -> int:
 def only_mentions_lock(record: Mention) -> bool:
     """Whether a verb such as `wait` refers to the lock. In `refresh token`, it may name the work done under it."""
     rest = record.words - ONLY_MENTIONS - ACQUIRES
-    return not record.words.isdisjoint(ONLY_MENTIONS) and (not rest or not rest.isdisjoint(_NAMES_OF_LOCKS))
+    is_of_lock = not rest or (not rest.isdisjoint(_NAMES_OF_LOCKS) and rest.isdisjoint(_NAMES_OF_WORK))
+    return is_of_lock and not record.words.isdisjoint(ONLY_MENTIONS)
 
 
 def has_other_object(record: Mention) -> bool:
@@ -120,7 +129,7 @@ def without_repeated_steps(records: Sequence[Mention]) -> list[Mention]:
     plain: dict[tuple[str, str], list[tuple[int, bool, Mention]]] = {}
     for record in records:
         releases = is_release(record)
-        if is_vague(record) or (releases and record.first != record.last and _failed(record.span)):
+        if is_vague(record) or (releases and record.first != record.last and has_failed(record.span)):
             unsure.append(record)
         elif releases or (is_acquire(record, is_released=True) and succeeds(record)):
             time = time_of(record.span, record.first if releases else record.last)
@@ -152,7 +161,7 @@ def without_repeated_steps(records: Sequence[Mention]) -> list[Mention]:
 
 def succeeds(record: Mention) -> bool:
     """Whether an acquire got its lock, by its `hold` or else the status of its span."""
-    return bool(record.fields.get("hold", record.first == record.last or not _failed(record.span)))
+    return bool(record.fields.get("hold", record.first == record.last or not has_failed(record.span)))
 
 
 def may_change_role(record: Mention) -> bool:
@@ -160,8 +169,19 @@ def may_change_role(record: Mention) -> bool:
     verbs = record.words & CHANGES_ROLE
     rest = record.words - verbs
     is_of_role = any(is_role(word) or _OF_ELECTIONS.match(word) for word in rest)
-    is_general = bool(verbs and rest) and verbs <= _GENERAL_VERBS and not is_of_role
+    is_noun = verbs == {"campaign"} and words_in(_QUALIFIER.sub("", record.name)) != verbs  # `send campaign`
+    is_general = bool(verbs and rest) and (verbs <= _GENERAL_VERBS or is_noun) and not is_of_role
     return is_general and "role" in record.fields and record.first != record.last
+
+
+def may_precede(attempt: Mention, lead: Mention) -> bool:
+    """Whether a span that changes a role may have had it before a leader's role that its node takes within the span.
+
+    A candidate's `election` includes its victory. But until `become follower` ends, its node may simply still lead.
+    """
+    steps_down = not attempt.words.isdisjoint(("become", "became", "change", "changed"))
+    is_candidate = "candidate" in attempt.fields["role"].lower()
+    return is_candidate or not steps_down or not lead.words.isdisjoint(CHANGES_ROLE)
 
 
 def is_release(record: Mention) -> bool:
@@ -182,7 +202,7 @@ def is_acquire(record: Mention, *, is_released: bool) -> bool:
     return is_released and record.words.isdisjoint(HOLDS) and ("hold" in record.fields or "lock" in record.words)
 
 
-def _failed(span: Span) -> bool:
+def has_failed(span: Span) -> bool:
     """Whether a span has the error status of OTLP, or the tag that Jaeger uses for it."""
     code = span.status.get("code") if isinstance(span.status, dict) else None
     return code in _ERROR_CODES or span.attributes.get("error") in (True, "true")

@@ -7,10 +7,11 @@ no longer once `release` has begun. Any other span with a lock is the critical s
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
+from dscheck.traces.events.event import RESIGNED
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.span_attributes import (
     STATE_FIELDS,
@@ -30,6 +31,7 @@ from dscheck.traces.formats.span_names import (
     Mention,
     Moment,
     announces_leader,
+    has_failed,
     has_other_object,
     is_acquire,
     is_denied,
@@ -45,11 +47,32 @@ from dscheck.traces.formats.span_names import (
     words_in,
 )
 from dscheck.traces.formats.span_record import Span
+from dscheck.traces.formats.span_roles import (
+    GROUP_FIELDS,
+    TimedRole,
+    attempts_in,
+    contested_leader_span,
+    group_of,
+    moment_of_role,
+    unconfirmed_claim,
+    ungrouped_end,
+)
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import counted, listed
 
 _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
+_NUMBERED = lazy_pattern(r"(?<![^\W_])[0-9a-fA-F-]*\d[0-9a-fA-F-]*(?![^\W_])")  # a number or an id in a name
 _MAX_LISTED = 10
+_MAX_NAMES = 50
+# The ways in which a name is read.
+_ACQUIRE = "acquire their lock when they end"
+_RELEASE = "release their lock when they start"
+_FAILED_RELEASE = "release their lock, although their status is an error"
+_SECTION = "hold their lock from start to end"
+_NO_STEP = "neither acquire nor release a lock"
+_ROLE_AT_END = "have their role only once they end"
+_ROLE_AT_START = "set their role when they start"
+_TENURE = "lead from start to end, and then resign"
 
 
 class SpanStates:
@@ -69,6 +92,7 @@ class SpanStates:
         self._sources: dict[str, str] = {}
         self._assumptions: dict[str, None] = {}
         self._unread: dict[str, None] = {}
+        self._readings: dict[str, dict[str, str]] = {}  # for each reading, one example of every name
         self._without_role = ""
         self._mapped = mapped
         self._span_count = len(spans)
@@ -95,16 +119,22 @@ class SpanStates:
             unread = listed((f"`{key}`" for key in keys if key not in self._mapped), _MAX_LISTED)
             notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
             notes += filter(None, (self._without_role,))
+            for reading, names in self._readings.items():
+                notes.append(f"It is assumed that these {reading}: {listed(map(repr, names.values()), _MAX_NAMES)}.")
         return (*notes, *self._assumptions)
 
     def _records(self, position: int, span: Span) -> Iterator[Mention]:
         own = self._fields(span.name, span.attributes)
-        shared = {name: value for name, value in own.items() if name in ("lock", "group", *GROUP_SYNONYMS)}
+        shared = {name: value for name, value in own.items() if name in ("lock", *GROUP_FIELDS)}
         if own:
             yield Mention(span, (position, "start"), (position, "end"), words_in(span.name), own)
+        if "lock" not in own:
+            self._read_without_lock(span.name)
         for number, (_, name, attributes) in enumerate(span.events):
             fields = self._fields(name, attributes)
             words = words_in(name)
+            if "lock" not in fields and ("lock" not in own or not (fields or words & (ACQUIRES | RELEASES))):
+                self._read_without_lock(name)
             if fields or (shared and words & (ACQUIRES | RELEASES)):
                 record = Mention(span, (position, number), (position, number), words, shared | fields)
                 is_explicit = "lock" in fields or ("hold" in fields and not (fields["hold"] and is_release(record)))
@@ -114,6 +144,13 @@ class SpanStates:
                         "else. Give it the attribute `hold`, or use a name such as `lock released`."
                     )
                 yield record
+
+    def _read_as(self, reading: str, name: str) -> None:
+        self._readings.setdefault(reading, {}).setdefault(_NUMBERED.sub("", name[:80]), name[:80])
+
+    def _read_without_lock(self, name: str) -> None:
+        if not words_in(name).isdisjoint(("lock", "unlock", "mutex", "lease")):
+            self._read_as(_NO_STEP, name)
 
     def _doubt_once(self, doubt: str) -> None:
         self.doubts = self.doubts or [doubt]
@@ -141,23 +178,34 @@ class SpanStates:
         self.fields.setdefault(moment, {}).update(fields)
 
     def _read_locks(self, records: Sequence[Mention], spans: Sequence[Span]) -> None:
+        mentions = records
         records = without_repeated_steps(without_vain_steps(records))
+        read: dict[Moment, str] = {}
         released = {record.fields["lock"] for record in records if is_release(record)}
         # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
         spanned = {use_of(record) for record in records if record.first != record.last and record.words & HOLDS}
         sections = []
         unclear = []
+        entries = []  # the acquires that such a span ends
         explicit: dict[tuple[str, str], list[tuple[int, bool]]] = {}  # the times at which `hold` is set
         for record in records:
             lock = record.fields["lock"]
             self._set(record.first, lock=lock)
             if is_release(record):
                 self._set(record.first, hold=False)
+                read[record.first] = (
+                    _FAILED_RELEASE if has_failed(record.span) and record.first != record.last else _RELEASE
+                )
                 explicit.setdefault(use_of(record), []).append((time_of(record.span, record.first), False))
             elif is_acquire(record, is_released=lock in released):
-                if succeeds(record) and (lock in released or use_of(record) not in spanned or record.words & HOLDS):
+                if not succeeds(record):
+                    continue
+                read[record.first] = _ACQUIRE
+                if lock in released or use_of(record) not in spanned or record.words & HOLDS:
                     self._set(record.last, lock=lock, hold=True)
                     explicit.setdefault(use_of(record), []).append((time_of(record.span, record.last), True))
+                else:
+                    entries.append(record)
             elif record.first != record.last and record.words.isdisjoint(ONLY_MENTIONS):
                 sections.append(record)
             elif not only_mentions_lock(record):
@@ -168,6 +216,10 @@ class SpanStates:
         own = [record for record in sections if _is_own_section(record, explicit.get(use_of(record), ()))]
         if len(own) < len(sections):
             self._assumptions["Where a node records acquires or releases, only these say when it holds a lock."] = None
+        read |= {record.first: _SECTION for record in own}
+        for record in mentions:
+            self._read_as(read.get(record.first, _NO_STEP), record.name)
+        own = self._with_entries(own, entries)
         self._read_sections(own, [record for record in unclear if use_of(record) not in explicit], spans)
         holders = Counter(lock for _, lock in set(map(use_of, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
@@ -177,11 +229,28 @@ class SpanStates:
                 "the attribute in a mapping file: `lock = NAME`."
             )
 
+    def _with_entries(self, sections: Sequence[Mention], entries: Iterable[Mention]) -> list[Mention]:
+        """Begin each section at the acquire before it. An acquire without a section holds its lock from then on."""
+        by_use: dict[tuple[str, str], list[Mention]] = {}
+        for section in sorted(sections, key=lambda section: end_of(section.span)):
+            by_use.setdefault(use_of(section), []).append(section)
+        for entry in entries:
+            of_use = by_use.get(use_of(entry), [])
+            time = time_of(entry.span, entry.last)
+            if entry.first != entry.last and entry.span.end is None:
+                continue
+            at = bisect_left(of_use, time, key=lambda section: end_of(section.span))
+            if at == len(of_use):
+                self._set(entry.last, lock=entry.fields["lock"], hold=True)
+            elif time < of_use[at].span.start:
+                of_use[at] = of_use[at]._replace(first=entry.last, span=replace(of_use[at].span, start=time))
+        return [section for of_use in by_use.values() for section in of_use]
+
     def _doubt_verb(self, records: Sequence[Mention], released: Container[str]) -> None:
         """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
 
-        It is an acquire if a node that uses this name releases the lock. It is a release if it shares a word with an
-        acquire of its node, as in `Redlock.acquire` and `Redlock.release`.
+        It is an acquire if a node that uses this name releases the lock. It is a release if its other words are those
+        of an acquire of its node, as in `Redlock.acquire` and `Redlock.release`. A false `hold` needs an acquire too.
         """
         releasing = {use_of(record) for record in records if is_release(record)}
         paired = {record.words for record in records if use_of(record) in releasing}
@@ -189,19 +258,20 @@ class SpanStates:
         for record in records:
             if not is_release(record) and is_acquire(record, is_released=record.fields["lock"] in released):
                 acquires.setdefault(use_of(record), set()).update(record.words)
-        for record in filter(is_vague, records):
+        for record in records:
             lock = record.fields["lock"]
-            if is_release(record):
-                verb, opposite = "release", "acquire"
-                is_settled = not (record.words.isdisjoint(acquires.get(use_of(record), ())) or is_denied(record))
+            verb, opposite = ("release", "acquire") if is_release(record) else ("acquire", "release")
+            if is_release(record) and record.first != record.last and record.words.isdisjoint(RELEASES):
+                is_settled = use_of(record) in acquires and record.words.isdisjoint(HOLDS)
+            elif not is_vague(record):
+                continue
+            elif is_release(record):
+                is_settled = record.words - RELEASES <= acquires.get(use_of(record), set()) and not is_denied(record)
             else:
-                verb, opposite = "acquire", "release"
                 is_settled = record.words in paired if lock in released else not has_other_object(record)
             if not is_settled:
-                _, part = record.first
-                name = record.span.events[part][1] if isinstance(part, int) else record.span.name
                 self._doubt_once(
-                    f"{shortened(name)} ({record.span.place}) may hold its lock or {verb} it. "
+                    f"{shortened(record.name)} ({record.span.place}) may hold its lock or {verb} it. "
                     f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node."
                 )
 
@@ -224,9 +294,8 @@ class SpanStates:
         ambiguous = None
         for family in _families(records, parents):
             for first, last in _overlapping(family):
-                self._set(first.first, hold=True)
+                self._set(first.first, lock=first.fields["lock"], hold=True)
                 self._set(last.last, lock=last.fields["lock"], hold=False)
-                self._assumptions["A span with a lock holds it from its start to its end."] = None
                 if "lock" in first.words and first.words.isdisjoint(HOLDS) and "hold" not in first.fields:
                     ambiguous = ambiguous or first.span
         if ambiguous is not None:
@@ -238,19 +307,29 @@ class SpanStates:
     def _read_roles(self, records: Sequence[Mention]) -> None:
         roles = [record.fields["role"] for record in records if "role" in record.fields]
         records_other_roles = any(attribute_value("role", "role", role) and not mentions_leader(role) for role in roles)
-        tenures: dict[tuple[str, str], list[Mention]] = {}
-        elections: dict[str, list[tuple[int, Mention]]] = {}  # the roles of each group, and when they are set
+        # With one group, a role without a group belongs to it.
+        has_groups = len({group_of(record) for record in records if "role" in record.fields} - {None}) > 1
+        attempts = attempts_in(records, has_groups=has_groups)
+        tenures: dict[tuple[str, str | None], list[Mention]] = {}
+        elections: dict[str | None, list[TimedRole]] = {}
         for record in records:
-            group = {name: value for name, value in record.fields.items() if name in ("group", *GROUP_SYNONYMS)}
+            group = {name: value for name, value in record.fields.items() if name in GROUP_FIELDS}
+            election = group_of(record) if has_groups else None
             state = {name: value for name, value in record.fields.items() if name in ("role", "term")}
             is_change = "role" in state and not record.words.isdisjoint(CHANGES_ROLE)
-            moment = record.last if is_change and record.span.end is not None else record.first
+            moment = record.first if record.first in attempts else moment_of_role(record)
             if state:
                 self._set(moment, **state, **group)
             if "role" in state:
-                elections.setdefault(str(group), []).append((time_of(record.span, moment), record))
-            if "role" in state and not (is_change or records_other_roles or record.first == record.last):
-                tenures.setdefault((record.span.node, str(group)), []).append(record._replace(fields=group))
+                elections.setdefault(election, []).append((time_of(record.span, moment), record))
+            if "role" not in state or record.first == record.last:
+                continue
+            if is_change or records_other_roles:
+                self._read_as(_ROLE_AT_START if moment == record.first else _ROLE_AT_END, record.name)
+            else:
+                self._read_as(_TENURE, record.name)
+                tenures.setdefault((record.span.node, election), []).append(record._replace(fields=group))
+        self.doubts += filter(None, map(unconfirmed_claim, elections.values()))
         if not any("term" in record.fields for record in records):
             self._doubt_unread_term(records)
             if span := next((record.span for record in records if may_change_role(record)), None):
@@ -258,9 +337,9 @@ class SpanStates:
                     f"The span {shortened(span.name)} ({span.place}) may have its role or only lead to it. Record "
                     "terms, or use a name such as `lead` or `become leader`."
                 )
-            self.doubts += filter(None, map(_contested_leader_span, elections.values()))
+            self.doubts += filter(None, map(contested_leader_span, elections.values()))
+        self.doubts += filter(None, (ungrouped_end(tenures),))
         for of_node in tenures.values():
-            self._assumptions["A span with a leader's role leads from its start to its end."] = None
             for _, record in _overlapping(of_node):
                 self._set(record.last, role=RESIGNED, **record.fields)
 
@@ -329,35 +408,3 @@ def _overlapping(records: Sequence[Mention]) -> Iterator[tuple[Mention, Mention]
         elif end_of(record.span) > end_of(last.span) or record.span.start == last.span.end:
             last = record
     yield first, last
-
-
-def _contested_leader_span(roles: Sequence[tuple[int, Mention]]) -> str:
-    """Describe a leader's span that outlasts another role of its node, if a second node leads before it ends.
-
-    The span may be a request that outlived the leadership, or the leadership itself. A span event or a name such as
-    `become follower` records the change of role, and settles this.
-
-    Args:
-        roles: the records with a role in one group, and the times at which they set it.
-    """
-    longest: dict[str, Span] = {}  # the leader's span of each node that ends last
-    interrupted: dict[str, Span] = {}
-    for time, record in sorted(roles, key=lambda pair: pair[0]):
-        node = record.span.node
-        is_period = record.first != record.last and record.words.isdisjoint(CHANGES_ROLE)
-        if mentions_leader(record.fields["role"]):
-            interrupted = {other: span for other, span in interrupted.items() if time < end_of(span)}
-            if span := next((span for other, span in interrupted.items() if other != node), None):
-                return (
-                    f"{node} leads ({record.span.place}) during the span {shortened(span.name)} ({span.place}), in "
-                    f"which {span.node} has both a leader's role and another one. End that span with the leadership, "
-                    "or record the change in a span event."
-                )
-            if is_period:
-                longest[node] = max(longest.get(node, record.span), record.span, key=end_of)
-        elif not is_period:
-            longest.pop(node, None)
-            interrupted.pop(node, None)
-        elif node in longest:
-            interrupted[node] = longest[node]
-    return ""

@@ -27,6 +27,7 @@ from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
 from dscheck.traces.formats.span_names import Moment
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_states import SpanStates
+from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
 _ID = re.compile(r"[0-9a-fA-F]+")
@@ -240,11 +241,21 @@ def trace_of_spans(
             else f"{repeated:,} spans were delivered twice and count"
         )
         notes = (*notes, f"{was} once.")
+    if unpaired := _unpaired(spans, messages):
+        subject = f"{counted(len(unpaired), 'span')} of servers or consumers, the first at {unpaired[0].place},"
+        reason = "the sender is missing or the service already has it"
+        notes = (*notes, f"It is assumed that {subject} received no message, since {reason}.")
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
         notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
     return Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=tuple(states.doubts))
+
+
+def in_nanoseconds(span: Span) -> Span:
+    """Convert a span whose times are in microseconds."""
+    events = tuple((time and time * 1000, name, attributes) for time, name, attributes in span.events)
+    return replace(span, start=span.start * 1000, end=span.end and span.end * 1000, events=events)
 
 
 def maps_attributes(mapping: FieldMapping) -> bool:
@@ -286,12 +297,16 @@ def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
     for number, span in enumerate(spans):
         same: tuple[object, ...]
         same = (span.key, span.kind, span.node, span.name, span.start, span.end) if span.span_id else (number,)
-        if same in unique and (unique[same].attributes, unique[same].events) != (span.attributes, span.events):
+        if same in unique and _content(unique[same]) != _content(span):
             same = (number,)  # the copies differ, and either may have the lock or the role
         if same not in unique:
             shared = span.kind == "server" and span.key in clients
             unique[same] = replace(span, key=f"{span.key}/server", causes=(span.key,)) if shared else span
     return list(unique.values()), len(spans) - len(unique)
+
+
+def _content(span: Span) -> tuple[object, ...]:
+    return span.attributes, span.events, span.status, span.host, span.is_truncated
 
 
 def _depths(spans: list[Span]) -> dict[str, int]:
@@ -379,6 +394,17 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span]]:
             endpoints[span.key, "end"] = [("send", f"{name}/response", sender.node)]
             endpoints[key, "end"] = [("recv", f"{name}/response", span.node)]
     return endpoints, late
+
+
+def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
+    """Return the spans that may be a second delivery of a message, or the delivery of one that was never sent."""
+    by_key = {span.key: span for span in spans}
+    unpaired = []
+    for span in (span for span in spans if span.kind in ("server", "consumer")):
+        expected = {key for key in span.causes if key not in by_key or _receives(by_key[key], span)}
+        if len(expected) > sum(kind == "recv" for kind, _, _ in messages.get((span.key, _arrival(span)), ())):
+            unpaired.append(span)
+    return unpaired
 
 
 def _receives(sender: Span, span: Span) -> bool:

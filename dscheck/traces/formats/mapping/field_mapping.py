@@ -52,6 +52,7 @@ class MappingLine:
         path: the first key of its path, or empty.
         fits: it has matched at least one record.
         untranslated: for a rule, the first value that none of its translations matched.
+        drops_null: for a rule, it has found a null, which it treats as absent.
     """
 
     number: int
@@ -59,6 +60,7 @@ class MappingLine:
     path: str = ""
     fits: bool = field(default=False, compare=False)
     untranslated: str | None = field(default=None, compare=False)
+    drops_null: bool = field(default=False, compare=False)
 
 
 def unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], names: Iterable[str]) -> tuple[str, ...]:
@@ -93,6 +95,7 @@ def unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], names
 
 
 ABSENT: Any = object()
+_NULL: Any = object()  # what a path finds where the record has null
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _MAX_CACHED = 10_000
 _SETTINGS = {
@@ -158,6 +161,9 @@ class Rule:
         value = self.source(of, node)
         if value is ABSENT:
             return value
+        if value is _NULL:
+            self.lines[0].drops_null = True
+            return ABSENT
         self.lines[0].fits = True
         if not self.table:
             return value
@@ -294,7 +300,10 @@ class FieldMapping:
                 raise TraceError(
                     place, f"`{rule.name}` cannot be computed: {error}", f"{self.file}:{rule.line}"
                 ) from None
-            if value is ABSENT or value is None:
+            if value is ABSENT:
+                continue
+            if value is None:
+                rule.lines[0].drops_null = True
                 continue
             if value.__class__ is str:
                 value = typed(rule.name, value, written_as_text=of_texts)
@@ -330,6 +339,11 @@ class FieldMapping:
                     *notes,
                     f"{self.file}:{first.number}: values such as {example} match no translation of `{rule.name}`.",
                 )
+        # Null is a value of a variable. For an operation, it differs from absence only if an earlier rule then applies.
+        values = [rule for rule in self.rules if rule.name == "value"][1:]
+        parts = [rule for rule in self.rules if rule.name.startswith(("vars.", "vars_before.", "args."))]
+        if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.lines[0].drops_null):
+            notes = (*notes, f"In these lines of {self.file}, null is assumed to mean no value, not `none`: {lines}.")
         for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
             key = next((key for key in keys if key in names), None)
             if not self.is_partial and "role" in self.fields and key and name not in self.fields:
@@ -467,7 +481,7 @@ def _timestamp(function: str, look_up: Term) -> Term:
 
     def written(of: Mapping[str, Any], node: str) -> Any:
         found = look_up(of, node)
-        if found is ABSENT:
+        if found is ABSENT or found is _NULL:
             return found
         if function == "date":
             date_in_nanoseconds(found)
@@ -485,7 +499,7 @@ def _joined(terms: list[Term]) -> Term:
 
     def joined(of: Mapping[str, Any], node: str) -> Any:
         values = [term(of, node) for term in terms]
-        return ABSENT if ABSENT in values else "".join(map(as_text, values))
+        return ABSENT if ABSENT in values or _NULL in values else "".join(map(as_text, values))
 
     return joined
 
@@ -497,7 +511,7 @@ def _term(text: str, place: Place) -> Term:
         if function[1] == "own":
             return lambda of, node: _own(look_up(of, node), node)
         convert = date_in_nanoseconds if function[1] == "date" else seconds_in_nanoseconds
-        return lambda of, node: ABSENT if (found := look_up(of, node)) is ABSENT else convert(found)
+        return lambda of, node: found if (found := look_up(of, node)) in (ABSENT, _NULL) else convert(found)
     try:
         value = DECODER.decode(text)
     except (ValueError, RecursionError):
@@ -520,7 +534,7 @@ def _path(text: str, place: Place) -> Term:
 
     if len(names) == 1:
         only = names[0]
-        return lambda of, _: ABSENT if (found := of.get(only)) is None else found
+        return lambda of, _: _NULL if (found := of.get(only, ABSENT)) is None else found
 
     def look_up(of: Mapping[str, Any], _: str) -> Any:
         found: Any = of
@@ -532,9 +546,9 @@ def _path(text: str, place: Place) -> Term:
             elif isinstance(found, list) and name.isdecimal() and name.isascii() and int(name[:9]) < len(found):
                 found = found[int(name[:9])]
             else:
-                found = of.get(text)  # logfmt has flat keys with dots in them
+                found = of.get(text, ABSENT)  # logfmt has flat keys with dots in them
                 break
-        return ABSENT if found is None else found
+        return _NULL if found is None else found
 
     return look_up
 

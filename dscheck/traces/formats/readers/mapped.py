@@ -186,6 +186,7 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
+        translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
             if logged.pop(UNKNOWN_OFFSET, False) and _SHORT_DELAY not in self._notes:
@@ -217,7 +218,8 @@ class MappedReader:
                 self._reading.add(logged, native)
             else:
                 continue
-            if isinstance(logged, TextRecord) and (problem := self._spellings.record_problem(logged, native, place)):
+            is_parsed = translates_values or isinstance(logged, TextRecord)
+            if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
                 self.skipped.doubt(line, problem)
             yield entry
 

@@ -77,7 +77,8 @@ def _records(
         elif match := expression.search(line) if searches else _full_match(expression, line):
             if searches and has_event_groups and expression.search(line, max(1, match.end()), _SEARCH_LENGTH):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
-            yield number, TextRecord({**match.groupdict(), **prefix})
+            groups = match.groupdict()  # A field of the collector must not replace a part of the line.
+            yield number, TextRecord(groups | {key: value for key, value in prefix.items() if groups.get(key) is None})
         elif is_specific and expression.search(line[:_SEARCH_LENGTH]):
             skipped.add_partial_match(number, line)
         elif number == source.unterminated_line and number > 1:

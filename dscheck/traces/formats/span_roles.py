@@ -1,0 +1,131 @@
+"""Finds where the roles of overlapping spans would end a leadership that may have lasted."""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Mapping, Sequence
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
+from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
+from dscheck.traces.formats.service_logs.log_fields import is_role
+from dscheck.traces.formats.span_attributes import end_of
+from dscheck.traces.formats.span_names import (
+    CHANGES_ROLE,
+    Mention,
+    Moment,
+    announces_leader,
+    may_precede,
+    time_of,
+    words_in,
+)
+from dscheck.traces.formats.span_record import Span
+
+GROUP_FIELDS = ("group", *GROUP_SYNONYMS)
+
+TimedRole = tuple[int, Mention]  # a record with a role, and the time at which it sets it
+
+
+def group_of(record: Mention) -> str | None:
+    """Return the election of a record, from the first field that names one."""
+    return next((record.fields[name] for name in GROUP_FIELDS if name in record.fields), None)
+
+
+def moment_of_role(record: Mention) -> Moment:
+    """Return when a record sets its role: at its end if its name is that of a change."""
+    is_change = "role" in record.fields and not record.words.isdisjoint(CHANGES_ROLE)
+    return record.last if is_change and record.span.end is not None else record.first
+
+
+def _rank(record: Mention) -> int:
+    """Return 2 for a leader's role, 1 for one that `--word` may make a leader's, and 0 for any other."""
+    role = record.fields["role"]
+    if mentions_leader(role):
+        return 2 if words_in(role).isdisjoint(("not", "non", "pre")) else 0
+    return 0 if is_role(role) or role == RESIGNED else 1
+
+
+def attempts_in(records: Sequence[Mention], *, has_groups: bool) -> set[Moment]:
+    """Return the spans whose role, if set at their end, would undo a leadership that began within them."""
+    leads: dict[tuple[str, str | None], list[TimedRole]] = {}
+    others = []
+    for record in (record for record in records if "role" in record.fields):
+        key = record.span.node, group_of(record) if has_groups else None
+        if _rank(record) > 0:
+            leads.setdefault(key, []).append((time_of(record.span, moment_of_role(record)), record))
+        if _rank(record) < 2 and moment_of_role(record) != record.first:
+            others.append((key, record))
+    for of_node in leads.values():
+        of_node.sort(key=lambda role: role[0])
+    attempts = set()
+    for key, record in others:
+        of_node = leads.get(key, [])
+        first = bisect_left(of_node, record.span.start, key=lambda role: role[0])
+        last = bisect_right(of_node, end_of(record.span), key=lambda role: role[0])
+        within = (lead for time, lead in of_node[first:last] if time > record.span.start or lead.span is record.span)
+        if any(_rank(lead) > _rank(record) and may_precede(record, lead) for lead in within):
+            attempts.add(record.first)
+    return attempts
+
+
+def unconfirmed_claim(roles: Sequence[TimedRole]) -> str:
+    """Describe a name such as `won election` with another role, unless its node next leads, in the same term."""
+    claims: dict[str, Mention] = {}
+    for _, record in sorted(roles, key=lambda role: role[0]):
+        if claim := claims.get(record.span.node):
+            terms = {one.fields.get("term") for one in (claim, record)} - {None}
+            if mentions_leader(record.fields["role"]) and len(terms) < 2:
+                del claims[record.span.node]
+            else:
+                break
+        elif not mentions_leader(record.fields["role"]) and announces_leader(record.name):
+            claims[record.span.node] = record
+    else:
+        claim = next(iter(claims.values()), None)
+    if claim is None:
+        return ""
+    return f"{shortened(claim.name)} ({claim.span.place}) announces a leader, but has another role. Record the new one."
+
+
+def ungrouped_end(tenures: Mapping[tuple[str, str | None], Sequence[Mention]]) -> str:
+    """Describe a leader's span within which one without a group ends, since that would resign in all groups."""
+    ends = {
+        node: sorted(end_of(one.span) for one in spans) for (node, group), spans in tenures.items() if group is None
+    }
+    for (node, group), records in tenures.items():
+        for span in (record.span for record in records if group is not None and node in ends):
+            if bisect_right(ends[node], span.start) < bisect_left(ends[node], end_of(span)):
+                return (
+                    f"A leader's span without a group ends during {shortened(span.name)} ({span.place}). Give it one."
+                )
+    return ""
+
+
+def contested_leader_span(roles: Sequence[TimedRole]) -> str:
+    """Describe a leader's span that outlasts another role of its node, if a second node leads before it ends.
+
+    The span may be a request that outlived the leadership, or the leadership itself. A span event or a name such as
+    `become follower` records the change of role, and settles this.
+
+    Args:
+        roles: the records with a role in one group, and the times at which they set it.
+    """
+    longest: dict[str, Span] = {}  # the leader's span of each node that ends last
+    interrupted: dict[str, Span] = {}
+    for time, record in sorted(roles, key=lambda pair: pair[0]):
+        node = record.span.node
+        is_period = record.first != record.last and record.words.isdisjoint(CHANGES_ROLE)
+        if mentions_leader(record.fields["role"]):
+            interrupted = {other: span for other, span in interrupted.items() if time < end_of(span)}
+            if span := next((span for other, span in interrupted.items() if other != node), None):
+                return (
+                    f"{node} leads ({record.span.place}) during the span {shortened(span.name)} ({span.place}), in "
+                    f"which {span.node} has both a leader's role and another one. End that span with the leadership, "
+                    "or record the change in a span event."
+                )
+            if is_period:
+                longest[node] = max(longest.get(node, record.span), record.span, key=end_of)
+        elif not is_period:
+            longest.pop(node, None)
+            interrupted.pop(node, None)
+        elif node in longest:
+            interrupted[node] = longest[node]
+    return ""

@@ -1,0 +1,161 @@
+"""Readings of spans and mapped values that must not hide a violation, or that an acceptance must state."""
+
+import json
+
+import pytest
+
+import dscheck
+from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, LEADER, OTHER, RELEASE, span
+
+CANDIDATE = {"role": "candidate"}
+LEADS = span("b", "lead", 20, 30, LEADER)
+HOLDS = span("b", "hold lock", 20, 30)
+EARLIER = span("a", "hold lock", 2, 5)
+
+
+@pytest.fixture
+def verify(tmp_path):
+    def verified(*texts, **options):
+        paths = [tmp_path / f"run{number}.log" for number in range(len(texts))]
+        for path, text in zip(paths, texts, strict=True):
+            path.write_text(text)
+        return dscheck.verify(paths, **options)
+
+    return verified
+
+
+def said(report):
+    assert report.outcome == "accepted"
+    return " ".join(str(report).split())
+
+
+def lines(*records):
+    return "".join(json.dumps(record) + "\n" for record in records)
+
+
+def won(term):
+    return span("a", "run", 1, 9, {}, [(5, "won election", CANDIDATE | {"term": term})])
+
+
+def leads(node, start, end, **more):
+    return span(node, "lead", start, end, LEADER | more)
+
+
+SPANS = {
+    "campaign as a noun": (span("a", "send campaign", 10, 50, LEADER) + LEADS, "unknown"),
+    "campaign as a method": (span("a", "etcd.Campaign", 10, 50, LEADER) + LEADS, "accepted"),
+    "victory in an event": (span("a", "election", 1, 12, CANDIDATE, [(10, "became leader")]) + LEADS, "rejected"),
+    "victory in a span": (span("a", "become candidate", 1, 12, CANDIDATE) + leads("a", 10, 50) + LEADS, "rejected"),
+    "instant victory": (span("a", "election", 9, 9, CANDIDATE, [(9, "became leader")]) + LEADS, "rejected"),
+    "negated role": (span("a", "election", 1, 12, {"role": "non-leader"}, [(9, "became leader")]) + LEADS, "rejected"),
+    "stepping down": (
+        span("a", "become follower", 1, 12, {"role": "follower"}) + leads("a", 9, 11) + LEADS,
+        "accepted",
+    ),
+    "victory with the old role": (won("2") + leads("b", 20, 30, term="2") + leads("a", 40, 50, term="3"), "unknown"),
+    "confirmed victory": (won("2") + leads("a", 10, 15, term="2") + leads("b", 20, 30, term="3"), "accepted"),
+    "span without the group": (leads("a", 10, 50, shard="1") + leads("a", 11, 12) + LEADS, "rejected"),
+    "two names of a group": (leads("a", 10, 50, shard="1") + leads("a", 11, 12, group="1") + LEADS, "rejected"),
+    "span without one of the groups": (
+        leads("a", 10, 50, shard="1")
+        + leads("a", 11, 12)
+        + leads("b", 20, 30, shard="1")
+        + leads("b", 1, 2, shard="2"),
+        "unknown",
+    ),
+    "acquire and section": (ACQUIRE + EARLIER + HOLDS, "accepted"),
+    "acquire without a section": (ACQUIRE + EARLIER + span("a", "acquire lock", 10, 11) + HOLDS, "rejected"),
+    "acquire long before its section": (ACQUIRE + span("a", "hold lock", 40, 50) + HOLDS, "rejected"),
+    "work under the lock": (EARLIER + span("a", "refresh cache under lock", 10, 50) + HOLDS, "unknown"),
+    "one shared word": (
+        span("a", "acquire db lock", 1, 2) + span("a", "release db connection", 5, 6) + OTHER,
+        "unknown",
+    ),
+    "section with a false hold": (
+        span("a", "critical section", 10, 50, JOBS | {"lock.held": False}) + HOLDS,
+        "unknown",
+    ),
+    "copies with two statuses": (
+        span("a", "acquire lock", 1, 2, spanId="01", status={"code": 2})
+        + span("a", "acquire lock", 1, 2, spanId="01")
+        + OTHER
+        + HOLDS.replace('"b"', '"c"').replace("20", "40").replace("30", "50"),
+        "rejected",
+    ),
+}
+
+
+@pytest.mark.parametrize("name", SPANS)
+def test_outcome_of_spans(verify, name):
+    spans, expected = SPANS[name]
+    assert verify(spans).outcome == expected
+
+
+@pytest.mark.parametrize(
+    ("spans", "note"),
+    [
+        (ACQUIRE + RELEASE + OTHER, "acquire their lock when they end: 'acquire lock'."),
+        (ACQUIRE + span("a", "will release lock", 3, 4) + OTHER, "they start: 'will release lock', 'release lock'."),
+        (ACQUIRE + span("a", "unlock", 3, 4, status={"code": 2}) + OTHER, "their status is an error: 'unlock'."),
+        (span("a", "take 1", 1, 2) + span("a", "take 2", 3, 4) + HOLDS, "to end: 'take 1', 'hold lock'."),
+        (ACQUIRE + RELEASE + span("a", "grab", 10, 11) + OTHER, "nor release a lock: 'grab'."),
+        (ACQUIRE + RELEASE + span("a", "get lock", 10, 11, {}) + OTHER, "nor release a lock: 'get lock'."),
+        (span("a", "count elected", 10, 50, LEADER) + LEADS, "only once they end: 'count elected'."),
+        (span("a", "take over", 1, 2, LEADER) + LEADS, "then resign: 'take over', 'lead'."),
+        (span("a", "serve", 1, 2, CANDIDATE) + LEADS + leads("b", 31, 32), "when they start: 'serve', 'lead'."),
+    ],
+    ids=lambda value: value[:16],
+)
+def test_acceptance_lists_the_reading_of_each_name(verify, spans, note):
+    assert note in said(verify(spans))
+
+
+@pytest.mark.parametrize("sender", ["01", "07"])
+def test_delivery_that_is_not_checked_is_stated(verify, sender):
+    sent = span("p", "send", 1, 2, {}, kind=4, spanId="01")
+    first = span("c", "process", 5, 6, {}, kind=5, spanId="02", parentSpanId="01")
+    second = span("c", "process", 8, 9, {}, kind=5, spanId="03", parentSpanId=sender)
+    assert "received no message" not in said(verify(sent + first))
+    assert "received no message" in said(verify(sent + first + second))
+
+
+def test_replicas_in_files_of_two_formats_are_two_nodes(verify):
+    tags = [{"key": "role", "value": "leader"}, {"key": "term", "value": 2}]
+    process = {"serviceName": "a", "tags": [{"key": "host.name", "value": "h2"}]}
+    body = {"traceID": "a1", "spanID": "05", "startTime": 20, "duration": 5, "tags": tags, "process": process}
+    otlp = leads("a", 10_000, 50_000, term="2") + leads("b", 1, 2, term="1")
+    assert verify(otlp, json.dumps({"data": [{"spans": [body]}]}), merge=True).outcome == "rejected"
+
+
+def test_merged_spans_report_unused_rules(verify):
+    assert "no record has a value" in said(verify(EARLIER, HOLDS, mapping="term = ballot", merge=True))
+
+
+def test_field_of_a_collector_does_not_replace_the_line(verify):
+    entry = {"__REALTIME_TIMESTAMP": "1741946400000000", "_HOSTNAME": "h"}
+    first, second = (entry | {"MESSAGE": f"{node}699218099cd87ba became leader at term 2"} for node in "ab")
+    assert verify(lines(first, second | {"LINE": "77"})).outcome == "rejected"
+
+
+def operations(*steps):
+    return lines(*({"n": 1, "k": kind, "f": f, **more} for f, more in steps for kind in ("invoke", "ok")))
+
+
+OPERATIONS = "node = n\nkind = k\nf = f\nvalue = v\n"
+
+
+def test_translation_may_confuse_two_versions(verify):
+    history = operations(("write", {"v": "v1.10"}), ("read", {"v": "v1.1"}))
+    assert verify(history, mapping=OPERATIONS + "  /v(.*)/ -> \\1").outcome == "unknown"
+
+
+def test_null_that_a_rule_drops_is_stated(verify, tmp_path):
+    history = operations(("write", {"v": 1, "r": 1}), ("read", {"v": 1, "r": None}))
+    assert "null is assumed to mean no value" in said(verify(history, mapping=OPERATIONS + "ok.value = r"))
+    (spec := tmp_path / "flag.dsc").write_text(
+        "protocol Flag\nprocess P:\n    var x: bool? = none\n    var y: bool = false\n"
+        "    action put when not y:\n        x = true, y = true\n"
+    )
+    mapping = "node = n\naction = a\nvars.x = x\nvars.y = y"
+    report = verify(lines({"n": "P", "a": "put", "x": None, "y": True}), spec=spec, mapping=mapping)
+    assert "null is assumed to mean no value" in said(report)
