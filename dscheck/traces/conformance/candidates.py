@@ -10,7 +10,7 @@ from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, LetIn
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.layout import State
-from dscheck.model.system import Rule, System
+from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
 from dscheck.record import record
 from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep
 from dscheck.traces.conformance.step_matcher import StepMatcher
@@ -74,6 +74,9 @@ class CandidateRules:
             return False
         if kind == "recv":
             return True
+        # A process takes no part in these steps, so its event records one only by naming it.
+        if rule.kind in {"discard", *UNOBSERVED_KINDS} and item.first.rules is None and not item.of_anyone:
+            return False
         # An action taken without a quorum must not be explained as one more counted delivery.
         # Only a sequence of global states lists those as steps.
         names_handler = item.first.rules is not None and not item.of_anyone

@@ -6,7 +6,7 @@ hidden too, unless the trace records them. If the header declares gaps and the c
 may be hidden.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.host.interpreter import gc_paused
@@ -217,7 +217,7 @@ def _validate_steps(
     validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
     finding = _with_coverage(finding, grouped, moves, properties)
-    notes = [*validation.notes, *_guessed_peers(problem, matcher)]
+    notes = [*validation.notes, *_guessed_nodes(problem, matcher)]
     notes += [f"assumed that {text}" for text in matcher.names.assumed]
     if finding.outcome is TraceOutcome.ACCEPTED:
         assert validation.execution is not None
@@ -245,11 +245,17 @@ def _validate_steps(
     return replace(finding, reason=reason, counts=counts)
 
 
-def _guessed_peers(problem: _Problem, matcher: StepMatcher) -> list[str]:
-    """Return a note on the peers that nothing identifies: their names match no process, and they take no step."""
-    silent = {event.peer for event in problem.distinct} - {event.node for event in problem.distinct}
-    guesses = [f"`{node}` is {process}" for node, process in matcher.names.by_position.items() if node in silent]
-    return [f"assumed that the peer {listed_values(guesses, 3)}; assign it with --node"] if guesses else []
+def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:
+    """Yield notes on the names that match no process, if they take no step or leave the process set open."""
+    acting = {event.node for event in problem.distinct}
+    silent = {event.peer for event in problem.distinct} - acting
+    doubtful = silent | acting if len(matcher.system.processes) > 1 else silent
+    guesses = {node: process for node, process in matcher.names.by_position.items() if node in doubtful}
+    if EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None and problem.trace.format != "itf":
+        guesses[EVERYWHERE] = "any process"
+    for noun, nodes in ("peer", silent), ("node", acting):
+        if texts := [f"`{node}` is {process}" for node, process in guesses.items() if node in nodes]:
+            yield f"assumed that the {noun} {listed_values(texts, 3)}; assign it with --node"
 
 
 def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, properties: Properties) -> TraceFinding:

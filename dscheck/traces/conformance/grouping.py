@@ -93,7 +93,9 @@ def group_steps(
         step.rules = candidates.of(step, may_be_torn=index in maybe_torn)
         step.is_interrupted = index in interrupted
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
-    links = MessageLinks(classes, chosen, matcher.names.actors, send_of)
+    has_observations = any(step.observes for step in distinct.values())  # These neither send nor consume a message.
+    acting = [at for at in chosen if at not in steps or not steps[at].observes] if has_observations else chosen
+    links = MessageLinks(classes, acting, matcher.names.actors, send_of)
     kinds = classes.column("kind")
     detached = [index for index in undelivered if labels[index] is None and kinds[index] == "send"]
     with_id = np.flatnonzero(kinds_of(classes.events, ("internal",)) & marks_of(classes.events, "msg"))

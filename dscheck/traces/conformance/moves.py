@@ -332,12 +332,10 @@ class Moves:
     # Hidden steps
 
     def is_active(self, state: State) -> bool:
-        """Return whether a hidden step is enabled. Faults do not count, because they need never happen."""
+        """Return whether a hidden step is enabled, even one that would fail. Faults need never happen."""
         rules = self.steps.system.rules
-        return any(
-            step.successor is not None and not rules[step.rule].is_fault and rules[step.rule].kind != "discard"
-            for _, step in self._hidden_in(state)
-        )
+        enabled = (rules[step.rule] for _, step in self._hidden_in(state))
+        return any(not rule.is_fault and rule.kind != "discard" for rule in enabled)
 
     def hidden_successors(self, source: Configuration) -> Iterator[Configuration]:
         """Yield the configurations after one hidden step that changes the state."""

@@ -106,7 +106,8 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
         problem = f"the matching process is ambiguous; the spec has {listed(written, _MAX_NAMES)}"
         raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
     for node in open_nodes:
-        if (match := _NUMBERED.fullmatch(node.lower())) and match[1] in sizes and match[1] != free[0][0].lower():
+        word = match[1] if (match := _NUMBERED.fullmatch(node.lower())) else node.lower()
+        if word in sizes and word != free[0][0].lower():
             raise _no_process(node, written)
     actors.update(zip(open_nodes, free, strict=False))
     named: dict[tuple[str, int], set[str]] = {actor: set() for actor in written.values()}

@@ -103,13 +103,14 @@ class StepMatcher:
         involves: frozenset[str] | None = None
         if name:
             rules = self._rules_named(name)
-            if event.kind in ("send", "recv") and name not in self._rule_names:
-                kinds = self._messages_named(name) or None
-                rules = None if kinds else rules
+            if event.kind in ("send", "recv") and (kinds := self._kinds_of_action(event)):
+                rules = None
         if event.kind in ("send", "recv"):
             kinds = self._kinds(event, kinds, known)
         elif event.other.get("message") != event.action:
             involves = self._kinds(event, None, None)
+        elif rules and not rules <= self._handlers and self._messages_named(name):
+            self._ignore("`message` where it repeats `action`")
         if event.kind == "internal" and event.peer is not None:
             self._ignore("`peer` of an event whose `kind` is neither send nor recv")
         if self._flat_names:
@@ -136,6 +137,13 @@ class StepMatcher:
     def _word(self, name: str | None) -> str:
         return "" if name is None else self._words.get(name, without_module(name))
 
+    def _kinds_of_action(self, event: Event) -> frozenset[str] | None:
+        """Return the message kinds that the action of a send or delivery names, or None if it may name a step."""
+        name = self._word(event.action)
+        if not name or name in self._rule_names or (event.kind == "send" and name.startswith("on ")):
+            return None
+        return self._messages_named(name) or None
+
     def _kinds(self, event: Event, of_action: frozenset[str] | None, known: Event | None) -> frozenset[str] | None:
         """Return the message kinds that both `action` and `message` allow, or else those that the send names."""
         kinds = of_action
@@ -150,12 +158,10 @@ class StepMatcher:
                 advice = hint(str(name), self.kinds, f"it has {', '.join(self.kinds) or 'none'}")
                 problem = f"the spec has no message called `{name}`; {advice}"
                 raise UnknownName(f"{event.place}: {problem}\nTranslate the name with --word {name}=MESSAGE.")
-        if known is not None:
-            action = None if self._word(known.action) in self._rule_names else known.action
-            for name in (known.other.get("message"), action):
-                if kinds is None and isinstance(name, str) and name:
-                    kinds = self._messages_named(self._word(name)) or None
-        return kinds
+        if known is None or kinds is not None:
+            return kinds
+        name = known.other.get("message")
+        return (isinstance(name, str) and self._messages_named(self._word(name))) or self._kinds_of_action(known)
 
     def _with_flat_fields(self, event: Event, rules: frozenset[int] | None, kinds: frozenset[str] | None) -> Event:
         """Move the fields that are named like a variable or an argument of the event into `vars` and `args`."""
@@ -535,8 +541,8 @@ class StepMatcher:
             # in ITF, the acting process may be one of the picks
             if key not in bound and constraint.event.node == EVERYWHERE:
                 key = "self"
-                if str(recorded).isdecimal():
-                    self.names.assumed[f"the argument `{name}` is the index of the process that acts"] = None
+                form = "the index of " if str(recorded).isdecimal() else ""
+                self.names.assumed[f"the argument `{name}` is {form}the process that acts"] = None
             if key not in bound:
                 yield Mismatch(f"argument {name}", _text(recorded), "not declared")
             elif mismatch := self._argument_mismatch(name, recorded, bound[key]):

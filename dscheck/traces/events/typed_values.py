@@ -78,7 +78,7 @@ class TypedValues:
             case domains.Bool():
                 return recorded is value or (isinstance(recorded, str) and recorded.lower() == str(value).lower())
             case domains.Int() | domains.Stamp():
-                return not isinstance(recorded, bool) and (recorded == value or recorded == str(value))
+                return _is_number(recorded, value)
             case domains.Enum():
                 return recorded == f":{value}" or self._is_bare_variant(recorded, value)
             case domains.Set(element) | domains.Bag(element):
@@ -159,13 +159,13 @@ class TypedValues:
     def _is_vector(self, recorded: Any, value: Value, process: str, size: int) -> bool:
         if not isinstance(recorded, Mapping):
             parts = _in_order(recorded)
-            return parts is not None and tuple(parts) == value
+            return parts is not None and len(parts) == size and all(map(_is_number, parts, value))
         counts = [0] * size
         for name, count in recorded.items():
             index = next((index for index in range(size) if self.names.is_process(name, process, index)), None)
-            if index is None or count != value[index]:
+            if index is None or not _is_number(count, value[index]):
                 return False
-            counts[index] = count
+            counts[index] = value[index]
         return bool(tuple(counts) == value)
 
     # Enumerating matches
@@ -253,6 +253,10 @@ def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[
     """Whether the parts and the elements of the value have a perfect matching."""
     items = tuple(value)
     return parts is not None and len(parts) == len(items) and first_unpaired(parts, items, fit) is None
+
+
+def _is_number(recorded: Any, value: Value) -> bool:
+    return not isinstance(recorded, bool) and (recorded == value or recorded == str(value))
 
 
 def _is_nothing(recorded: Any, inner: Domain) -> bool:

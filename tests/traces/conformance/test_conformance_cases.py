@@ -206,6 +206,12 @@ SPECS = {
         "send Stop to Reader", "send Stop to Reader\n        send Put(v + 1) to Reader"
     ),
     "timed pipe": PIPE.replace("    action put", "    timer t\n    on timeout t:\n        start t\n    action put"),
+    "stamped poll": POLL.replace(" kept", "")
+    .replace("on 2 Vote", "on Vote")
+    .replace(
+        "    on Open:",
+        "    clock vector\n    var at: vector[Voter]? = none\n    action stamp:\n        at = now\n    on Open:",
+    ),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -380,6 +386,42 @@ CASES = {
     "peer with the number of a node": ("poll", [VOTES[0], {**OPEN, "peer": "db1"}], "unknown", "both match"),
     "peer by its index": ("poll", [VOTES[0], {**OPEN, "peer": "0"}], "accepted", ""),
     "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
+    "crashed process that handles a message": (
+        "fragile pipe",
+        [TOTAL, act("put"), CRASH, {"node": "Reader", "message": "Put"}],
+        "rejected",
+        "",
+    ),
+    "crashed process that takes some step": (
+        "fragile pipe",
+        [TOTAL, act("put"), CRASH, {"node": "Reader", "vars": {"last": 0}}, act("recover", "Reader")],
+        "rejected",
+        "",
+    ),
+    "discard by name": ("fragile pipe", [TOTAL, act("put"), CRASH, act("discard", "Reader")], "accepted", ""),
+    "payload of a message whose id is observed": (
+        "bag",
+        [TOTAL, PUTS[0], recv("m1", observes=True), PUTS[1], recv("m2", vars={"last": 1})],
+        "rejected",
+        "m2 is Put(2)",
+    ),
+    "send in a handler that its node lacks": ("pipe", [send("m1", action="on put")], "rejected", "no step called"),
+    "send in a handler of another spelling": (
+        "relay",
+        [*[act("think", "Source")] * 2, act("ask", "Source"), send("p", "Middle", action="on ask"), recv("p", "Sink")],
+        "accepted",
+        "",
+    ),
+    "message that repeats the action": ("pipe", [act("put", message="put")], "accepted", "repeats `action`"),
+    "node with the name of another set": ("poll", [*UNSENT_VOTES, act("open", "voter")], "unknown", "not a process"),
+    "set of a node by position": ("poll", [*UNSENT_VOTES, act("open", "ann")], "accepted", "`ann` is Chair"),
+    "node that stands for all": ("pipe", [act("put"), act("put", "system")], "accepted", "`system` is any process"),
+    "undeclared argument of a global step": (
+        "pipe",
+        [act("put", "system", args={"to": "Writer"})],
+        "accepted",
+        "`to` is the process that acts",
+    ),
     # The order of send events
     "late send that overtakes": ("pipe", [*SWAPPED, recv("m1"), recv("m2")], "rejected", "are FIFO"),
     "late send without FIFO": ("bag", [*SWAPPED, recv("m1"), recv("m2")], "accepted", "follow a later step"),
@@ -800,3 +842,16 @@ def test_nodes_are_assigned_regardless_of_the_order_of_the_lines():
     first = act("enter", "x", vars={"Node[0].inside": True})
     second = [act("enter", "y"), act("leave", "y")]
     assert {verdict("free", lines).outcome for lines in ([first, *second], [*second, first])} == {"accepted"}
+
+
+def test_state_is_not_quiet_while_a_hidden_step_would_fail():
+    records = [TOTAL, act("put"), {"node": "network", "observes": "quiet"}]
+    assert verdict("failing pipe", records, hidden=["on Put"]).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("recorded", "outcome"),
+    [([1, 0], "accepted"), (["1", "0"], "accepted"), ([True, False], "rejected"), ({"Voter[0]": True}, "rejected")],
+)
+def test_entries_of_a_vector_are_compared_as_integers(recorded, outcome):
+    assert verdict("stamped poll", [act("stamp", "Voter[0]", vars={"at": recorded})]).outcome == outcome
