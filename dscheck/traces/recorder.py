@@ -41,7 +41,7 @@ ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]
 _FIRST_LINE = 2  # line 1 of a file is the header
 _MESSAGE_ID = re.compile(r"m(\d+)-([0-9a-f]{8})")
 _OPERATION_KINDS = ("invoke", "ok", "fail", "info")
-_PARSED_FIELDS = ("init", "clock", "delay", "gaps")  # No check would read them from `TraceHeader.other`.
+_PARSED_FIELDS = ("init", "clock", "delay", "gaps", "nodes")  # No check would read them from `TraceHeader.other`.
 _FORKED = (
     "a forked process recorded in its copy of an in-memory TraceRecorder, so the event is missing from the trace; "
     "pass stream_to=FILE, or create a recorder in each process"
@@ -93,12 +93,14 @@ class TraceRecorder:
 
         Raises:
             OSError: the file cannot be created.
-            ValueError: `order` is not a known order, or `init`, `clock`, `delay` or `gaps` is invalid.
+            ValueError: `order` is not a known order, or `init`, `clock`, `delay`, `gaps` or `nodes` is invalid.
         """
         if order not in ORDERS:
             raise ValueError(f"order must be one of {', '.join(ORDERS)}, not {order!r}")
         self._name = name
         self._snapshots = Snapshots()
+        if header.get("nodes") is not None:
+            header["nodes"] = list(map(text_of_name, header["nodes"]))
         parsed = _parsed_header({field: header.pop(field) for field in _PARSED_FIELDS if field in header})
         if initial and parsed.initial:
             raise ValueError("`init` and `initial` are the same header field; pass only one of the two")
@@ -316,7 +318,7 @@ class TraceRecorder:
                 "or a model has copied it. Record an id instead."
                 for name in sorted(self._snapshots.classes)
             )
-        header = replace(self._header, nodes=nodes_in(events))
+        header = replace(self._header, nodes=tuple(dict.fromkeys((*self._header.nodes, *nodes_in(events)))))
         return Trace(self._name, "recorded", "it comes from a TraceRecorder", header, events, notes)
 
     def save(self, path: str | PathLike[str]) -> None:

@@ -231,17 +231,18 @@ def _contradiction(order: HappensBefore, messages: Numbers) -> tuple[int, ...]:
     """Return a cycle of alternating sends and deliveries, connected by the order of the clocks.
 
     Args:
-        messages: pairs of a delivery and its send. Each send must equal or follow one of these deliveries.
+        messages: pairs of a delivery and its send. Each pair must have an end that follows another such delivery.
     """
     receipts = messages[:, 0]
     sends = messages[:, 1]
-    walked: list[int] = []
+    walked: dict[int, bool] = {}  # visited messages, and whether their send is blocked
     at = 0
     while at not in walked:
-        walked.append(at)
         needed = (receipts == sends[at]) | order.before_all(receipts, np.full(len(sends), sends[at]))
-        at = int(np.flatnonzero(needed)[0])
-    return tuple(int(end) for one in reversed(walked[walked.index(at) :]) for end in (sends[one], receipts[one]))
+        walked[at] = bool(needed.any())
+        at = int((needed if walked[at] else order.before_all(receipts, np.full(len(sends), receipts[at]))).argmax())
+    cycle = list(walked)[list(walked).index(at) :]
+    return tuple(int(end) for one in reversed(cycle) if walked[one] for end in (sends[one], receipts[one]))
 
 
 def _propagate_clocks(columns: Columns, graph: "_DeliveryGraph") -> Numbers | NoOrder:

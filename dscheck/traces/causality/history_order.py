@@ -10,7 +10,7 @@ from dataclasses import replace
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
-from dscheck.traces.causality.time_intervals import FOREVER, recorded_intervals
+from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
@@ -26,6 +26,7 @@ OF_LINES = (
     "The operations lack timestamps, so their lines are assumed to be in real-time order, as if the header "
     "said `order`: `total`."
 )
+IF_LINES_ARE_ORDERED = "if the operations are in real-time order. If they are, pass --order total; if not, record `ts`."
 _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."
 
 
@@ -220,6 +221,16 @@ def _rests_on_lines(trace: Trace) -> bool:
     if _is_spread_over_files(trace) or (is_recorded and trace.header.order == "causal") or _is_timed(trace):
         return False
     return len({row.node for row in packed(trace.events).rows() if row.kind == "invoke"}) > 1
+
+
+def order_by_lines(trace: Trace) -> KnownOrder | None:
+    """Return the order of all events if the operations are assumed to be in that of their lines; otherwise None."""
+    if OF_LINES not in trace.notes or not isinstance(causal := happens_before(trace), HappensBefore):
+        return None
+    line = causal.columns.index
+    counts = kinds_of(trace.events, _OF_HISTORIES)[line]
+    times = Intervals(np.where(counts, line, -FOREVER), np.where(counts, line, FOREVER))
+    return KnownOrder(causal, times.narrowed(causal))
 
 
 @once_per_trace

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 from dscheck.record import record
-from dscheck.traces.causality.columns import Columns, columns_of, require_memory
-from dscheck.traces.causality.happens_before import check_recorded_vectors
+from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, require_memory
+from dscheck.traces.causality.happens_before import NoOrder, check_recorded_vectors, may_receive, rebuilt
 from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.vector_merges import Merges
 from dscheck.traces.causality.vector_rules import (
@@ -84,9 +84,45 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     merges = Merges(trace, matching)
     fault = merges.first_fault()
     unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
-    return ClockResult(
-        None if fault is None else _explained(clocks, fault), matrix, *merges.count_deliveries(), unexplained
-    )
+    found = _disagreement(trace, clocks, matching) if fault is None else _explained(clocks, fault)
+    return ClockResult(found, matrix, *merges.count_deliveries(), unexplained)
+
+
+def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | None:
+    """Find two clocks that need different numbers for the events of a node that have no clock.
+
+    If all deliveries in its past have a known send, each entry of a clock is the own entry of the last event of that
+    node in this past. Own entries grow by 0 or 1 per event, and by 1 at an event with a clock.
+    """
+    columns = clocks.columns
+    if trace.header.gaps or marks_of(trace.events, "vector")[matching.send_of.sends].all():
+        return None
+    order = rebuilt(columns, matching.send_of)
+    if isinstance(order, NoOrder):
+        if order.cycle:  # It is reported later.
+            return None
+        raise TableTooLarge(order.reason)
+    is_blind = may_receive(trace)
+    is_blind[matching.send_of.deliveries] = False
+    counts = order.known[clocks.rows]
+    counts[order.greatest_in_past(is_blind[columns.index])[clocks.rows]] = 0
+    counts[np.arange(len(counts)), columns.node[clocks.rows]] = columns.rank()[clocks.rows] - 1
+    at, node = np.nonzero(counts)
+    row = columns.starts[node] + counts[at, node] - 1
+    number = columns.recorded_vectors[at, node] - (node == columns.node[clocks.rows[at]])
+    ranked = np.lexsort((number, row))
+    steps = np.diff(number[ranked])
+    for wrong in np.flatnonzero((np.diff(node[ranked]) == 0) & ((steps < 0) | (steps > np.diff(row[ranked]))))[:1]:
+        pair = ranked[wrong : wrong + 2]
+        events = [clocks.event(int(one)) for one in clocks.rows[at[pair]]]
+        name = columns.nodes[node[pair[0]]]
+        needs = [f"{name}: {number[one]} for {placed(columns.event(int(row[one])))}" for one in pair]
+        reason = (
+            f"the clock of {placed(events[1])} needs the entry {needs[1]}, but that of {placed(events[0])} needs "
+            f"{needs[0]}; no clocks for the events of {name} that lack one fit both"
+        )
+        return Fault(TOO_MUCH, reason, tuple(map(witness, reversed(events))))
+    return None
 
 
 def _explained(clocks: _Clocks, fault: VectorFault) -> Fault:
@@ -145,6 +181,8 @@ def _backwards(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str)
 
 def _dangling(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
     has = f"{entry} has {fault.expected} events" if fault.expected else f"no event of {entry} is"
+    if fault.expected < np.diff(clocks.columns.starts)[fault.column]:
+        has = f"the clock of {entry} counts at most {fault.expected}"
     core = [witness(offender, f"knows event {fault.found} of {entry}")]
     if fault.expected:
         core.append(

@@ -1,7 +1,7 @@
 """Checks that each vector clock is the merge of the previous one at its node and the one that it received, if any.
 
-An event without a clock still has bounds on it, which follow from the events before it. Its lower bound is what it
-certainly knows. Its upper bound covers all possible copies, and is unlimited if the send is unknown.
+An event without a clock still has bounds on it, which follow from the events before it and from the next clock at its
+node. Its lower bound is what it certainly knows. Its upper bound covers every send that it may have received.
 """
 
 from collections.abc import Iterator
@@ -52,6 +52,7 @@ class Merges:
         is_anchor = self._stamped | (self._source != _NOTHING_RECEIVED)
         last = np.maximum.accumulate(np.where(is_anchor, np.arange(count), -1))
         self._anchor = np.where(last >= columns.starts[columns.node], last, -1)
+        self._bound_own_entries()
         edges = matching.edges()
         cause = np.full(count, -1)
         cause[columns.row[edges.deliveries]] = columns.row[edges.sends]
@@ -74,27 +75,47 @@ class Merges:
         for row in missing.tolist():
             self._bound_delivery(row, int(cause[row]), copies.get(row, []))
 
+    def _bound_own_entries(self) -> None:
+        """Bound the own entry of each row by the clocks before and after it. A row without one adds 0 or 1."""
+        columns = self._columns
+        rows = np.arange(len(columns.index))
+        own = self._lower[rows, columns.node]
+        last = np.maximum.accumulate(np.where(self._stamped, rows, columns.starts[columns.node] - 1))
+        least = np.where(last >= columns.starts[columns.node], own[last], 0)
+        most = least + rows - last
+        later = np.minimum.accumulate(np.where(self._stamped, rows, len(rows))[::-1])[::-1]
+        is_bounded = ~self._stamped & (later < columns.starts[columns.node + 1]) & (not self._gaps)
+        self._next = later = np.where(is_bounded, later, -1)
+        self._most_own = np.where(is_bounded, np.minimum(most, own[later] - 1), most)
+        self._least_own = np.where(is_bounded, np.clip(own[later] - (later - rows), least, self._most_own), least)
+
     def _bound_delivery(self, row: int, cause: int, copies: list[int]) -> None:
         node = self._columns.node[row]
         lower, upper = self._bounds_of(row - 1, node)
-        own = upper[node] + 1
         if cause >= 0:
             least, most = self._bounds_of(cause, self._columns.node[cause])
             lower = np.maximum(lower, least)
             upper = np.maximum(upper, most)
         for copy in copies:
             upper = np.maximum(upper, self._bounds_of(copy, self._columns.node[copy])[1])
+        if self._source[row] == _UNKNOWN_SOURCE and not copies:
+            upper[:] = _UNLIMITED
+        if (later := self._next[row]) >= 0:
+            upper = np.clip(self._lower[later], lower, upper)
+            upper[node] = lower[node]
+            if self._anchor[later - 1] == row and self._source[later] == _NOTHING_RECEIVED:
+                lower = upper  # Nothing else can have brought what that clock knows.
         self._lower[row] = lower
-        self._upper[row] = _UNLIMITED if self._source[row] == _UNKNOWN_SOURCE and not copies else upper
-        self._upper[row, node] = own
+        self._upper[row] = upper
 
     def _bounds_of(self, row: int, node: int) -> tuple[Numbers, Numbers]:
         """Compute `_bounds` for one row of a node, or for the row before its first."""
         start = self._columns.starts[node]
         anchor = self._anchor[row] if row >= start else -1
-        lower = self._lower[anchor] if anchor >= 0 else np.zeros_like(self._lower[0])
+        lower = self._lower[anchor].copy() if anchor >= 0 else np.zeros_like(self._lower[0])
         upper = (self._upper[anchor] if anchor >= 0 else lower).copy()
-        upper[node] += row - max(anchor, start - 1)
+        if row >= start:
+            lower[node], upper[node] = max(lower[node], self._least_own[row]), self._most_own[row]
         return lower, upper
 
     def _bounds(self, rows: Numbers, exist: Marks) -> tuple[Numbers, Numbers]:
@@ -108,9 +129,9 @@ class Merges:
         lower = self._lower.take(anchors, axis=0)
         upper = self._upper.take(anchors, axis=0)
         lower[(anchors < 0) | ~exist] = upper[(anchors < 0) | ~exist] = 0
-        node = self._columns.node[rows]
-        # Each event without a clock may or may not have advanced its own entry.
-        upper[np.arange(len(rows)), node] += exist * (rows - np.maximum(anchors, self._columns.starts[node] - 1))
+        own = np.arange(len(rows)), self._columns.node[rows]
+        lower[own] = np.maximum(lower[own], exist * self._least_own[rows])
+        upper[own] = exist * self._most_own[rows]
         return lower, upper
 
     def _previous(self, rows: Numbers) -> tuple[Numbers, Numbers]:
@@ -196,7 +217,8 @@ class Merges:
             skips = np.zeros(mine.shape, bool)
             skips[own] = mine[own] > most_before[own] + 1
             yield from faults(GAP, skips, most_before + 1, np.where(most_before[own] > 0, rows - 1, -1))
-            sizes = np.broadcast_to(np.diff(self._columns.starts), mine.shape)
+            starts = self._columns.starts
+            sizes = np.broadcast_to(np.minimum(np.diff(starts), self._most_own[starts[1:] - 1]), mine.shape)
             yield from faults(DANGLING, mine > sizes, sizes, np.full(len(rows), -1))
             yield from self._unclosed_references(rows, (mine > least_before) & (mine <= sizes))
 
@@ -211,12 +233,19 @@ class Merges:
         nodes = self._columns.node[rows]
         return set(zip(nodes.tolist(), self._lower[rows, nodes].tolist(), strict=True))
 
+    @cached_property
+    def _greatest_numbers(self) -> Numbers:
+        """The greatest own entry of each row plus the first row of its node, which ascends over all nodes."""
+        columns = self._columns
+        numbers: Numbers = columns.starts[columns.node] + np.minimum(self._most_own, columns.rank())
+        return numbers
+
     def _unclosed_references(self, rows: Numbers, grew: Marks) -> Iterator[VectorFault]:
         """Find a clock that counts an event without a clock, but lacks a part of that event's past."""
         at, column = np.nonzero(grew)
         mine = self._lower.take(rows[at], axis=0)
-        # The event with own entry N is at least the Nth of its node.
-        counted = self._columns.starts[column] + mine[np.arange(len(at)), column] - 1
+        # The counted event is no earlier than the first row of its node whose own entry can be that large.
+        counted = self._greatest_numbers.searchsorted(self._columns.starts[column] + mine[np.arange(len(at)), column])
         least, _ = self._bounds(counted, column != self._columns.node[rows[at]])
         if (lacks := mine < least).any():
             bad, entry = divmod(int(lacks.argmax()), lacks.shape[1])

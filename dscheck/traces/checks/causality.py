@@ -15,6 +15,7 @@ from dscheck.limits import LimitReached
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, message_cycle
+from dscheck.traces.causality.history_order import IF_LINES_ARE_ORDERED, order_by_lines
 from dscheck.traces.causality.known_order import (
     DECLARE_SKEW,
     IF_CLOCKS_AGREE,
@@ -25,6 +26,7 @@ from dscheck.traces.causality.known_order import (
     timestamp_orders,
 )
 from dscheck.traces.causality.messages import Matching, SendOf
+from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
@@ -199,20 +201,23 @@ def _clock_fault(
     if "versions" in counts and (names := unknown_functions(trace.events)):
         summary.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names
+    unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
+    if summary and unmatched and "unexplained" not in data:
+        summary.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
+        data["unmatched"] = unmatched
     return None
 
 
 def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault | None, int]:
     if not any(marks_of(trace.events, name).any() for name in ("version", "dot", "context", "siblings")):
         return None, 0
-    # If several nodes send an id with the same versions, it does not matter whose message arrived.
-    forwarded = {
-        got: sends[0]
-        for got, sends in matching.candidates.items()
-        if matching.ambiguous[got] is None
-        and all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:])
-    }
-    edges = matching.edges().followed_by(SendOf.of(forwarded))
+    copies = {}
+    for got, sends in matching.candidates.items():
+        if all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:]):
+            copies[got] = sends[0]  # It does not matter which one arrived.
+        elif matching.ambiguous[got] is not None:
+            copies[got] = possible_sends(trace).by_causes(got)[0]
+    edges = matching.send_of.followed_by(SendOf.of(copies))
     certain = certain_order(trace)
     invocations = _invocations(trace)
     first_fault = partial(version_fault, columns, edges, invocations=invocations, gaps=trace.header.gaps)
@@ -221,6 +226,9 @@ def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
         fault, _ = first_fault(_before(trace, assumed, invocations))
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
+    if fault is None and (by_lines := order_by_lines(trace)) is not None:
+        fault, _ = first_fault(_before(trace, by_lines, invocations))
+        fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_LINES_ARE_ORDERED}")
     return fault, count
 
 

@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from dscheck.traces.causality.happens_before import NoOrder, matching_of
+from dscheck.traces.causality.history_order import IF_LINES_ARE_ORDERED, order_by_lines
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
@@ -89,6 +90,9 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     if kind == POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
         reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core[:2], core[:2], kind="clocks")
+    if kind == POSSIBLE and (by_lines := order_by_lines(trace)) is not None and by_lines.before(two, one):
+        reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_LINES_ARE_ORDERED}"
+        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core[:2], core[:2], kind="order")
     data: dict[str, Any] = {
         "first": {"file": earlier.place.file, "line": earlier.place.line},
         "second": {"file": later.place.file, "line": later.place.line},

@@ -6,6 +6,7 @@ A rule that some events lack the data for is never reported as kept. If it is re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 
 from dscheck.record import record
 from dscheck.spelling import hint
@@ -148,6 +149,8 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     if fault is not None:
         return rejected(CHECK, fault, counts, kept)
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
+    if lossless and once and matching.candidates and not omissions and not messages.without_sender:
+        omissions += _unexplained_copies(trace, matching, in_order=fifo or causal)
     if early := _early_by_timestamps(trace, matching, assumed=True):
         omissions.append(Omission("clocks", f"{early.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
     if (fifo or causal) and matching.candidates:
@@ -219,6 +222,23 @@ def _surplus_sends(trace: Trace) -> Sequence[int]:
     return sorted(dict(zip(msg[surplus].tolist(), surplus.tolist(), strict=True)).values())
 
 
+def _unexplained_copies(trace: Trace, matching: Matching, *, in_order: bool) -> Iterator[Omission]:
+    """Yield an omission unless each of the sends that share an id gets a delivery of its own that can follow it."""
+    left = set(chain.from_iterable(matching.candidates.values())).difference(matching.send_of.sends.tolist())
+    columns = columns_of(trace)
+    earliest = fifo_fault(columns, matching, matching.edges())[1] if in_order else matching.edges()
+    choices = (
+        [sent for sent in possible_sends(trace).by_times(got, assumed=True) if columns.row[sent] >= columns.row[first]]
+        for got, first in earliest.items()
+        if got in matching.candidates
+    )
+    for sends in sorted(choices, key=len):
+        left.difference_update([sent for sent in sends if sent in left][-1:])
+    if left:
+        reason = f"{placed(trace.events[min(left)])}, and no delivery was found that can belong to this send."
+        yield Omission(LOST, reason, "Record its receiver in `peer`.")
+
+
 def _without_partner(trace: Trace, ends: Sequence[int], anonymous: Numbers) -> Sequence[int]:
     """Return those of some unmatched sends or deliveries whose other end cannot be one of the events without an id."""
     if not len(anonymous):
@@ -245,8 +265,8 @@ def _unmatched(
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
         yield Omission(LOST, reason, "The trace has gaps: verify a complete one.")
-    declared = messages.trace.header.nodes
-    for at in incomplete_broadcasts(packed(events), messages.matching, declared)[:1].tolist() if lossless else ():
+    nodes = columns_of(messages.trace).nodes
+    for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist() if lossless else ():
         reason = f"{placed(events[at])}, but not every other node receives it."
         yield Omission(LOST, reason, "If it was not meant for all, record one send for each receiver.")
 

@@ -29,7 +29,7 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         ("clock skew", header.skew, "time", "a timestamp, `ts`"),
         ("clock drift", header.drift_ppm, "time", "a timestamp, `ts`"),
         ("minimum delay", header.delay_min, "time", "a timestamp, `ts`"),
-        ("maximum delay", header.delay_max, "time", "a timestamp, `ts`"),
+        ("maximum delay", header.delay_max is not None, "time", "a timestamp, `ts`"),
         ("lease", header_value(header, "lease"), "lock", "a `lock`"),
     )
     notes = [
@@ -37,7 +37,7 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         for name, value, attribute, field in bounds
         if value and not marks_of(events, attribute).any()
     ]
-    has_delays = (header.delay_min or header.delay_max) and marks_of(events, "time").any()
+    has_delays = (header.delay_min or header.delay_max is not None) and marks_of(events, "time").any()
     if has_delays and not kinds_of(events, ("recv",)).any():
         notes.append("The bounds on delays are not used, because no event has the kind `recv`.")
     spec_options = {

@@ -96,7 +96,7 @@ def names_of_entries(
         names = _by_number(files, nodes)
         notes = (f"The entries {_shown(names)} of vector clocks are those of {_shown(names.values())}.",)
         return names, notes if names else ()
-    order = declared if len(declared) == entries else _order(nodes, entries)
+    order = declared if len(declared) == len(set(declared)) == entries else _order(nodes, entries)
     if order is None:
         raise TraceError(
             Place(file, 0),

@@ -44,13 +44,15 @@ def resolve_restarts(
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
             continue
-        clocks_restart |= _has_duplicates(clocks[own][clocks[own] > 0])
+        in_files = _runs(own, file)
+        entries = np.concatenate([np.unique(clocks[part]) for part in in_files])
+        clocks_restart |= _has_duplicates(entries[entries > 0])
         if not _has_duplicates(seq[own]):
             continue
         restarted.append(name)
-        parts = _in_numbered_order(_runs(own, file), seq)
+        parts = _in_numbered_order(in_files, seq)
         order = np.concatenate(parts)
-        steps = np.concatenate([_steps(seq[part], seq[own]) for part in parts])
+        steps = _steps([seq[part] for part in parts], rotated=rotated)
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
         if not rotated and name not in wrapping and timed[own].all():
             starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
@@ -84,10 +86,19 @@ def _in_numbered_order(parts: Sequence[Numbers], seq: Numbers) -> list[Numbers]:
     return ordered
 
 
-def _steps(numbers: Numbers, of_all_files: Numbers) -> Numbers:
-    """Return how far each number of a file advances, so that skipped and repeated ones stay visible."""
-    steps = np.diff(numbers, prepend=of_all_files[of_all_files < numbers[0]].max(initial=0))
-    steps[0] = max(1, steps[0])
+def _steps(files: Sequence[Numbers], *, rotated: bool) -> Numbers:
+    """Return how far each number of some files advances, so that skipped and repeated ones stay visible.
+
+    A file either restarts, or continues from the end of a file that no other continues: if `rotated`, the previous.
+    """
+    ends = [numbers[-1] for numbers in files]
+    advances = []
+    for at, numbers in enumerate(files):
+        previous = max((end for end in (ends[:at][-1:] if rotated else ends) if end < numbers[0]), default=0)
+        if previous and not rotated:
+            ends.remove(previous)
+        advances += [[max(1, numbers[0] - previous)], np.diff(numbers)]
+    steps = np.concatenate(advances)
     return np.where(steps < 0, 1, np.minimum(steps, _MAX_STEP))
 
 
