@@ -48,7 +48,10 @@ async def _run_as_job(
             def job() -> Any:
                 with module.claim_worker_thread(backend, loop):  # for `anyio.from_thread`
                     module.threadlocals.current_cancel_scope = visible_scope
-                    return context.run(function, *args)
+                    try:
+                        return context.run(function, *args)
+                    except StopIteration as error:  # A future cannot hold it.
+                        raise RuntimeError("coroutine raised StopIteration") from error
 
             return await loop.run_in_executor(UNLIMITED, job)
     return None

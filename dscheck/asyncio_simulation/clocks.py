@@ -49,7 +49,11 @@ def clock_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     for name in ("gmtime", "localtime", "ctime"):
         yield time, name, partial(_convert_now, name)
     yield time, "asctime", lambda _, *given: NotImplemented if given else time.asctime(time.localtime())
-    yield time, "strftime", lambda _, text, *given: NotImplemented if given else time.strftime(text, time.localtime())
+    yield (
+        time,
+        "strftime",
+        lambda _, text, /, *given: NotImplemented if given else time.strftime(text, time.localtime()),
+    )
     yield os, "times", partial(_real_clock, "os.times")
     yield sys.modules.get("resource"), "getrusage", partial(_real_clock, "resource.getrusage")
     yield uuid, "_generate_time_safe", partial(_real_clock, "uuid.uuid1")
@@ -60,11 +64,11 @@ def _in_nanoseconds(read: Callable[..., Any], *args: Any) -> Any:
     return seconds if seconds is NotImplemented else round(seconds * 1e9)
 
 
-def _convert_now(name: str, run: Cluster, seconds: float | None = None) -> Any:
+def _convert_now(name: str, run: Cluster, seconds: float | None = None, /) -> Any:
     return getattr(time, name)(run.wall_clock()) if seconds is None else NotImplemented
 
 
-def _clock_gettime(run: Cluster, clock: int) -> Any:
+def _clock_gettime(run: Cluster, clock: int, /) -> Any:
     for names, read in ((_WALL_CLOCKS, run.wall_clock), (_MONOTONIC_CLOCKS, run.monotonic)):
         if any(clock == getattr(time, name, None) for name in names):
             return read()

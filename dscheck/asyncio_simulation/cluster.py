@@ -87,6 +87,8 @@ class Cluster:
         rate = 1 + self._clock_error(name, self.limits.drift, "fast clock", "slow clock")
         offset = self._clock_error(name, self.limits.skew, "clock ahead", "clock behind")
         hosts[name] = Host(name, str(_FIRST_ADDRESS + len(hosts)), rate, offset)
+        if name != hosts[name].ip and name.count(".") == 3 and name.replace(".", "").isdigit():
+            self.log.caveats.add(f"the address {name}, which only names a node whose sockets report {hosts[name].ip}")
         if self._has_separate_origins:
             hosts[name].origin = (len(hosts) - 1) * _ORIGIN_SPACING_SECONDS
             self.log.caveats.add("a node that is added during a run, with a monotonic clock behind that of another")

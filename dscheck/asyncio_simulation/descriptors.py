@@ -4,8 +4,10 @@ Connection pools poll an idle socket before they reuse it. The kernel would call
 """
 
 import errno
+import operator
 import os
 import select
+import socket
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
@@ -33,12 +35,14 @@ def descriptor_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield select, "poll", _Poll
     for name in _OS_FUNCTIONS:
         yield os, name, partial(_refuse_simulated, f"os.{name}")
+    for name in ("close", "dup"):
+        yield socket, name, partial(_refuse_simulated, f"socket.{name}")
     for name in ("fcntl", "ioctl"):
         yield sys.modules.get("fcntl"), name, partial(_refuse_simulated, f"fcntl.{name}")
 
 
-def _refuse_simulated(name: str, _run: Cluster, file: Any = None, /, *_: object, **__: object) -> Any:
-    descriptor = file.fileno() if hasattr(file, "fileno") else file
+def _refuse_simulated(name: str, _run: Cluster, file: Any = None, /, *_: object, **named: object) -> Any:
+    descriptor = file.fileno() if hasattr(file, "fileno") else named.get("fd", file)
     if isinstance(descriptor, int) and descriptor >= FIRST_DESCRIPTOR:
         escape(f"{name}() on a socket")
     return NotImplemented
@@ -68,7 +72,7 @@ def _events(sock: Socket | None) -> int:
 
 
 def _select(
-    run: Cluster, readers: Iterable[Any], writers: Iterable[Any], others: Iterable[Any], timeout: float | None = None
+    run: Cluster, readers: Iterable[Any], writers: Iterable[Any], others: Iterable[Any], timeout: float | None = None, /
 ) -> tuple[list[Any], ...]:
     def ready(files: Iterable[Any], wanted: int) -> list[Any]:
         events = [(file, _events(run.socket_with(_descriptor_of(file)))) for file in files]
@@ -92,6 +96,8 @@ class _Poll:
         self._wanted: dict[int, int] = {}
 
     def register(self, file: Any, events: int = _IN | _PRIORITY | _OUT, /) -> None:
+        if operator.index(events) < 0:
+            raise ValueError("value must be positive")
         self._wanted[_descriptor_of(file)] = events
 
     def modify(self, file: Any, events: int, /) -> None:

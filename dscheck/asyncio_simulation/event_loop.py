@@ -86,6 +86,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         errors: the exceptions that reached the loop's exception handler.
         jobs: its executors.
         has_new_work: whether anything was scheduled since `wake_time` was last called.
+        blocked_signals: the signal mask of its thread.
     """
 
     _ready: deque[asyncio.Handle]
@@ -95,6 +96,7 @@ class SteppedLoop(BaseSelectorEventLoop):
     _default_executor: ThreadPoolExecutor | None
     _run_once: Callable[[], None]
     _check_default_executor: Callable[[], None]
+    _check_callback: Callable[[Any, str], None]
     _asyncgen_firstiter_hook: Callable[[Any], None]
     _asyncgen_finalizer_hook: Callable[[Any], None]
 
@@ -115,6 +117,9 @@ class SteppedLoop(BaseSelectorEventLoop):
         self.errors: list[BaseException] = []
         self.has_new_work = False
         self.jobs = Jobs(table, self._finish_job)
+        self.blocked_signals: set[int] = set()
+        self._signal_callbacks: dict[int, asyncio.Handle] = {}
+        self._unread_signals: list[int] = []  # the content of a real loop's wake-up pipe
         self._assertions = assertions
         self._seed = seed
         self._early_timers = early_timers
@@ -137,6 +142,8 @@ class SteppedLoop(BaseSelectorEventLoop):
             self._reach_due_timers()
         self._unannounced = 0
         self._unannounced_timers.clear()
+        if self._unread_signals:
+            self.call_soon(self._read_signals)
         asyncio._set_running_loop(self)
         try:
             self._run_once()
@@ -158,13 +165,23 @@ class SteppedLoop(BaseSelectorEventLoop):
         """Return the virtual time at which the loop next has work, or infinity."""
         self.has_new_work = False
         now = self.table.network.now
-        if len(self._ready) > self._unannounced or self._selector.select():
+        if len(self._ready) > self._unannounced or self._unread_signals or self._selector.select():
             return now
         timers = (timer for timer in self._scheduled if timer not in self._unannounced_timers)
         deadline = min((timer.when() for timer in timers if not timer.cancelled()), default=math.inf)
         if deadline < self.time() + CLOCK_RESOLUTION:
             return now
         return (deadline - self.table.host.origin) / self.table.host.rate
+
+    def notice_signal(self, number: int) -> None:
+        """Let the callback of `add_signal_handler` run, as it does even if `signal.signal` has set a later handler."""
+        if self._signal_callbacks:
+            self._unread_signals.append(number)
+            self.has_new_work = True
+
+    def _read_signals(self) -> None:
+        self._ready.extend(filter(None, map(self._signal_callbacks.get, self._unread_signals)))
+        self._unread_signals.clear()
 
     def next_task_hash(self) -> int:
         """Return the hash of a new task. Consecutive ones would keep a set in the order of creation."""
@@ -272,6 +289,8 @@ class SteppedLoop(BaseSelectorEventLoop):
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
         self.table.require_current("an event loop")
+        if math.isnan(when):
+            escape("a timer whose deadline is NaN")
         self.table.log.journal.add(self.table.host.name, "set a timer for", when - self.table.host.origin)
         # A real clock advances between two calls, so equal delays expire in order. The timer heap is not stable.
         previous = self._deadlines.get(when)
@@ -288,6 +307,8 @@ class SteppedLoop(BaseSelectorEventLoop):
             super().call_exception_handler(context)
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> asyncio.Future[Any]:  # type: ignore[override]
+        if self.get_debug():
+            self._check_callback(func, "run_in_executor")
         if executor is None:
             self._check_default_executor()
         future = self.create_future()
@@ -328,10 +349,14 @@ class SteppedLoop(BaseSelectorEventLoop):
             raise TypeError("coroutines cannot be used with add_signal_handler()")
         if not can_handle_signal(sig):
             raise RuntimeError(f"signal {sig!r} cannot be caught, or this is not the main thread")
-        self.table.signal_handlers[sig] = lambda *_: self.call_soon_threadsafe(callback, *args)
+        self._signal_callbacks[sig] = asyncio.Handle(callback, args, self)
+        self.table.signal_handlers[sig] = self._ignore
 
     def remove_signal_handler(self, sig: int) -> bool:
-        return self.table.signal_handlers.pop(sig, None) is not None
+        if self._signal_callbacks.pop(sig, None) is None:
+            return False
+        self.table.signal_handlers[sig] = signal.default_int_handler if sig == signal.SIGINT else signal.SIG_DFL
+        return True
 
     def stop(self) -> None:
         escape("stopping the event loop")

@@ -16,6 +16,7 @@ from concurrent.futures import CancelledError, InvalidStateError, ThreadPoolExec
 from contextlib import suppress
 from dataclasses import field
 from functools import partial, wraps
+from importlib import import_module
 from queue import SimpleQueue
 from typing import Any
 
@@ -33,6 +34,7 @@ _ASYNCIO_ERRORS: dict[type, type[BaseException]] = {
     CancelledError: asyncio.CancelledError,
     InvalidStateError: asyncio.InvalidStateError,
 }
+_MAX_IDLE_SECONDS = 10  # after which anyio ends a spare thread
 _POLL_SECONDS = 0.1
 _MAX_UNWINDINGS = 50
 _acquire = LockType.acquire  # The hand-over of control must bypass the replacement.
@@ -53,6 +55,7 @@ class _Worker:
         self.packet: Packet | None = None
         self.lock: Any = None
         self.is_initialized = False
+        self.idle_since = 0.0
         self._unwindings = 0
         self._is_ending = False
         self._is_abandoned = False
@@ -178,7 +181,7 @@ class Jobs:
         self._table = table
         self._finish = finish
         self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS, "asyncio")}
-        self._unlimited = _Pool(math.inf, "worker")
+        self._unlimited = _Pool(math.inf, "AnyIO worker thread")
         self._workers: list[_Worker] = []
 
     def submit(self, executor: Any, future: asyncio.Future[Any], function: Any, args: tuple[Any, ...]) -> None:
@@ -208,7 +211,8 @@ class Jobs:
 
     def _pool_of(self, executor: Any) -> _Pool:
         if executor not in self._pools:
-            if getattr(type(executor), "submit", None) is not ThreadPoolExecutor.submit or not _has_threads(executor):
+            submit = getattr(getattr(executor, "submit", None), "__func__", None)
+            if submit is not ThreadPoolExecutor.submit or not _has_threads(executor):
                 escape("a subprocess or custom executor")
             self._pools[executor] = _Pool(
                 executor._max_workers, executor._thread_name_prefix, _initializer_of(executor)
@@ -237,18 +241,21 @@ class Jobs:
         return verb
 
     def _start(self, pool: _Pool, job: _Job) -> None:
+        caveats = self._table.log.caveats
+        if pool is self._pools[None] and pool.running > _MIN_DEFAULT_WORKERS:
+            caveats.add(f"a default executor with fewer than {DEFAULT_WORKERS} threads, as on a machine with few cores")
         if job.is_pure and pool.initialize is None:
             self._execute(pool, job, None)
             return
-        caveats = self._table.log.caveats
         caveats.add("thread switches inside an executor job, except while it sleeps or finds a lock taken")
-        if pool is self._pools[None] and pool.running > _MIN_DEFAULT_WORKERS:
-            caveats.add(f"a default executor with fewer than {DEFAULT_WORKERS} threads, as on a machine with few cores")
         if not pool.idle:
-            self._workers.append(_Worker(self._table, f"{pool.thread_name_prefix}_{pool.running - 1}"))
+            suffix = "" if pool is self._unlimited else f"_{pool.running - 1}"
+            self._workers.append(_Worker(self._table, pool.thread_name_prefix + suffix))
             pool.idle.append(self._workers[-1])
         # anyio reuses its latest thread, whereas those of a `ThreadPoolExecutor` queue up for work.
         worker = pool.idle.pop(-1 if pool is self._unlimited else 0)
+        if pool is self._unlimited:
+            pool.idle = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
         worker.task = partial(self._execute, pool, job, worker)
         worker.resume()
 
@@ -277,6 +284,7 @@ class Jobs:
     def _return(self, pool: _Pool, worker: _Worker | None, finish: Callable[[], None]) -> None:
         finish()
         if worker is not None:
+            worker.idle_since = self._table.network.now
             pool.idle.append(worker)
         self._start_next(pool)
 
@@ -311,7 +319,7 @@ def _initialize(initializer: Callable[[], object]) -> None:
         escape(f"an executor whose initializer raises {error!r}")
 
 
-def sleep(_run: object, seconds: float) -> None:
+def sleep(_run: object, seconds: float, /) -> None:
     """Simulate `time.sleep`, which only a job may call."""
     if _state.worker is None:
         escape("time.sleep() outside an executor job")
@@ -325,6 +333,11 @@ def job_replacements() -> Iterator[tuple[Any, str, Any]]:
         acquire = _cooperative(kind.acquire)
         yield kind, "acquire", acquire
         yield kind, "__enter__", acquire
+    with suppress(ImportError, AttributeError):  # Some platforms have no semaphores.
+        semaphore = import_module("_multiprocessing").SemLock
+        take = _without_waiting(semaphore.acquire)
+        yield semaphore, "acquire", take
+        yield semaphore, "__enter__", take
     original = ThreadPoolExecutor.shutdown
 
     @wraps(original)
@@ -346,6 +359,17 @@ def job_replacements() -> Iterator[tuple[Any, str, Any]]:
         return original_get(queue, block, timeout)
 
     yield SimpleQueue, "get", get
+
+
+def _without_waiting(original: Callable[..., bool]) -> Callable[..., bool]:
+    """Wrap the `acquire` behind all locks and events of `multiprocessing`. Nothing could run while it waits."""
+
+    def acquire(lock: Any, block: bool = True, timeout: float | None = None) -> bool:
+        if active_run() is None or not block or (timeout is not None and timeout <= 0):
+            return original(lock, block, timeout)
+        return original(lock, False) or escape("waiting for a thread or process")
+
+    return acquire
 
 
 def _cooperative(original: Callable[..., bool]) -> Callable[..., bool]:

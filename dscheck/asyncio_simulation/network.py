@@ -117,10 +117,11 @@ class Network:
         """Return the host that a name or an IP address denotes on the host `local`."""
         if name in LOCAL_NAMES:
             return local
-        for host in self.hosts.values():
-            if name in (host.ip, host.name, host.name.lower()):
-                return host
-        return escape(f"the host {name!r}, which is not a node of the scenario,")
+        hosts = [host for host in self.hosts.values() if name in (host.ip, host.name)]
+        hosts = hosts or [host for host in self.hosts.values() if name == host.name.lower()]
+        if len(hosts) != 1:
+            escape(f"the host {name!r}, which is {'more than one' if hosts else 'not a'} node of the scenario,")
+        return hosts[0]
 
     def socket_ip(self, name: str, local: Host) -> str:
         """Return the address that a name denotes for a socket of the host `local`."""

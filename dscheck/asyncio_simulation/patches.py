@@ -22,7 +22,7 @@ from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.descriptors import descriptor_functions
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
 from dscheck.asyncio_simulation.jobs import job_replacements
-from dscheck.asyncio_simulation.network import ANY_ADDRESS
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, FIRST_DESCRIPTOR
 from dscheck.asyncio_simulation.signals import signal_functions
 from dscheck.asyncio_simulation.sockets import PROTOCOLS, Socket
 from dscheck.host.failed_assertions import assertion_hooks
@@ -86,11 +86,14 @@ def _rebind_globals(by_identity: dict[int, Any], is_selected: Callable[[str], bo
 @cache
 def _install_audit_hook() -> None:
     """Block the routes that bypass the patches. Python cannot remove the hook, but it is inert outside a run."""
-    forbidden = _FORBIDDEN_AUDIT_EVENTS  # The hook outlives this module's globals when the interpreter exits.
+    # The hook outlives this module's globals when the interpreter exits.
+    forbidden, first = _FORBIDDEN_AUDIT_EVENTS, FIRST_DESCRIPTOR
 
-    def audit(event: str, _arguments: object) -> None:
+    def audit(event: str, arguments: tuple[Any, ...]) -> None:
         if event in forbidden and active_run() is not None:
             escape(forbidden[event])
+        if event == "open" and isinstance(arguments[0], int) and arguments[0] >= first and active_run() is not None:
+            escape("open() on a socket")
 
     sys.addaudithook(audit)
 
@@ -100,11 +103,11 @@ def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield from clock_functions()
     yield from descriptor_functions()
     yield from signal_functions()
-    yield os, "urandom", Cluster.random_bytes
+    yield os, "urandom", lambda run, size, /: run.random_bytes(size)
     yield os, "getrandom", lambda run, size, flags=0: run.random_bytes(size)  # noqa: ARG005 - may be a keyword
     yield socket, "gethostname", Cluster.host_name
     yield platform, "node", Cluster.host_name
-    yield socket, "gethostbyname", lambda run, host: NotImplemented if host is None else run.address_of(host)
+    yield socket, "gethostbyname", lambda run, host, /: NotImplemented if host is None else run.address_of(host)
     yield socket, "getaddrinfo", _getaddrinfo
 
 
@@ -127,6 +130,7 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
         # A socket that was opened before the run raises no audit event when it is used.
         *((_REAL_SOCKET, name, _SOCKET) for name in ("send", "sendall", "sendfile", "shutdown", "accept")),
         *((_REAL_SOCKET, name, _SOCKET) for name in ("recv", "recv_into", "recvfrom", "recvfrom_into")),
+        *((_REAL_SOCKET, name, _SOCKET) for name in ("recvmsg", "recvmsg_into") if hasattr(_REAL_SOCKET, name)),
         *((ssl.SSLSocket, name, _SOCKET) for name in ("send", "write", "read", "do_handshake")),
     ]
     for name, method in (("epoll", "register"), ("devpoll", "register"), ("kqueue", "control")):
@@ -154,6 +158,8 @@ def _getaddrinfo(
     proto: int = 0,
     flags: int = 0,
 ) -> list[tuple[Any, ...]]:
+    if not (port is None or isinstance(port, int | str | bytes)):
+        raise OSError("Int or String expected")
     if family not in (socket.AF_UNSPEC, socket.AF_INET):
         escape("a name lookup for a family other than IPv4")
     if port and not isinstance(port, int) and not port.isdigit():

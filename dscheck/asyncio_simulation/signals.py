@@ -1,17 +1,21 @@
 """The signal handlers of nodes. They are never installed in the process, whose own handlers stay in effect."""
 
+import _thread
 import os
 import signal
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from typing import Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.event_loop import can_handle_signal
 from dscheck.asyncio_simulation.isolation import entered, escape
 from dscheck.asyncio_simulation.jobs import is_job_thread
+from dscheck.asyncio_simulation.watchdog import unwrapped_handler
 
 _builtin = sys.modules["_signal"]  # The functions of `signal` only convert between enums and integers.
+_IGNORED_BY_DEFAULT = {getattr(signal, name, None) for name in ("SIGCHLD", "SIGCONT", "SIGURG", "SIGWINCH")}
 
 
 def signal_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
@@ -19,17 +23,23 @@ def signal_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield _builtin, "signal", _install
     yield _builtin, "getsignal", _handler
     yield signal, "raise_signal", _raise
-    yield signal, "pthread_kill", lambda run, _thread, number: _raise(run, number)
-    yield os, "kill", lambda run, pid, number: _raise(run, number) if pid == os.getpid() else NotImplemented
+    yield signal, "pthread_kill", lambda run, _thread, number, /: _raise(run, number)
+    yield _thread, "interrupt_main", lambda run, number=signal.SIGINT, /: _raise(run, number)
+    yield os, "kill", _kill
+    yield os, "killpg", lambda run, group, number, /: _kill(run, -group, number)
+    yield _builtin, "pthread_sigmask", _change_mask
+    yield signal, "set_wakeup_fd", lambda _, fd, /, **__: -1 if fd == -1 else escape("signal.set_wakeup_fd()")
+    for name in ("pause", "pidfd_send_signal", "sigtimedwait", "sigwait", "sigwaitinfo"):
+        yield _builtin, name, partial(lambda name, *_: escape(f"signal.{name}()"), name)
     yield os, "_exit", lambda *_, **__: escape("os._exit()")
     yield os, "abort", lambda _: escape("os.abort()")
     yield signal, "alarm", _set_timer
     yield signal, "setitimer", lambda run, _which, seconds, _interval=0: _set_timer(run, seconds)
 
 
-def _handler(run: Cluster, number: int) -> Any:
+def _handler(run: Cluster, number: int, /) -> Any:
     with entered(None):
-        return run.signal_handlers().get(number, _builtin.getsignal(number))
+        return run.signal_handlers().get(number, unwrapped_handler(_builtin.getsignal(number)))
 
 
 def _install(run: Cluster, number: int, handler: object) -> Any:
@@ -41,17 +51,47 @@ def _install(run: Cluster, number: int, handler: object) -> Any:
     return previous
 
 
-def _raise(run: Cluster, number: int) -> Any:
-    """Deliver a signal that a node sends to itself."""
-    handler = run.signal_handlers().get(number)
-    if handler is None:
+def _blocked(run: Cluster) -> set[int]:
+    """Return the signals that the current node or the calling thread has blocked."""
+    with entered(None):
+        real = _builtin.pthread_sigmask(signal.SIG_BLOCK, ()) if hasattr(_builtin, "pthread_sigmask") else set()
+    return real if run.current is None else real | run.current.loop.blocked_signals
+
+
+def _change_mask(run: Cluster, how: int, numbers: Iterable[int], /) -> Any:
+    """Keep a node's mask off the real thread, which all nodes share with the test."""
+    if run.current is None or is_job_thread() or how not in (signal.SIG_BLOCK, signal.SIG_UNBLOCK, signal.SIG_SETMASK):
         return NotImplemented
-    if callable(handler) and run.current is not None and is_job_thread():  # Handlers run on the main thread.
-        run.current.loop.call_soon_threadsafe(handler, number, sys._getframe())
-    elif callable(handler):
-        handler(number, sys._getframe())
-    elif handler != signal.SIG_IGN:
-        escape("the default action of a signal")
+    previous = _blocked(run)
+    given = set(filter(can_handle_signal, numbers))
+    masks: dict[int, set[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
+    run.current.loop.blocked_signals = masks.get(how, given)
+    return previous
+
+
+def _kill(run: Cluster, pid: int, number: int, /) -> Any:
+    if number and hasattr(os, "getpgrp") and -pid in (0, 1, os.getpgrp()):
+        escape("a signal to the node's process group")
+    return _raise(run, number) if pid == os.getpid() else NotImplemented
+
+
+def _raise(run: Cluster, number: int, /) -> Any:
+    """Deliver a signal that a node sends to itself, also to a handler that predates the test."""
+    if number not in signal.valid_signals():
+        return NotImplemented
+    handler = _handler(run, number)
+    if handler == signal.SIG_IGN:
+        return None
+    if number in _blocked(run):
+        escape("a signal that is blocked")
+    if not callable(handler):
+        return None if number in _IGNORED_BY_DEFAULT else escape("the default action of a signal")
+    if run.current is not None:
+        run.current.loop.notice_signal(number)
+    if run.current is not None and is_job_thread():  # Handlers run on the main thread.
+        run.current.loop.call_soon_threadsafe(handler, int(number), sys._getframe())
+    else:
+        handler(int(number), sys._getframe())
     return None
 
 

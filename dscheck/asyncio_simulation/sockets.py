@@ -3,27 +3,33 @@
 import errno
 import operator
 import os
+import signal
 import socket
 import struct
 import sys
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import replace
+from functools import wraps
 from heapq import heappop, heappush
-from typing import Any, Self
+from typing import Any, Self, TypeVar, cast
 
 from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.isolation import active_run, escape
-from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet, require_duration
+from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet
 
 Address = tuple[str, int]
+Method = TypeVar("Method", bound=Callable[..., Any])
 _MAX_DATAGRAM = 65_507
 _SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers of a real connection.
+_DATAGRAM_BUFFER_BYTES, _DATAGRAM_OVERHEAD_BYTES = 212_992, 1024  # the default of Linux, and its cost per datagram
 _EPHEMERAL_PORTS = range(32_768, 61_000)
 _DEFAULT_BACKLOG, _MAX_BACKLOG = 128, 4096  # those of Python and of Linux
 _SYN_RETRIES = 6  # Linux waits 1 s for the first, and twice as long for each further one.
 _NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
-_HARMLESS_FLAGS = _NO_WAIT | getattr(socket, "MSG_NOSIGNAL", 0)
+_NO_SIGNAL = getattr(socket, "MSG_NOSIGNAL", 0)
+_HARMLESS_FLAGS = _NO_WAIT | _NO_SIGNAL
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_BYTES = 4 if sys.platform == "win32" else 8
 PROTOCOLS: dict[int, int] = {socket.SOCK_STREAM: socket.IPPROTO_TCP, socket.SOCK_DGRAM: socket.IPPROTO_UDP}
@@ -54,6 +60,19 @@ _VALID_VALUES = {
     )
     for option in options
 }
+
+
+def _with_real_arguments(method: Method) -> Method:
+    """Let CPython reject invalid arguments, on an object without a descriptor or family, which reaches nothing."""
+    real = getattr(socket.SocketType, method.__name__)
+
+    @wraps(method)
+    def checked(self: object, /, *args: Any, **kwargs: Any) -> Any:
+        with suppress(OSError):
+            real(socket.SocketType.__new__(socket.SocketType), *args, **kwargs)
+        return method(self, *args, **kwargs)
+
+    return cast("Method", checked)
 
 
 class SocketTable:
@@ -162,21 +181,22 @@ class Socket:
     def fileno(self) -> int:
         return self._descriptor
 
+    @_with_real_arguments
     def setblocking(self, flag: bool) -> None:
         self.settimeout(None if flag else 0)
 
     def getblocking(self) -> bool:
         return self.timeout != 0
 
+    @_with_real_arguments
     def settimeout(self, seconds: float | None) -> None:
-        if seconds is not None:
-            require_duration(seconds)
         self._require_open()
         self.timeout = None if seconds is None else float(seconds)
 
     def gettimeout(self) -> float | None:
         return self.timeout
 
+    @_with_real_arguments
     def setsockopt(self, level: int, name: int, value: Any, _length: int | None = None) -> None:
         self._require_open()
         option = (level, name)
@@ -198,6 +218,7 @@ class Socket:
             self._table.log.add_doubt("TCP_CORK and TCP_NOPUSH, which hold data back, cannot be simulated")
         self._options[option] = int(bool(value)) if option in _SWITCHES else value
 
+    @_with_real_arguments
     def getsockopt(self, level: int, name: int, length: int = 0) -> Any:
         self._require_open()
         option = (level, name)
@@ -224,6 +245,7 @@ class Socket:
             raise os_error(errno.ENOTCONN)
         return self._remote
 
+    @_with_real_arguments
     def bind(self, address: Address) -> None:
         _require_address(address)
         self._require_open()
@@ -233,7 +255,8 @@ class Socket:
             raise os_error(errno.EINVAL)
         if self._network.resolve(address[0], self._host) is not self._host:
             raise os_error(errno.EADDRNOTAVAIL)
-        port = address[1] or _EPHEMERAL_PORTS[self._serial % len(_EPHEMERAL_PORTS)]
+        ports = (_EPHEMERAL_PORTS[(self._serial + step) % len(_EPHEMERAL_PORTS)] for step in range(1 << 16))
+        port = address[1] or next(port for port in ports if (self.type, port) not in self._host.ports)
         ip = self._network.socket_ip(address[0], self._host)
         if (owner := self._host.ports.get((self.type, port))) is not None:
             if self._can_share_port(ip, owner):
@@ -253,6 +276,7 @@ class Socket:
         options = [_REUSE_PORT] if other._listening else [_REUSE_PORT, _REUSE_ADDRESS]
         return any(self._options.get(option) and other._options.get(option) for option in options)
 
+    @_with_real_arguments
     def connect_ex(self, address: Address) -> int:
         try:
             self.connect(address)
@@ -260,11 +284,12 @@ class Socket:
             return error.errno or 0
         return 0
 
+    @_with_real_arguments
     def sendall(self, data: bytes, flags: int = 0) -> None:
         self.send(data, flags)
 
     def sendmsg(
-        self, buffers: Iterable[bytes], ancillary: Iterable[Any] = (), flags: int = 0, address: Address | None = None
+        self, buffers: Iterable[bytes], ancillary: Iterable[Any] = (), flags: int = 0, address: Address | None = None, /
     ) -> int:
         if list(ancillary):
             escape("ancillary data")
@@ -272,17 +297,14 @@ class Socket:
         sent: int = self.send(data, flags) if address is None else self.sendto(data, flags, address)
         return sent
 
+    @_with_real_arguments
     def recv(self, size: int, flags: int = 0) -> bytes:
-        _require_size(size)
         data: bytes = self._receive(size, flags) if size else b""  # Python makes no system call for zero bytes.
         return data
 
+    @_with_real_arguments
     def recv_into(self, buffer: Any, nbytes: int = 0, flags: int = 0) -> int:
         view = memoryview(buffer).cast("B")
-        if view.readonly:
-            raise TypeError("recv_into() needs a writable buffer")
-        if not 0 <= nbytes <= len(view):
-            raise ValueError("buffer too small for requested bytes")
         data = self.recv(nbytes or len(view), flags)
         view[: len(data)] = data
         return len(data)
@@ -378,9 +400,11 @@ class DatagramSocket(Socket):
 
     type = socket.SOCK_DGRAM
 
+    @_with_real_arguments
     def connect(self, address: Address) -> None:
         _, (self._ip, _), self._remote = self._route(address)
 
+    @_with_real_arguments
     def send(self, data: bytes, flags: int = 0) -> int:
         self._require_open()
         if self._remote is None:
@@ -388,6 +412,7 @@ class DatagramSocket(Socket):
             raise os_error(errno.EDESTADDRREQ)
         return self.sendto(data, flags, self._remote)
 
+    @_with_real_arguments
     def sendto(self, data: bytes, flags: Any, address: Any = None) -> int:
         if address is None:
             flags, address = 0, flags
@@ -403,6 +428,8 @@ class DatagramSocket(Socket):
             receiver = self._receiver(target, address)
             if receiver is not None and receiver._remote in (None, sender):
                 receiver._enqueue((packet, sender))
+                if len(receiver._inbox) * (len(data) + _DATAGRAM_OVERHEAD_BYTES) > _DATAGRAM_BUFFER_BYTES:
+                    self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
             elif self._remote is not None and not self._released:
                 self._table.log.caveats.add(f"the ICMP error for a datagram from {self._host.name} to a closed port")
 
@@ -412,8 +439,8 @@ class DatagramSocket(Socket):
             self._network.send("udp", self._host, target, deliver, data=data, messages=messages)
         return len(data)
 
+    @_with_real_arguments
     def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Address]:
-        _require_size(size)
         self._require_open(flags, socket.MSG_PEEK)
         if not self._inbox:
             raise self._would_block(flags)
@@ -477,6 +504,7 @@ class StreamSocket(Socket):
         """Whether the kernel has a connection, which it forgets after a reset or when both directions have ended."""
         return self._peer is not None and not (self._has_peer_ended and self._write_closed)
 
+    @_with_real_arguments
     def listen(self, backlog: int = _DEFAULT_BACKLOG, /) -> None:
         self._route(("", 0))
         if self._remote is not None:
@@ -495,6 +523,7 @@ class StreamSocket(Socket):
         connection = self._inbox.popleft()
         return connection._handed_out(), connection._remote
 
+    @_with_real_arguments
     def connect(self, address: Address) -> None:
         if self._remote is not None or self._listening:
             escape("a second connect() on a socket")
@@ -512,6 +541,7 @@ class StreamSocket(Socket):
             raise os_error(errno.ENOTCONN)
         return address
 
+    @_with_real_arguments
     def send(self, data: bytes, flags: int = 0) -> int:
         data = bytes(memoryview(data))
         if not self._table.alive:
@@ -521,7 +551,10 @@ class StreamSocket(Socket):
         if self._connecting:
             raise self._would_block(flags)
         if self._peer is None or self._write_closed:
-            raise os_error(self._take_error() or errno.EPIPE)
+            error = self._take_error() or errno.EPIPE
+            if error == errno.EPIPE and not flags & _NO_SIGNAL and hasattr(signal, "SIGPIPE") and active_run():
+                signal.raise_signal(signal.SIGPIPE)  # Python ignores it unless the program says otherwise.
+            raise os_error(error)
         if data:
             target = self._peer._host
             self._peer._unread_bytes += len(data)
@@ -555,6 +588,7 @@ class StreamSocket(Socket):
         self._unread_bytes -= len(data)
         return bytes(data)
 
+    @_with_real_arguments
     def shutdown(self, how: int) -> None:
         self._require_open()
         if how not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
@@ -661,11 +695,6 @@ def _require_address(address: Any) -> None:
         raise TypeError(f"AF_INET address must be a tuple (host, port), not {address!r}")
     if not 0 <= operator.index(address[1]) < 1 << 16:
         raise OverflowError("port must be 0-65535.")
-
-
-def _require_size(size: int) -> None:
-    if operator.index(size) < 0:
-        raise ValueError("negative buffersize in recv")
 
 
 def os_error(code: int) -> OSError:

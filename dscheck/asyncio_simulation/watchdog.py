@@ -84,3 +84,9 @@ class Watchdog:
                 self.reason = self.reason or reason
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(self._thread_id), ctypes.py_object(Escape))
             previous = self._step
+
+
+def unwrapped_handler(handler: Any) -> Any:
+    """Return the signal handler that a `Watchdog` has wrapped, or else the handler itself."""
+    is_wrapped = isinstance(handler, partial) and isinstance(getattr(handler.func, "__self__", None), Watchdog)
+    return handler.args[0] if is_wrapped else handler

@@ -146,6 +146,23 @@ def test_anyio_jobs_obey_the_limiter_and_are_shielded():
     dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), samples=20)
 
 
+def test_anyio_ends_spare_threads_and_translates_stop_iteration():
+    async def main(node):
+        def job():
+            time.sleep(1)
+            return threading.current_thread()
+
+        threads = set()
+        for pause, count in ((9, 2), (11, 2), (0, 3)):
+            threads.update(await asyncio.gather(anyio.to_thread.run_sync(job), anyio.to_thread.run_sync(job)))
+            assert len(threads) == count
+            await asyncio.sleep(pause)
+        with pytest.raises(RuntimeError, match="StopIteration"):
+            await anyio.to_thread.run_sync(next, iter(()))
+
+    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=2)
+
+
 def test_calling_the_loop_from_an_anyio_job_is_unknown():
     def main(node):
         return anyio.to_thread.run_sync(anyio.from_thread.run, anyio.sleep, 1)

@@ -5,6 +5,7 @@ import copy
 import errno
 import inspect
 import math
+import os
 import platform
 import select
 import signal
@@ -389,6 +390,42 @@ def test_a_condition_has_no_host_name(read):
         dscheck.assert_explored(two_leaders, samples=0)
 
 
+def explore_lookups(*names):
+    async def main(node):
+        assert socket.gethostbyname(node.name) == node.ip
+
+    return dscheck.assert_explored(lambda world: [world.node(name, main) for name in names], samples=0)
+
+
+def test_a_name_denotes_one_node():
+    assert "not simulated" not in str(explore_lookups("A", "a", "127.0.1.3"))
+    assert "not simulated: the address 127.0.0.7" in str(explore_lookups("127.0.0.7"))
+    with pytest.raises(dscheck.SimulationUnknown, match="more than one node"):
+        explore_lookups("127.0.1.2", "127.0.1.3")
+
+
+def test_an_ephemeral_port_is_a_free_one():
+    async def main(node):
+        sockets = [socket.socket() for _ in range(3)]
+        sockets[0].bind(("127.0.0.1", 0))
+        sockets[1].bind(("127.0.0.1", sockets[0].getsockname()[1] + 2))
+        sockets[2].bind(("127.0.0.1", 0))
+
+    assert explore_node(main).runs
+
+
+def test_a_pass_says_if_a_real_receive_buffer_could_have_filled():
+    async def main(node):
+        sock = socket.socket(type=socket.SOCK_DGRAM)
+        sock.bind(("127.0.0.1", 0))
+        for _ in range(5):
+            sock.sendto(bytes(60_000), sock.getsockname())
+        await asyncio.sleep(1)
+        sock.recv(1)
+
+    assert "a full receive buffer" in str(explore_node(main, bound=0))
+
+
 def test_a_pass_says_that_the_scenario_reads_the_real_host_name():
     def scenario(world):
         world.node("a", lambda node, _name=socket.gethostname(): asyncio.sleep(0))  # noqa: B008
@@ -435,6 +472,12 @@ def poll_for_ever(sock):
         (lambda sock: sock.recv_into(b"x"), TypeError),
         (copy.deepcopy, TypeError),
         (lambda _: socket.gethostbyname(None), TypeError),
+        (lambda sock: sock.recv(0, flags=0), TypeError),
+        (lambda sock: sock.setblocking(None), TypeError),
+        (lambda sock: sock.send(memoryview(b"abcd")[::2]), BufferError),
+        (lambda sock: select.select([], [sock], [], timeout=0), TypeError),
+        (lambda _: time.sleep(seconds=0), TypeError),
+        (lambda _: os.urandom(size=2), TypeError),
     ],
 )
 def test_an_invalid_argument_raises_the_real_error(call, error):
@@ -472,6 +515,10 @@ def send_from_localhost(sock):
         (socket.SOCK_STREAM, lambda s: socket.getaddrinfo("", 80)),
         (socket.SOCK_STREAM, lambda s: socket.getaddrinfo("a", 80, flags=socket.AI_CANONNAME)),
         (socket.SOCK_DGRAM, send_from_localhost),
+        (socket.SOCK_STREAM, lambda s: os.fdopen(s.fileno(), "rb", closefd=False)),
+        (socket.SOCK_STREAM, lambda s: socket.dup(s.fileno())),
+        (socket.SOCK_STREAM, lambda s: os.fstat(fd=s.fileno())),
+        (socket.SOCK_STREAM, lambda s: asyncio.get_running_loop().call_later(math.nan, int)),
     ],
 )
 def test_what_is_not_modelled_is_unknown(kind, call):

@@ -2,6 +2,7 @@
 
 import asyncio
 import inspect
+import multiprocessing
 import queue
 import threading
 import time
@@ -149,6 +150,12 @@ async def use_custom_executor(node):
     await asyncio.get_running_loop().run_in_executor(CustomExecutor(), int)
 
 
+async def replace_submit(node):
+    executor = ThreadPoolExecutor()
+    executor.submit = partial(executor.submit, print)
+    await asyncio.get_running_loop().run_in_executor(executor, int)
+
+
 async def break_initializer(node):
     await asyncio.get_running_loop().run_in_executor(ThreadPoolExecutor(initializer=int, initargs=("x",)), int)
 
@@ -182,6 +189,8 @@ async def block_loop_on_queue(node):
     ("main", "reason"),
     [
         (use_custom_executor, "custom executor"),
+        (replace_submit, "custom executor"),
+        (lambda node: asyncio.to_thread(multiprocessing.Event().wait, 0.01), "waiting for a thread or process"),
         (break_initializer, "initializer raises ValueError"),
         (shut_down_while_busy, "unfinished jobs"),
         (shut_down_default_while_busy, "unfinished jobs"),

@@ -1,11 +1,15 @@
 """The process's signal handlers work during a simulation, and are unchanged afterwards."""
 
+import _thread
 import asyncio
 import os
 import signal
+import subprocess
 import sys
 import threading
+import time
 from contextlib import suppress
+from contextvars import ContextVar
 
 import pytest
 
@@ -103,7 +107,8 @@ def test_an_alarm_for_an_outer_handler_is_unknown(set_timer):
 
 
 @pytest.mark.parametrize(
-    "send", [signal.raise_signal, lambda number: signal.pthread_kill(threading.get_ident(), number)]
+    "send",
+    [signal.raise_signal, _thread.interrupt_main, lambda number: signal.pthread_kill(threading.get_ident(), number)],
 )
 @pytest.mark.parametrize("installer", ["scenario", "main"])
 def test_a_signal_that_a_node_sends_to_itself_reaches_its_handler(installer, send):
@@ -122,3 +127,86 @@ def test_a_signal_that_a_node_sends_to_itself_reaches_its_handler(installer, sen
         world.node("a", main)
 
     assert assert_explored(scenario, samples=0).runs
+
+
+@pytest.mark.parametrize("steps", ["add raise", "add install raise", "add raise remove", "install remove raise"])
+def test_the_loop_calls_back_when_a_real_one_does(steps):
+    async def program():
+        loop = asyncio.get_running_loop()
+        calls = []
+        step = ContextVar("step")
+        actions = {
+            "add": lambda: loop.add_signal_handler(signal.SIGWINCH, lambda: calls.append(step.get())),
+            "install": lambda: signal.signal(signal.SIGWINCH, lambda number, _: calls.append(repr(number))),
+            "raise": lambda: signal.raise_signal(signal.SIGWINCH),
+            "remove": lambda: calls.append(loop.remove_signal_handler(signal.SIGWINCH)),
+        }
+        for name in steps.split():
+            step.set(name)
+            actions[name]()
+        for turn in range(4):
+            await asyncio.sleep(0)
+            calls.append(turn)
+        return calls
+
+    async def main(node):
+        assert await program() == expected
+
+    previous = signal.getsignal(signal.SIGWINCH)
+    expected = asyncio.run(program())
+    signal.signal(signal.SIGWINCH, previous)
+    explore_node(main)
+
+
+def test_an_outer_handler_of_a_signal_from_a_node_runs_in_the_simulation():
+    async def main(node):
+        signal.raise_signal(signal.SIGWINCH)
+        assert times.pop() == time.time()
+
+    times = []
+    previous = signal.signal(signal.SIGWINCH, lambda *_: times.append(time.time()))
+    try:
+        explore_node(main)
+    finally:
+        signal.signal(signal.SIGWINCH, previous)
+
+
+ALONE = """
+import os, socket, dscheck
+from signal import *
+
+async def main(node):
+    signal(SIGWINCH, lambda *_: None)
+    try:
+        exec(code)
+    except OSError:
+        pass
+
+assert os.getpgrp() == os.getpid()
+for code in {!r}:
+    try:
+        dscheck.assert_explored(lambda world: world.node("a", main), samples=0)
+        print("pass", pthread_sigmask(SIG_BLOCK, []))
+    except dscheck.SimulationUnknown:
+        print("unknown")
+"""
+
+
+@pytest.mark.second_tier
+def test_a_signal_that_would_bypass_the_handlers_is_unknown():
+    expected = {
+        "os.killpg(os.getpgrp(), SIGWINCH)": "unknown",
+        "os.kill(0, SIGWINCH)": "unknown",
+        "os.kill(-os.getpgrp(), SIGWINCH)": "unknown",
+        "os.kill(0, 0); os.kill(os.getpid(), 0); raise_signal(SIGURG)": "pass set()",
+        "assert not pthread_sigmask(SIG_BLOCK, [SIGINT]); assert pthread_sigmask(SIG_BLOCK, [])": "pass set()",
+        "pthread_sigmask(SIG_SETMASK, pthread_sigmask(SIG_BLOCK, [SIGWINCH])); raise_signal(SIGWINCH)": "pass set()",
+        "pthread_sigmask(SIG_BLOCK, [SIGWINCH]); raise_signal(SIGWINCH)": "unknown",
+        "set_wakeup_fd(socket.socket().fileno())": "unknown",
+        "signal(SIGPIPE, SIG_DFL); socket.socket().send(b'x')": "unknown",
+        "raise_signal(SIGTERM)": "unknown",
+        "sigwait([SIGWINCH])": "unknown",
+    }
+    command = [sys.executable, "-c", ALONE.format(list(expected))]
+    child = subprocess.run(command, start_new_session=True, capture_output=True, text=True, check=True, timeout=120)
+    assert dict(zip(expected, child.stdout.splitlines(), strict=True)) == expected
