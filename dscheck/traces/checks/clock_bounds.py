@@ -18,12 +18,13 @@ from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import unless_a_copy_is_unrecorded
-from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds
+from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
+from dscheck.traces.checks.mutual_exclusion import unrecorded_holders
 from dscheck.traces.durations import in_unit
 from dscheck.traces.event_descriptions import all_of, counted_with, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.exclusion.sections import Section, leases_by_lock
+from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, clock_model, time_system
@@ -207,6 +208,18 @@ def _describe_offsets(offsets: list[dict[str, Any]], unit: str) -> str:
     return f"; clock offsets inferred from messages: {', '.join(parts)}{more}"
 
 
+def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    finding = unless_a_copy_is_unrecorded(trace, check)
+    if finding.evidence is None or clock_model(trace).lease is None:
+        return finding
+    used = [trace.events[at] for at in acquires_and_releases(trace)]
+    omissions = (
+        *finding.evidence.omissions,
+        *(unrecorded_holders(trace, used, words_of(trace, options)) if used else ()),
+    )
+    return replace(finding, evidence=replace(finding.evidence, omissions=omissions))
+
+
 def _validate(options: VerifyOptions) -> None:
     try:
         for duration in options.durations().values():
@@ -218,7 +231,7 @@ def _validate(options: VerifyOptions) -> None:
 DEFINITION = TraceCheck(
     CHECK,
     "The timestamps are consistent with the bounds on clocks and message delays.",
-    using_clock_bounds(CHECK, lambda trace, _: unless_a_copy_is_unrecorded(trace, check)),
+    using_clock_bounds(CHECK, _run),
     options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
     header_fields=("lease",),
     validate=_validate,

@@ -3,13 +3,14 @@
 With a lease, a lock also expires without a release, so the check uses the real-time bounds of the trace.
 """
 
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import describe_assumed_messages
+from dscheck.traces.checks.claims import field_value
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds, words_of
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
@@ -25,7 +26,7 @@ from dscheck.traces.exclusion.sections import (
 )
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.histories.models.locks import ACQUIRE, was_refused
+from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.lease_overlap import (
@@ -47,14 +48,13 @@ _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPT
 
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     """Check every lock of a trace. Events with `lock` and `holds` are its acquires and releases."""
-    mentions = [trace.events[index] for index in marks_of(trace.events, "lock").nonzero()[0].tolist()]
     used = [trace.events[index] for index in acquires_and_releases(trace)]
     if not used:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no acquire or release of a lock")
     lease = header_value(trace.header, "lease")
     locks = tuple(sorted({str(event.lock) for event in used}))
-    examined = sum(event.holds is not None for event in mentions)
-    evidence = Evidence(examined, locks, (*_omissions(mentions, used), *_acquires_without_hold(trace, used, words)))
+    examined = int((marks_of(trace.events, "lock") & marks_of(trace.events, "holds")).sum())
+    evidence = Evidence(examined, locks, tuple(unrecorded_holders(trace, used, words)))
     if lease is not None and (any(event.time is not None for event in used) or _outlasts_lease(trace)):
         return _by_lease(trace, lease, evidence)
     return replace(_by_order(trace, lease), evidence=evidence)
@@ -66,7 +66,9 @@ def _outlasts_lease(trace: Trace) -> bool:
     return bool(released) and event_beyond_lease(trace, released) is not None
 
 
-def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omission]:
+def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, str]) -> Iterator[Omission]:
+    """Yield the signs that a lock is held outside the sections which the acquires and releases in `used` form."""
+    mentions = [trace.events[index] for index in marks_of(trace.events, "lock").nonzero()[0].tolist()]
     remedy = "Record each acquire as `hold: true` and each release as `hold: false`, or supply them with --mapping."
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))
@@ -77,10 +79,11 @@ def _omissions(mentions: Sequence[Event], used: Sequence[Event]) -> Iterator[Omi
     if stray is not None:
         reason = f"{stray.node} mentions lock {stray.lock} ({stray.place}), but never with `hold`."
         yield Omission("missing field", reason, f"{remedy} Omit `lock` from other events.")
+    yield from _acquires_without_hold(trace, {event.lock for event in used}, words)
 
 
-def _acquires_without_hold(trace: Trace, used: Sequence[Event], words: Mapping[str, str]) -> Iterator[Omission]:
-    """Find a node that acquires one of the locks in more operations than it has events with `hold: true`."""
+def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[str, str]) -> Iterator[Omission]:
+    """Find an operation that acquires one of the locks, and that no `hold: true` belongs to."""
     if ACQUIRE.isdisjoint(map(str.lower, operation_names(trace.events, words))):
         return
     remedy = "Record `lock` and `hold` for every acquire and release."
@@ -89,18 +92,48 @@ def _acquires_without_hold(trace: Trace, used: Sequence[Event], words: Mapping[s
     except HistoryError as error:
         yield Omission("missing field", f"Operations that acquire a lock cannot be paired: {error}.", remedy)
         return
-    locks = {event.lock for event in used}
-    holds = Counter((event.node, lock) for event in used if event.holds for lock in (event.lock, None))
+    events = trace.events
+    steps: dict[int, tuple[str | None, int | None]] = {}
     for operation in operations:
-        if operation.function.lower() not in ACQUIRE or operation.returned is None or was_refused(operation):
-            continue
-        end = trace.events[operation.returned]
-        lock = end.lock or trace.events[operation.call].lock or (None if operation.key is None else str(operation.key))
-        holds[end.node, lock] -= 1
-        if holds[end.node, lock] < 0 and (lock is None or lock in locks):
-            reason = f"{end.node} acquires {lock or 'a lock'} in an operation ({end.place}), but without `hold`."
-            yield Omission("missing field", reason, remedy)
-            return
+        function = operation.function.lower()
+        if function in ACQUIRE | RELEASE and operation.returned is not None and not was_refused(operation):
+            lock = events[operation.returned].lock or events[operation.call].lock
+            if not lock and operation.key is not None:
+                lock = str(field_value("lock", operation.key) or operation.key)
+            if lock is None or lock in locks:
+                is_acquire = function in ACQUIRE
+                steps[operation.returned if is_acquire else operation.call] = (
+                    lock,
+                    operation.call if is_acquire else None,
+                )
+    if (at := _unmatched_return(trace, steps)) is not None:
+        end = events[at]
+        reason = f"{end.node} acquires {steps[at][0] or 'a lock'} in an operation ({end.place}), but without `hold`."
+        yield Omission("missing field", reason, remedy)
+
+
+def _unmatched_return(trace: Trace, steps: Mapping[int, tuple[str | None, int | None]]) -> int | None:
+    """Find an acquiring operation without a `hold: true` of its own between its call and the next step of its lock.
+
+    Args:
+        steps: the returns of such operations with their lock and call, and the calls of releases with their lock.
+    """
+    row = columns_of(trace).row
+    acquires = {at for at in acquires_and_releases(trace) if trace.events[at].holds}
+    waiting: dict[tuple[str, str | None], int] = {}  # returns without a `hold` so far, by node and lock
+    spare: dict[tuple[str, str | None], int] = {}  # the row of the last `hold` that no return waited for
+    for at in sorted({*steps, *acquires}, key=row.__getitem__):
+        node = trace.events[at].node
+        holders = ((node, trace.events[at].lock), (node, None)) if at in acquires else ()
+        if not any(waiting.pop(holder, None) is not None for holder in holders):
+            spare |= dict.fromkeys(holders, row[at])
+        if at in steps:
+            lock, call = steps[at]
+            if (node, lock) in waiting:
+                return waiting[node, lock]
+            if call is not None and spare.pop((node, lock), -1) < row[call]:
+                waiting[node, lock] = at
+    return min(waiting.values(), default=None)
 
 
 def _by_order(trace: Trace, lease: int | None) -> TraceFinding:

@@ -46,6 +46,13 @@ TIMED_TURNS = [turn | {"ts": time} for turn, time in zip(TURNS, (1, 10, 130, 140
 LATE_MESSAGE = [TIMED_TURNS[0], event("c", kind="send", msg="m", ts=90), RECV | {"node": "a"}]
 
 
+def lock_operations(key="L"):
+    return [event("a", kind=kind, f=name, key=key) for name in ("acquire", "release") for kind in ("invoke", "ok")]
+
+
+CALLS = lock_operations()
+
+
 def following_elsewhere(fields):
     roles = (("a", "leader", "east"), ("a", "follower", "west"), ("b", "leader", "east"))
     return [event(node, role=role, **fields(group)) for node, role, group in roles]
@@ -116,6 +123,19 @@ VERDICTS = {
     ),
     "renewal without a time": ({"lease": 5, **TOTAL}, [TURNS[0], *TURNS], 0),
     "renewal without a time after another holder": ({"lease": 5, **TOTAL}, [TURNS[0], *TURNS[2:], *TURNS[:2]], 3),
+    "operation after a section of its node": (TOTAL, [*TURNS[:3], *CALLS, TURNS[3]], 3),
+    "operation before a section of its node": (TOTAL, [TURNS[2], *CALLS, TURNS[3], *TURNS[:2]], 3),
+    "operations around a section": (TOTAL, [*CALLS[:2], *TURNS[:2], *CALLS[2:], *TURNS[2:]], 0),
+    "operation that waits for its own node": (
+        TOTAL,
+        [
+            *(CALLS[0] | {"op": op} for op in "12"),
+            *(CALLS[1] | {"op": "1"}, TURNS[0], TURNS[1], *(call | {"op": "3"} for call in CALLS[2:])),
+            *(CALLS[1] | {"op": "2"} | HAD_LOCK, *TURNS[1:]),
+        ],
+        0,
+    ),
+    "operation with a float as its key": (TOTAL, [TURNS[2] | {"lock": 1}, *lock_operations(1.0)], 3),
     "leader only in a transition": (TOTAL, [SUCCESSION[0], event("b", role="leader->follower")], 3),
     "known leader in a transition": (TOTAL, [SUCCESSION[0], event("a", role="leader->follower"), SUCCESSION[2]], 0),
     "transition after a follower": ({}, [*ELECTED, event("b", role="leader->follower", term=2)], 3),
@@ -234,6 +254,7 @@ SINGLE_CHECKS = {
         [TURNS[0], event("a", ts=1), event("a", ts=50), *TURNS[1:]],
         3,
     ),
+    "operation within a lease": ("clock-bounds", LEASE | TOTAL, [*TIMED_TURNS[:3], *CALLS, TIMED_TURNS[3]], 3),
     "holder of no lock": ("clock-bounds", LEASE, [event("b", hold=True, ts=5), *TIMED_TURNS], 3),
 }
 
