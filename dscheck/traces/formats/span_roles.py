@@ -113,7 +113,7 @@ def contested_leader_span(roles: Sequence[TimedRole]) -> str:
     for time, record in sorted(roles, key=lambda pair: pair[0]):
         node = record.span.node
         is_period = record.first != record.last and record.words.isdisjoint(CHANGES_ROLE)
-        if mentions_leader(record.fields["role"]):
+        if _rank(record) == 2:
             interrupted = {other: span for other, span in interrupted.items() if time < end_of(span)}
             if span := next((span for other, span in interrupted.items() if other != node), None):
                 return (

@@ -239,7 +239,7 @@ class SpanStates:
             time = time_of(entry.span, entry.last)
             if entry.first != entry.last and entry.span.end is None:
                 continue
-            at = bisect_left(of_use, time, key=lambda section: end_of(section.span))
+            at = bisect_left(of_use, True, key=lambda section: end_of(section.span) >= time)
             if at == len(of_use):
                 self._set(entry.last, lock=entry.fields["lock"], hold=True)
             elif time < of_use[at].span.start:
@@ -320,11 +320,10 @@ class SpanStates:
             moment = record.first if record.first in attempts else moment_of_role(record)
             if state:
                 self._set(moment, **state, **group)
-            if "role" in state:
-                elections.setdefault(election, []).append((time_of(record.span, moment), record))
-            if "role" not in state or record.first == record.last:
+            if "role" not in state:
                 continue
-            if is_change or records_other_roles:
+            elections.setdefault(election, []).append((time_of(record.span, moment), record))
+            if is_change or records_other_roles or record.first == record.last:
                 self._read_as(_ROLE_AT_START if moment == record.first else _ROLE_AT_END, record.name)
             else:
                 self._read_as(_TENURE, record.name)

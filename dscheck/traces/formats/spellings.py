@@ -6,7 +6,7 @@ compared again when files are joined, so the division of a run into files makes 
 """
 
 import re
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import Any
 
 from dscheck.traces.errors import shortened
@@ -18,6 +18,19 @@ _FRACTION = re.compile(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?"
 _VALUE = re.compile(r'(?<![\w.-])(?:value|result)=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)')
 _ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
+
+
+def _fractions_in(value: Any) -> list[float]:
+    if isinstance(value, list | tuple | dict):
+        return [one for part in (value.values() if isinstance(value, dict) else value) for one in _fractions_in(part)]
+    return [value] if isinstance(value, float) else []
+
+
+def _texts_of(number: float, cells: Iterable[Any]) -> list[str]:
+    """Return each text in the cells from which a fraction may have been read."""
+    if isinstance(number, int):
+        return []
+    return [text for cell in cells for text in _FRACTION.findall(str(cell)) if float(text) == number]
 
 
 class Spellings:
@@ -50,12 +63,12 @@ class Spellings:
             if len(whole) == 1 and whole[0] is not None:
                 self.problem(_ANY_TEXT, frozen(native.get("value")), str(whole[0]), place)
         for field, noun in _TYPED_FIELDS.items():
-            number = native.get(field)
-            if number.__class__ in (int, float):
-                candidates = (cells.get(field), *cells.values()) if isinstance(number, float) else ()
-                texts = (text for cell in candidates for text in _FRACTION.findall(str(cell)) if float(text) == number)
-                if problem := self.problem(noun, number, next(texts, str(number)), place):
-                    return problem
+            value = native.get(field)
+            for number in (value,) if value.__class__ is int else _fractions_in(value):
+                texts = _texts_of(number, (cells.get(field),)) or _texts_of(number, cells.values())
+                for text in texts or (str(number),):
+                    if problem := self.problem(noun, number, text, place):
+                        return problem
         return ""
 
     def problems_in(self, trace: Trace) -> Iterator[tuple[Place, str]]:

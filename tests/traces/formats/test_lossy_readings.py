@@ -308,7 +308,7 @@ def test_second_reading_is_found_in_scanned_lines(verified, monkeypatch, read):
     assert verified(same + edn(written, read) + same).outcome == "unknown"
 
 
-EQUAL_TEXTS = [("None", "nil"), ("-0", "0"), ("7,0", "7"), ("[1, 1.10]", "[1, 1.1]"), ("True", "true")]
+EQUAL_TEXTS = [("None", "nil"), ("-0", "0"), ("7,0", "7"), ("[1, -0]", "[1, 0]"), ("True", "true")]
 STATED = {
     **{
         f"{one} and {other}": (

@@ -48,6 +48,7 @@ SPANS = {
     "victory in a span": (span("a", "become candidate", 1, 12, CANDIDATE) + leads("a", 10, 50) + LEADS, "rejected"),
     "instant victory": (span("a", "election", 9, 9, CANDIDATE, [(9, "became leader")]) + LEADS, "rejected"),
     "negated role": (span("a", "election", 1, 12, {"role": "non-leader"}, [(9, "became leader")]) + LEADS, "rejected"),
+    "negated role within": (leads("a", 10, 50) + span("a", "x", 11, 12, {"role": "non-leader"}) + LEADS, "unknown"),
     "stepping down": (
         span("a", "become follower", 1, 12, {"role": "follower"}) + leads("a", 9, 11) + LEADS,
         "accepted",
@@ -101,6 +102,7 @@ def test_outcome_of_spans(verify, name):
         (ACQUIRE + RELEASE + span("a", "grab", 10, 11) + OTHER, "nor release a lock: 'grab'."),
         (ACQUIRE + RELEASE + span("a", "get lock", 10, 11, {}) + OTHER, "nor release a lock: 'get lock'."),
         (span("a", "count elected", 10, 50, LEADER) + LEADS, "only once they end: 'count elected'."),
+        (span("a", "run", 1, 9, LEADER, [(5, "peer", CANDIDATE)]) + LEADS, "when they start: 'run', 'peer', 'lead'."),
         (span("a", "take over", 1, 2, LEADER) + LEADS, "then resign: 'take over', 'lead'."),
         (span("a", "serve", 1, 2, CANDIDATE) + LEADS + leads("b", 31, 32), "when they start: 'serve', 'lead'."),
     ],
@@ -147,6 +149,11 @@ OPERATIONS = "node = n\nkind = k\nf = f\nvalue = v\n"
 def test_translation_may_confuse_two_versions(verify):
     history = operations(("write", {"v": "v1.10"}), ("read", {"v": "v1.1"}))
     assert verify(history, mapping=OPERATIONS + "  /v(.*)/ -> \\1").outcome == "unknown"
+
+
+@pytest.mark.parametrize("rows", ["1,2,1,write,[1.10],\n3,4,1,read,,[1.1]", "1.1,2,1,write,1.10,\n3,4,1,read,,1.1"])
+def test_table_may_confuse_two_versions(verify, rows):
+    assert verify(f"start,end,client,op,arg,result\n{rows}\n").outcome == "unknown"
 
 
 def test_null_that_a_rule_drops_is_stated(verify, tmp_path):
