@@ -26,7 +26,8 @@ MAX_LINE_BYTES = 16 << 20
 _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 _GZIP = b"\x1f\x8b"
 _BYTE_ORDER_MARK = "\ufeff"
-_COLOUR = re.compile(r"\x1b\[[\d;:]*[mK]", re.ASCII)  # grep follows each colour with K, which erases the line
+# grep follows each colour with K, which erases the line, and `tput sgr0` also resets the character set.
+_COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
 _WIDE = {  # longest first, because a UTF-32 mark starts with a UTF-16 mark
     codecs.BOM_UTF32_LE: "utf-32",
     codecs.BOM_UTF32_BE: "utf-32",

@@ -15,6 +15,7 @@ from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, time
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.timestamps import (
     LOCAL,
+    NO_DATE,
     NO_YEAR,
     SECOND,
     TIME_UNITS,
@@ -34,6 +35,7 @@ _ONE_ZONE = (
     "The timestamps name no time zone, so all nodes are assumed to use the same one, with no change of summer time."
 )
 _LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --year."
+_NO_WHOLE_DAYS = "The timestamps are read without a date, so it is assumed that no whole day passes between them."
 _MAX_TIME = (1 << 63) - 1
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
@@ -103,7 +105,7 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
         notes = (*notes, *_zone_notes(bases))
-    notes = (*notes, *_year_notes(bases, (int(times.min()), int(times.max()))))
+    notes = (*notes, *_calendar_notes(bases, (int(times.min()), int(times.max()))))
     is_mixed = bool((sizes != sizes[0]).any())
     if (every or is_mixed) and declared is None and marks_of(events, "time_error").any():
         if parser.defaults.unit is None:
@@ -266,7 +268,7 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
-    return bases, (*_zone_notes(bases), *_year_notes(bases, times))
+    return bases, (*_zone_notes(bases), *_calendar_notes(bases, times))
 
 
 def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> set[str]:
@@ -286,8 +288,10 @@ def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> se
     }
 
 
-def _year_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:
-    """Return a note if the missing year decides how far apart some times are, which are given in nanoseconds."""
+def _calendar_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:
+    """Return a note if a missing day or year decides how far apart some times are, which are given in nanoseconds."""
+    if any(NO_DATE in base.scale for base in bases.values()):
+        return (_NO_WHOLE_DAYS,)
     lacks_year = times and any(NO_YEAR in base.scale for base in bases.values())
     return (_LEAP_YEAR,) if lacks_year and may_include_leap_day(min(times), max(times)) else ()
 

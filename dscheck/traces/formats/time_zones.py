@@ -24,9 +24,12 @@ _AMBIGUOUS = {
 }  # fmt: skip
 _NAME = "|".join(sorted([*_HOURS_EAST, *_AMBIGUOUS], key=len, reverse=True))
 _REGION = r"(?:Africa|America|Asia|Atlantic|Australia|Etc|Europe|Indian|Pacific|US)/[\w/+-]+"
-_OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?", re.ASCII)
+_OFFSET = re.compile(r"(?:UTC|GMT|[A-Z]+ )?([+-])(\d\d?)(?::?([0-5]\d))?", re.ASCII)
 
-ZONE_PATTERN = rf"(?:UTC|GMT)[+-]\d\d?(?::?\d\d)?|[+-]\d\d(?::?\d\d)?|{_NAME}|\((?:{_NAME})\)|{_REGION}"
+ZONE_PATTERN = (  # An offset after a name decides, as in `GMT +0200` and `CST +08:00`.
+    r"(?:UTC|GMT)(?:[+-]\d\d?(?::?\d\d)?| [+-]\d\d?(?::\d\d)?)|[+-]\d\d(?::?\d\d)?"
+    rf"|(?:{_NAME})(?:(?<![Zz]) [+-]\d\d:?\d\d)?|\((?:{_NAME})\)|{_REGION}"
+)
 # What may repeat an offset: Go writes `+0200 CEST m=+0.5`, Java `+02:00[Europe/Berlin]`, and JavaScript `(CEST)`.
 ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_REGION}|UTC)\])?(?: m=[+-][\d.]+)?"
 
@@ -38,8 +41,10 @@ def may_abbreviate(written: str, name: str, local: datetime) -> bool:
         return False
     written = written.strip("()")
     hours = (zone.utcoffset(local) or timedelta()) / timedelta(hours=1)
-    is_homonym = zone.tzname(local) == written and _HOURS_EAST.get(written, hours) != hours  # such as Manila's PST
-    return is_homonym or hours in _AMBIGUOUS.get(written, ())
+    own = name if name in _HOURS_EAST else zone.tzname(local) or ""
+    if own.isalpha():  # New York has the offset of Cuba's CST, but another abbreviation.
+        return own == written and _HOURS_EAST.get(written) != hours  # Manila's PST is not the usual one.
+    return hours in _AMBIGUOUS.get(written, ())
 
 
 @lru_cache(maxsize=256)

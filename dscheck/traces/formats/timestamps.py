@@ -33,7 +33,7 @@ UNIX_SECONDS = range(1_400_000_000, 2_200_000_000)  # 2014 to 2039
 
 _MONTH_NAMES = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _FRACTION = r"(?:[.,](?P<fraction>\d{1,9})\d*)?"
-_ZONE = rf"(?: ?(?P<half>[AP]M|[ap](?:m|\. ?m\.)))?(?:\s*(?P<zone>{ZONE_PATTERN}){ZONE_COMMENT_PATTERN})?"
+_ZONE = rf"(?: ?(?P<half>[AP](?:M|\. ?M\.)|[ap](?:m|\. ?m\.)))?(?:\s*(?P<zone>{ZONE_PATTERN}){ZONE_COMMENT_PATTERN})?"
 _MINUTES = rf"(?P<hour>\d\d?):(?P<minute>\d\d)(?::(?P<second>\d\d){_FRACTION})?{_ZONE}"
 _TIME = rf"(?P<hour>\d\d?):(?P<minute>\d\d):(?P<second>\d\d){_FRACTION}{_ZONE}"
 _WEEKDAY = r"(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?"
@@ -42,7 +42,7 @@ _DAY = r"(?P<day>\d\d?)"
 _YEAR = r"(?P<year>\d{4})"
 _KLOG = rf"{_YEAR}?(?P<month>\d\d)(?P<day>\d\d) {_TIME}"  # after a letter: I0102 15:04:05.123456
 _DATE_PATTERNS = (
-    rf"{_YEAR}[-/.](?P<month>\d\d)[-/.](?P<day>\d\d)[Tt _-]{_MINUTES}",
+    rf"{_YEAR}[-/.](?P<month>\d\d?)[-/.]{_DAY}(?:[Tt_-]|[\s,|\]\[]{{1,3}}){_MINUTES}",
     rf"{_WEEKDAY}{_MONTH} +{_DAY} {_TIME}(?: (?P<year>(?:19|20)\d\d))?",  # syslog, ctime
     rf"{_WEEKDAY}{_DAY}[ /-]{_MONTH}[ /-]{_YEAR}[ :]{_TIME}",  # Apache, log4j, Redis, HTTP
     rf"{_WEEKDAY}{_MONTH} {_DAY},? {_YEAR},? {_TIME}",  # java.util.logging, JavaScript
@@ -57,6 +57,7 @@ _FORMS = (*_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
 DATE_PATTERN = re.sub(
     r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
 )
+_ABBREVIATION = re.compile("[A-Z]{3,4}")
 _LEAP_YEAR = 1972
 _EPOCH = datetime(1970, 1, 1)
 _AFTER_LEAP_DAY = (datetime(_LEAP_YEAR, 3, 2) - _EPOCH).days * DAY
@@ -273,6 +274,8 @@ class TimestampParser:
         self.spellings: dict[tuple[str | None, str, int], int] = {}
         self.first_wrap = ""
         self._first_leap = ""
+        self._first_step_back = ""
+        self._first_abbreviated = ""
         self._point = point
         self._style: str | None = None
         self._is_unix_time = True
@@ -348,8 +351,12 @@ class TimestampParser:
             notes.append("Timestamps with a decimal point are read as seconds.")
         if self._style == "dates" and self._mixes_resolutions:
             notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
+        if self._first_abbreviated:
+            notes.append(f"The ambiguous zone of {self._first_abbreviated} is assumed to be {self.defaults.zone}.")
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
+        if self._first_step_back:
+            notes.append(f"The timestamp {self._first_step_back}, which is closest to the one before it.")
         if self._first_leap:
             notes.append(
                 f"The timestamp {self._first_leap} is assumed to be later than the one before it, and not to precede "
@@ -409,6 +416,10 @@ class TimestampParser:
                 found = self._unwrapped(found, text)
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
+        if self.defaults.zone and not self._first_abbreviated and _ABBREVIATION.search(text):
+            alone = parse_date(text, None, self._year)
+            if alone and alone.scale.startswith(f"{LOCAL} (") and found.scale.startswith(UTC):
+                self._first_abbreviated = text
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
         return found
 
@@ -418,6 +429,8 @@ class TimestampParser:
         periods = (last - found.time + found.period // 2) // found.period
         if self._year is not None and found.period == YEAR:
             self._year += periods
+            if periods < 0:
+                self._first_step_back = self._first_step_back or f"{text} is assumed to be in {self._year}"
             found = parse_date(text, self.defaults.zone, self._year) or found
         elif periods > 0:
             found = found._replace(time=found.time + periods * found.period)

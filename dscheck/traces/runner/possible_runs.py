@@ -118,9 +118,9 @@ def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
         return shared
     if has_same_node:
         return frozenset()
-    # The pause says nothing if the hosts may be in different zones.
+    # The pause says nothing if the hosts may be in different zones, or count from their own start.
     is_shifted = one.scale.startswith(LOCAL) and may_be_a_zone_apart((start, end), (next_start, next_end))
-    return shared if is_shifted else shared & first.held
+    return shared if is_shifted or not one.is_dated else shared & first.held
 
 
 def _describe(subject: _Subject) -> str:

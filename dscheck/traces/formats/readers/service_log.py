@@ -2,25 +2,28 @@
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
 
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.formats.json_text import object_or_none, objects_in_array, repeated_keys, starts_array_of_objects
+from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, Rule
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import LineReader, plain_lines
+from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, plain_lines
 from dscheck.traces.formats.service_logs.log_fields import (
     add_known_spellings,
     is_from_logger,
     is_timed_history,
     lift_nested_fields,
     native_record,
+    prefer_date_to_duration,
 )
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, LogRecord, StackTraces, parse_line
-from dscheck.traces.formats.skipped_lines import is_truncated, resembles_event
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, parse_line
+from dscheck.traces.formats.skipped_lines import ASSIGNED, SkippedLines, is_truncated, resembles_event
 from dscheck.traces.formats.sources import Source
 
 NAME = "log"
@@ -53,10 +56,8 @@ def read(
     """Read the single execution in a service log."""
     reader = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
     if lines is plain_lines and starts_array_of_objects(source.head):
-        records = _records_in_array(source, reader)
-    else:
-        records = _records(source, lines, reader)
-    return (reader.trace(records, format_name, why),)
+        lines = _array_elements
+    return (reader.trace(_records(source, lines, reader), format_name, why),)
 
 
 def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
@@ -64,12 +65,26 @@ def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ..
     return read(source, options, why, JSON)
 
 
-def _records_in_array(source: Source, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
-    for number, members, text in objects_in_array(source.text(), source.name):
-        record = LogRecord(members)
-        record.conflicts = repeated_keys(text, members)
-        _watch_for_header(record, number, reader)
-        yield number, record
+def _array_elements(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
+    return ((number, {}, text) for number, _, text in objects_in_array(source.text(), source.name))
+
+
+def _mapped_members(mapping: FieldMapping) -> list[tuple[Rule, str, re.Pattern[str]]]:
+    """Return each rule and path that can make a record an event, with an expression that finds its value in text."""
+    value = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++)"""
+    return [
+        (rule, path, re.compile(rf"(?<![\w-]){re.escape(path.rpartition('.')[2])}{ASSIGNED}{value}"))
+        for rule in mapping.rules
+        for path in rule.paths
+        if rule.name in ("role", "hold", "kind") and not path.startswith("@")
+    ]
+
+
+def _has_event_member(rule: Rule, path: str, member: re.Pattern[str], text: str) -> bool:
+    """Return whether text that was not parsed, such as a part of a JSON object, would give a rule an event."""
+    with suppress(ValueError):
+        return any(resembles_event(f"{rule.name}={rule.value({path: value}, '')}") for value in member.findall(text))
+    return False
 
 
 def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader) -> None:
@@ -88,6 +103,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     skipped = reader.skipped
     stack_traces = StackTraces()
     mapped_keys = reader.mapping.source_keys
+    members = _mapped_members(reader.mapping)
     damaged: tuple[int, str] | None = None
     for number, prefix, text in lines(source, skipped):
         if not text or text.isspace():
@@ -96,8 +112,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             skipped.add_damaged(*damaged)
             damaged = None
         skipped.watch_for_loss(number, text)
-        if "\0" in text and not resembles_event(text) and resembles_event(text.replace("\0", "")):
-            skipped.doubt(number, "looks like an event in UTF-16, unlike the start of the file")
+        if "\0" in text and resembles_event(text.replace("\0", "")):
+            skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
         if stack_traces.includes(text, prefix.get(CONTAINER)):
             skipped.add_stack_trace(number, text)
             continue
@@ -112,8 +128,13 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         place = Place(source.name, number)
         _watch_for_header(record, number, reader)
         add_known_spellings(record, mapped_keys)
+        for rule, path, member in members if isinstance(record, TextRecord) else ():
+            if record.keys().isdisjoint((path, rule.lines[0].path)) and _has_event_member(rule, path, member, text):
+                skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
+                break
         if reader.mapping.is_partial:
-            if str(record.get("format")).startswith(FORMAT_FAMILY):
+            prefer_date_to_duration(record)
+            if str(record.get("format")).startswith(FORMAT_FAMILY) and lines is not _array_elements:
                 remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
                 raise TraceError(place, "the header of a native trace appears inside another log", remedy)
             if lift_nested_fields(record):

@@ -66,16 +66,17 @@ def _records(
     skipped = reader.skipped
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
-    has_event_groups = not {"role", "hold", "kind", "f"}.isdisjoint(expression.groupindex)
-    is_specific = not {"role", "hold", "kind"}.isdisjoint({*expression.groupindex, *reader.mapping.fields})
+    fields = {*expression.groupindex, *reader.mapping.fields}
+    reads_events = reader.mapping.detect is None and not fields.isdisjoint(("role", "hold", "kind", "f", "action"))
+    is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     for number, prefix, line in lines(source, skipped):
         if not line or line.isspace():
             continue
         skipped.watch_for_loss(number, line)
         if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
-            skipped.add_stack_trace(number, text, matches=has_event_groups and bool(_full_match(expression, line)))
+            skipped.add_stack_trace(number, text, matches=reads_events and bool(_full_match(expression, line)))
         elif match := expression.search(line) if searches else _full_match(expression, line):
-            if searches and has_event_groups and expression.search(line, max(1, match.end()), _SEARCH_LENGTH):
+            if searches and reads_events and expression.search(line, max(1, match.end()), match.end() + _SEARCH_LENGTH):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
             groups = match.groupdict()  # A field of the collector must not replace a part of the line.
             yield number, TextRecord(groups | {key: value for key, value in prefix.items() if groups.get(key) is None})

@@ -5,9 +5,11 @@ from collections.abc import Mapping
 from typing import Any
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.log_fields import (
+    LEVEL_KEYS,
+    ZONE_KEYS,
     aliases_in,
     is_interpreted,
     is_role,
@@ -20,6 +22,7 @@ from dscheck.traces.formats.service_logs.log_lines import LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.wording import listed
 
 _TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
 _TERM_IN_TEXT = lazy_pattern(
@@ -32,14 +35,12 @@ _NUMBER = lazy_pattern(r"#?\d+(?!\S)")
 # What JavaScript prints for any object, and what loggers print for a value that they withhold.
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
 _NAMES = ("node", "client", "key", "lock")
+_IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
+_MAX_LISTED = 10
 
 
 class Ambiguities:
-    """Examines the events of one log, in order.
-
-    Attributes:
-        notes: a note on the first name that may continue after a space.
-    """
+    """Examines the events of one log, in order."""
 
     def __init__(self, mapping: FieldMapping, spellings: Spellings) -> None:
         self._spellings = spellings
@@ -49,10 +50,18 @@ class Ambiguities:
         self._value_keys = {"value", "result"} | {
             path for rule in mapping.rules if rule.name in ("value", "result") for path in rule.paths
         }
+        self._id_keys = {path for rule in mapping.rules if rule.name in (*_NAMES, "msg", "op") for path in rule.paths}
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
-        self.notes: tuple[str, ...] = ()
+        self._cut_name = ""
+        self._repeated_keys: dict[str, None] = {}
         self._word_after_name: dict[tuple[str, str], str] = {}
         self._take_arguments: set[str] = set()  # the functions that are invoked with a value
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """Notes on the first name that may continue after a space, and on the keys that had two values."""
+        keys = listed((f"`{key}`" for key in self._repeated_keys), _MAX_LISTED)
+        return tuple(filter(None, (self._cut_name, keys and f"A line gives two values to {keys}; one is ignored.")))
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
@@ -62,10 +71,13 @@ class Ambiguities:
                 if (
                     self._is_read(key)
                     or self._is_in_value(key)
+                    or (self._is_partial and _qualifies(key, native))
                     or (is_time and resembles_time(one) and resembles_time(other))
                 ):
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
-            if problem := self._cut_value(logged, place):
+                if self._is_partial and key not in LEVEL_KEYS:
+                    self._repeated_keys[key] = None
+            if problem := self._cut_value(logged, native, place):
                 return problem
         if "f" in native and (hidden := _PLACEHOLDER.search(str([*map(native.get, ("key", "value", "result"))]))):
             return f"has {shortened(hidden[0])}, which may stand for any value"
@@ -98,37 +110,50 @@ class Ambiguities:
                 return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
         return ""
 
-    def _cut_value(self, logged: LogRecord, place: Place) -> str:
+    def _cut_value(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
         """Find two unquoted values that are equal only if they end at the first space.
 
         Prose often follows a name, so only a number counts as its continuation, as in `node=worker 2`.
         """
         whole = () if logged.following else [(key, "") for key in self._value_keys if logged.get(key).__class__ is str]
         for key, following in logged.following.items() or whole:
-            if key == "key" and not self.notes:
+            if key == "key" and not self._cut_name:
                 self._compare_word(key, str(logged[key]), following[:1] if following[:1] in ".,;:" else "", "")
+            is_name = following and (key in _NAMES or self._is_id(key, native))
             if key in self._value_keys:
                 words = following
-            elif following and key in _NAMES and (number := _NUMBER.match(following)):
+            elif is_name and (number := (_NUMBER.match if key in _NAMES else _NUMBER.fullmatch)(following)):
                 words = number[0]
             else:
-                if following and key in _NAMES and " " not in following and not self.notes:
+                if is_name and " " not in following and not self._cut_name:
                     self._compare_word(key, str(logged[key]), following, " ")
                 continue
             value = "null" if logged[key] is None else str(logged[key])
-            noun = f"`{key}`" if key in _NAMES else "`value`"
-            if self._is_read(key) and (
+            noun = f"`{key}`" if is_name else "`value`"
+            if (self._is_read(key) or key in native) and (
                 problem := self._spellings.problem(noun, value, f"{value} {words}".strip(), place)
             ):
                 return f"{problem}: quotes are dropped, and an unquoted value ends at a space"
         return ""
+
+    def _is_id(self, key: str, native: Mapping[str, Any]) -> bool:
+        """Return whether a key names a node, lock, object, message or operation."""
+        is_native = key in ("msg", "op") and key in native
+        return key in self._id_keys or (self._is_partial and (is_native or normalized(key) in _IDS))
 
     def _compare_word(self, key: str, name: str, word: str, space: str) -> None:
         earlier = self._word_after_name.setdefault((key, name + space), word)
         if earlier != word and self._is_read(key):
             one, other = (shortened(f"{name}{space}{rest}") for rest in (earlier, word))
             end = "at a space" if space else "before punctuation"
-            self.notes = (f"An unquoted `{key}` is assumed to end {end}, so {one} and {other} are the same.",)
+            self._cut_name = f"An unquoted `{key}` is assumed to end {end}, so {one} and {other} are the same."
+
+
+def _qualifies(key: str, native: Mapping[str, Any]) -> bool:
+    """Return whether a key that other logs use freely says which message, operation, election or zone is meant."""
+    if key in GROUP_SYNONYMS or key == REPORTED_LEADER:
+        return "role" in native or "term" in native
+    return normalized(key) in ZONE_KEYS or (key in ("peer", "op", "seq", "args") and key in native)
 
 
 def _other_term(logged: Mapping[str, Any], term: Any) -> str:

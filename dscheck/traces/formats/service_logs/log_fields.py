@@ -16,7 +16,7 @@ from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord
-from dscheck.traces.formats.timestamps import parse_date
+from dscheck.traces.formats.timestamps import LOCAL, parse_date
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 # A record with one of these fields gives some check something to examine.
@@ -42,13 +42,14 @@ _ALIASES = {
 }
 _DOTTED_FIELDS = ("vars.", "vars_before.", "args.", "vc.", "vv.")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
-_ZONE_KEYS = frozenset({"tz", "timezone"})
+ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
 _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
-_DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|\d{10}|\de\+?\d")
+_DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
+_DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
 
 @lru_cache(maxsize=4096)
@@ -71,6 +72,18 @@ def is_term(value: Any) -> bool:
 def resembles_time(value: Any) -> bool:
     """Return whether a value looks like a date or a Unix time, rather than a duration."""
     return not isinstance(value, dict) and _DATE_OR_UNIX_TIME.search(str(value)) is not None
+
+
+def _time_rank(value: Any) -> int:
+    """Return 2 for what looks like a date or a Unix time, 0 for what does not, and 1 for what may be a duration."""
+    return (1 if _DURATION.fullmatch(str(value)) else 2) if resembles_time(value) else 0
+
+
+def prefer_date_to_duration(record: LogRecord) -> None:
+    """Resolve a key such as `time` that both the logger and its caller have set."""
+    for key, values in record.conflicts.items():
+        if normalized(key) in _ALIASES["timestamp"] and len(set(map(_time_rank, values))) > 1:
+            record[key] = max(values, key=_time_rank)
 
 
 def message_text(record: Mapping[str, Any]) -> str:
@@ -175,10 +188,10 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
             has_role = "role" in record or "role" in aliases
             return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
         case "timestamp":  # next to a date, `time=12` is a duration
-            if key == TIME or resembles_time(record[key]):
+            if key == TIME or (rank := _time_rank(record[key])) > 1:
                 return True
             others = (record[name] for meaning, name in _alias_candidates(tuple(record)) if meaning == field)
-            return key.lower() != "t" and not any(map(resembles_time, others))
+            return (rank > 0 or key.lower() != "t") and max(map(_time_rank, others)) == rank
         case "msg":
             return _is_message(record) or ("msg" in record and _is_native("msg", record))
         case "value":
@@ -221,7 +234,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             put(native, key, value)
     if isinstance(other.get("other"), dict):
         other.update(other.pop("other"))
-    if not _ZONE_KEYS.isdisjoint(map(normalized, other)):
+    if not ZONE_KEYS.isdisjoint(map(normalized, other)):
         _move_zone_to_timestamp(native, other)
     native["other"] = other
     return native
@@ -230,10 +243,11 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
 def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> None:
     """Complete a date without a zone from a field such as `tz=CEST`."""
     field = "ts" if "ts" in native else "timestamp"
-    key = min(name for name in other if normalized(name) in _ZONE_KEYS)
+    key = min(name for name in other if normalized(name) in ZONE_KEYS)
     completed = f"{native.get(field)} {other[key]}"
     with suppress(ValueError):  # an invalid date is reported when it is parsed again
-        if parse_date(completed) is not None:
+        alone = parse_date(str(native.get(field)))
+        if alone and alone.scale.startswith(LOCAL) and parse_date(completed):
             native[field] = completed
             del other[key]
 
