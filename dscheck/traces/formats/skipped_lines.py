@@ -5,7 +5,7 @@ trace from being accepted: the violation may be in that line.
 """
 
 import re
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Callable, Container, Iterable, Sequence
 from dataclasses import replace
 
 from dscheck.traces.errors import shortened
@@ -49,6 +49,7 @@ REMEDY = (
 )
 _INCOMPLETE = "The last line is incomplete"
 _MAX_ENDING = 40  # characters
+_MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
 
 
@@ -119,6 +120,7 @@ class SkippedLines:
     Attributes:
         first_problem: a sentence about the first line that may have been an event; empty if there is none.
         has_colours: colour codes were removed from a line.
+        translated: adds to a text the native fields that a mapping would find in it.
     """
 
     def __init__(self, file: str, *, permitted: bool) -> None:
@@ -132,7 +134,9 @@ class SkippedLines:
         self.first_problem = ""
         self._partial_match = ""
         self._previous_text = ""
+        self._previous_part = ""
         self.has_colours = False
+        self.translated: Callable[[str], str] = str
 
     def add(self, line: int) -> None:
         """Count a line that is not an event."""
@@ -149,7 +153,7 @@ class SkippedLines:
     def add_stack_trace(self, line: int, text: str, *, matches: bool = False) -> None:
         """Count a line of a stack trace. One that looks like an event, or `matches` the user's pattern, is quoted."""
         self.add(line)
-        if not self._exception_note and (matches or resembles_event(text)):
+        if not self._exception_note and (matches or resembles_event(self.translated(text))):
             self._exception_note = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
 
     def watch_for_loss(self, line: int, text: str) -> None:
@@ -157,10 +161,18 @@ class SkippedLines:
         lower = text.lower()
         repetition = _REPETITION.search(text) if "repeated" in text else None
         if (_LOSS_KEYWORD.search(lower) and _LOSS.search(lower)) or (
-            repetition and records_step(self._previous_text if repetition[1] else text)
+            repetition and records_step(self.translated(self._previous_text if repetition[1] else text))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
         self._previous_text = text
+
+    def watch_for_split(self, line: int, text: str, *, is_continued: bool) -> None:
+        """Report an event in a line that a container runtime has split, wherever the cut is."""
+        joined = self._previous_part + text
+        if (is_continued or self._previous_part) and resembles_event(self.translated(joined)):
+            self.doubt(line, "is only a part of a line, which the container runtime has split")
+            is_continued = False  # one report is enough
+        self._previous_part = joined[-_MAX_OVERLAP:] if is_continued else ""
 
     def add_truncated(self, line: int, text: str) -> None:
         """Count the incomplete last line that a crash left behind."""

@@ -57,7 +57,6 @@ _FORMS = (*_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
 DATE_PATTERN = re.sub(
     r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
 )
-_ABBREVIATION = re.compile("[A-Z]{3,4}")
 _LEAP_YEAR = 1972
 _EPOCH = datetime(1970, 1, 1)
 _AFTER_LEAP_DAY = (datetime(_LEAP_YEAR, 3, 2) - _EPOCH).days * DAY
@@ -275,7 +274,6 @@ class TimestampParser:
         self.first_wrap = ""
         self._first_leap = ""
         self._first_step_back = ""
-        self._first_abbreviated = ""
         self._point = point
         self._style: str | None = None
         self._is_unix_time = True
@@ -351,8 +349,10 @@ class TimestampParser:
             notes.append("Timestamps with a decimal point are read as seconds.")
         if self._style == "dates" and self._mixes_resolutions:
             notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
-        if self._first_abbreviated:
-            notes.append(f"The ambiguous zone of {self._first_abbreviated} is assumed to be {self.defaults.zone}.")
+        if self._style == "dates" and self.defaults.zone:
+            notes.append(
+                f"Dates whose zone is missing, unknown or ambiguous are assumed to be in {self.defaults.zone}."
+            )
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
         if self._first_step_back:
@@ -416,10 +416,6 @@ class TimestampParser:
                 found = self._unwrapped(found, text)
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
-        if self.defaults.zone and not self._first_abbreviated and _ABBREVIATION.search(text):
-            alone = parse_date(text, None, self._year)
-            if alone and alone.scale.startswith(f"{LOCAL} (") and found.scale.startswith(UTC):
-                self._first_abbreviated = text
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
         return found
 

@@ -1,14 +1,14 @@
 """Reader for logs as services write them: JSON, logfmt or text, mixed with start-up lines and stack traces."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from contextlib import suppress
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping, Rule
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -35,6 +35,7 @@ _CUT_ENDING = re.compile(
     r"|=\S+ (?:t|te|ter|term)\Z|\bhold=(?:t|tr|tru|f|fa|fal|fals)\Z|\brole=(?i:le|lea|lead|leade)\Z"
 )
 _ENDING_LENGTH = 1000
+_MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++)"""
 
 
 def has_logger_records(head: str) -> bool:
@@ -69,22 +70,25 @@ def _array_elements(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
     return ((number, {}, text) for number, _, text in objects_in_array(source.text(), source.name))
 
 
-def _mapped_members(mapping: FieldMapping) -> list[tuple[Rule, str, re.Pattern[str]]]:
-    """Return each rule and path that can make a record an event, with an expression that finds its value in text."""
-    value = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++)"""
-    return [
-        (rule, path, re.compile(rf"(?<![\w-]){re.escape(path.rpartition('.')[2])}{ASSIGNED}{value}"))
-        for rule in mapping.rules
-        for path in rule.paths
-        if rule.name in ("role", "hold", "kind") and not path.startswith("@")
-    ]
+class _MappedMembers:
+    """Applies the rules that make a record an event to text that is not parsed, such as a part of a JSON object."""
 
+    def __init__(self, mapping: FieldMapping) -> None:
+        self.members = [
+            (rule, path, re.compile(rf"(?<![\w-]){re.escape(path.rpartition('.')[2])}{ASSIGNED}{_MEMBER_VALUE}"))
+            for rule in mapping.rules
+            for path in rule.paths
+            if rule.name in ("role", "hold", "kind") and not path.startswith("@")
+        ]
 
-def _has_event_member(rule: Rule, path: str, member: re.Pattern[str], text: str) -> bool:
-    """Return whether text that was not parsed, such as a part of a JSON object, would give a rule an event."""
-    with suppress(ValueError):
-        return any(resembles_event(f"{rule.name}={rule.value({path: value}, '')}") for value in member.findall(text))
-    return False
+    def fields_in(self, text: str, parsed_keys: Container[str] = ()) -> str:
+        """Return the native fields of a text as `key=value` pairs, except those whose keys were parsed."""
+        pairs = []
+        for rule, path, member in self.members:
+            if path not in parsed_keys and rule.lines[0].path not in parsed_keys:
+                with suppress(ValueError):
+                    pairs += [f"{rule.name}={rule.value({path: value}, '')}" for value in member.findall(text)]
+        return " ".join(pairs)
 
 
 def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader) -> None:
@@ -103,7 +107,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     skipped = reader.skipped
     stack_traces = StackTraces()
     mapped_keys = reader.mapping.source_keys
-    members = _mapped_members(reader.mapping)
+    mapped = _MappedMembers(reader.mapping)
+    skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
     damaged: tuple[int, str] | None = None
     for number, prefix, text in lines(source, skipped):
         if not text or text.isspace():
@@ -112,7 +117,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             skipped.add_damaged(*damaged)
             damaged = None
         skipped.watch_for_loss(number, text)
-        if "\0" in text and resembles_event(text.replace("\0", "")):
+        if "\0" in text and resembles_event(skipped.translated(text.replace("\0", ""))):
             skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
         if stack_traces.includes(text, prefix.get(CONTAINER)):
             skipped.add_stack_trace(number, text)
@@ -128,17 +133,15 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         place = Place(source.name, number)
         _watch_for_header(record, number, reader)
         add_known_spellings(record, mapped_keys)
-        for rule, path, member in members if isinstance(record, TextRecord) else ():
-            if record.keys().isdisjoint((path, rule.lines[0].path)) and _has_event_member(rule, path, member, text):
-                skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
-                break
+        if mapped.members and isinstance(record, TextRecord) and resembles_event(mapped.fields_in(text, record)):
+            skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
         if reader.mapping.is_partial:
-            prefer_date_to_duration(record)
             if str(record.get("format")).startswith(FORMAT_FAMILY) and lines is not _array_elements:
                 remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
                 raise TraceError(place, "the header of a native trace appears inside another log", remedy)
             if lift_nested_fields(record):
                 add_known_spellings(record, mapped_keys)
+            prefer_date_to_duration(record)
             if '"#' in text or "{'" in text:
                 decoded(record, place)
         for key, value in prefix.items():

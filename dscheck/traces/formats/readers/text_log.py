@@ -54,6 +54,14 @@ def _full_match(expression: re.Pattern[str], line: str) -> re.Match[str] | None:
     return expression.fullmatch(line.rstrip()) or expression.fullmatch(line)
 
 
+def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
+    """Return whether a line has a second match, after the first one or after a carriage return."""
+    line = match.string
+    if searches and match.re.search(line, max(1, match.end()), match.end() + _SEARCH_LENGTH):
+        return True
+    return "\r" in line and any(_full_match(match.re, part) for part in line.strip().split("\r")[1:])
+
+
 def _describes_part_of_line(expression: re.Pattern[str], head: str) -> bool:
     """Return whether the expression matches none of the first lines in full, but a part of one."""
     lines = [line[:_SEARCH_LENGTH] for line in head.split("\n")]
@@ -76,7 +84,7 @@ def _records(
         if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
             skipped.add_stack_trace(number, text, matches=reads_events and bool(_full_match(expression, line)))
         elif match := expression.search(line) if searches else _full_match(expression, line):
-            if searches and reads_events and expression.search(line, max(1, match.end()), match.end() + _SEARCH_LENGTH):
+            if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
             groups = match.groupdict()  # A field of the collector must not replace a part of the line.
             yield number, TextRecord(groups | {key: value for key, value in prefix.items() if groups.get(key) is None})

@@ -10,7 +10,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, StackTraces, leading_time, split_prefix
-from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
 
@@ -38,8 +38,8 @@ def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 
 def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: SkippedLines) -> LoggedLine:
     prefix, text = split_prefix(line)
-    if TIME in prefix and _is_part(line, text) and resembles_event(text):
-        skipped.doubt(number, "is only a part of a line, which the container runtime has split")
+    if TIME in prefix:
+        skipped.watch_for_split(number, text, is_continued=_is_part(line, text))
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
         skipped.has_colours = True
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))

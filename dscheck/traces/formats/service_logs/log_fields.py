@@ -203,13 +203,14 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
 @lru_cache(maxsize=1024)
 def _alias_candidates(keys: tuple[str, ...]) -> list[tuple[str, str]]:
     """Return pairs of a field and a key that may hold it, best first. A log has few distinct sets of keys."""
-    spelling = {normalized(key): key for key in keys}
     present = {"timestamp" if key == "ts" else key for key in keys if key in ("role", "term", "ts")}
     return [
-        (field, spelling[alias])
+        (field, key)
         for field, aliases in _ALIASES.items()
         for alias in aliases
-        if field not in present and alias in spelling
+        if field not in present
+        for key in reversed(keys)
+        if normalized(key) == alias
     ]
 
 

@@ -195,6 +195,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
             spans.append((key, value))
         elif key in record:
             record.add(key, value)
+            if key == "kind" and value in ("send", "recv"):  # Equal values are two steps, if a line end was lost.
+                record.conflicts = {key: (value, value), **record.conflicts}
         else:
             record[key] = value
             following[key] = words

@@ -8,6 +8,7 @@ import dscheck
 
 DAY = "2025-01-14"
 OVERLAP = (f"{DAY}T10:00:01Z", f"{DAY}T10:00:05Z", f"{DAY}T10:00:02Z", f"{DAY}T10:00:03Z")
+CRI = f"{DAY}T10:00:00.000000000Z stdout"
 ELECTION = "node = svc\nrole = mode\nterm = t"
 
 
@@ -37,6 +38,8 @@ def says(result, words):
         "{time} node={node} lock=L hold={hold} time=0.{n}234567890123",
         "{time} node={node} lock=L hold={hold} time=0:00:0{n}.500000",
         "time={time} node={node} lock=L hold={hold} time={n}",
+        "Time={time} node={node} lock=L hold={hold} time={n}",
+        '{{"time":{n},"level":"info","node":"{node}","lock":"L","hold":{hold},"fields":{{"time":"{time}"}}}}',
         '{{"time":"{time}","level":"info","node":"{node}","lock":"L","hold":{hold},"time":{n}}}',
     ],
 )
@@ -75,7 +78,7 @@ def test_whole_zone_is_read(verified, minute):
 def test_ambiguous_abbreviation_needs_a_zone_that_uses_it(verified, minute, zone, outcome):
     times = (minute.format(1), minute.format(5), "10:00:02", "10:00:03")
     result = verified(sections(f"{DAY} {time}" for time in times), time_zone=zone)
-    assert (result.outcome, says(result, "The ambiguous zone")) == (outcome, outcome != "unknown")
+    assert (result.outcome, says(result, f"assumed to be in {zone}")) == (outcome, True)
 
 
 @pytest.mark.parametrize(
@@ -134,6 +137,8 @@ def test_number_after_a_message_id_is_unknown_unless_prose_follows(verified, res
         ('INFO {"svc":"b"}INFO {"svc":"b","mode":"leader","t":2}', "unknown"),
         ('{\n "svc": "b",\n "mode": "leader",\n "t": 2\n}', "unknown"),
         ("INFO {'svc': 'b', 'mode': 'leader', 't': 2, 'id': UUID('1')}", "unknown"),
+        (f"{CRI} P svc=b t=2 mode=lea\n{CRI} F der", "unknown"),
+        ("\0".join("svc=b mode=leader t=2"), "unknown"),
         ('INFO config {"mode":"fast"} loaded', "accepted"),
     ],
 )
@@ -184,3 +189,21 @@ def test_reset_of_tput_is_removed(verified):
 def test_pause_between_uptimes_does_not_separate_files(verified):
     log = "ts={0}.5 node={1} role=leader term=2\nts={0}.6 node={2} role=follower term=2"
     assert verified(log.format(100, "a", "b"), log.format(9100, "c", "d")).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("log", "mapping"),
+    [
+        (f"node=a role=leader term=2\nnode=b term=2\n{CRI} P node=b term=2 role=lea\n{CRI} F der", None),
+        ("node=a kind=send msg_id=1\nnode=b kind=recv msg_id=1\rnode=b kind=recv msg_id=1", None),
+        ("a leader 2 x\nb follower 2 x\rb leader 2 x", r"pattern = (?<node>\w+) (?<role>\w+) (?<term>\d+) .*"),
+        ("svc=a ev=send id=1\nsvc=b ev=recv id=1\nlast message repeated 2 times", "node = svc\nkind = ev\nmsg = id"),
+    ],
+)
+def test_split_joined_or_repeated_event_is_unknown(verified, log, mapping):
+    assert verified(log, mapping=mapping).outcome == "unknown"
+
+
+def test_mapped_event_in_a_stack_trace_is_quoted(verified):
+    log = "svc=a mode=leader t=2\nTraceback (most recent call last):\n  svc=b mode=leader t=2"
+    assert says(verified(log, mapping=ELECTION), "part of a stack trace")
