@@ -3,6 +3,7 @@
 import re
 from collections.abc import Container, Iterator
 from contextlib import suppress
+from copy import deepcopy
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
@@ -76,7 +77,7 @@ class _MappedMembers:
     def __init__(self, mapping: FieldMapping) -> None:
         self.members = [
             (rule, path, re.compile(rf"(?<![\w-]){re.escape(path.rpartition('.')[2])}{ASSIGNED}{_MEMBER_VALUE}"))
-            for rule in mapping.rules
+            for rule in deepcopy(mapping.rules)  # Rules remember what they matched, for notes about records.
             for path in rule.paths
             if rule.name in ("role", "hold", "kind") and not path.startswith("@")
         ]
