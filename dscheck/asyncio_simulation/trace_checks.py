@@ -27,9 +27,10 @@ from dscheck.traces.verdict import TraceResult
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
 _VACUOUS_KINDS = {"no leader", "no holder", "no success", "no read", _UNCONTESTED}
-_STEP_FIELDS = {"node", "action", "args", "vars"}
+_STATE_FIELDS = {"vars", "vars_before"}
+_SPEC_FIELDS = {"action", *_STATE_FIELDS}
+_STEP_FIELDS = {"node", "args", *_SPEC_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
-_SPEC_FIELDS = {"action", "vars", "before"}
 _EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
 _NAME = "run"
 
@@ -44,7 +45,8 @@ class Verdict:
 
 def _is_protocol_step(event: Record) -> bool:
     """Return whether an event shows the code's behaviour. The crashes that the simulation injects do not."""
-    return event.get("kind") == "send" or "vars" in event or event.get("action") not in (None, "crash", "recover")
+    has_state = not _STATE_FIELDS.isdisjoint(event)
+    return event.get("kind") == "send" or has_state or event.get("action") not in (None, "crash", "recover")
 
 
 def _without_messages(records: list[Record]) -> Iterator[Record]:
@@ -123,7 +125,7 @@ class TraceChecks:
 
     def _is_step(self, event: Record, *, has_conditions: bool) -> bool:
         """Return whether an event needs no check other than conformance."""
-        is_label = "vars" not in event and (has_conditions or event.get("action") in ("crash", "recover"))
+        is_label = _STATE_FIELDS.isdisjoint(event) and (has_conditions or event.get("action") in ("crash", "recover"))
         return event.keys() <= _STEP_FIELDS and (self.has_spec or is_label)
 
     def unexercised(self) -> str | None:
@@ -160,7 +162,10 @@ class TraceChecks:
         for index, event in enumerate(records):
             if "f" in event and (marks := confused.examine(event["f"], event.get("key"), event.get("value"))):
                 records[index] = {**event, **marks}
-        return read_records([header, *records], _NAME, ReadOptions())[0]
+        trace, *later = read_records([header, *records], _NAME, ReadOptions())
+        if later:
+            raise ValueError("`node.record` takes an event, not the header of a trace; omit `format`")
+        return trace
 
     def _cached(self, run: Callable[[Trace], Verdict], records: list[Record]) -> Verdict:
         if not records:
@@ -179,7 +184,9 @@ class TraceChecks:
         _, _, skipped = finding.reason.partition("note: not compared: ")
         if skipped and finding.outcome is TraceOutcome.ACCEPTED:
             return Verdict(unknown=f"the scenario records {skipped}")
-        notes = self._specs.setting_notes(str(self.options.spec), trace, _NAME)
+        if trace.unparsed and finding.outcome is not TraceOutcome.REJECTED:
+            return Verdict(unknown=trace.unparsed[0])
+        notes = (*trace.notes, *self._specs.setting_notes(str(self.options.spec), trace, _NAME))
         return self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))
 
     def _built_in(self, trace: Trace) -> Verdict:

@@ -823,3 +823,31 @@ def test_a_stuck_node_is_named_even_if_only_some_runs_have_it():
 
     with pytest.warns(UserWarning, match="spare returned in no run"):
         assert assert_explored(scenario, delay=2, samples=0).unfinished == ("spare",)
+
+
+def explore_record(tmp_path, fields, **options):
+    async def main(node):
+        node.action("step")
+        node.record(action="step", **fields)
+
+    spec = tmp_path / "count.dsc"
+    spec.write_text("protocol Count\nprocess A:\n    var n: 0..2 = 0\n    action step when n < 2:\n        n += 1\n")
+    return assert_explored(lambda world: world.node("A", main), spec, samples=0, **options)
+
+
+@pytest.mark.second_tier
+def test_conformance_alone_reports_the_fields_that_it_does_not_read(tmp_path):
+    with pytest.raises(SimulationUnknown, match="`Vars`, which is not read as `vars`"):
+        explore_record(tmp_path, {"Vars": {"n": 0}}, checks="conformance")
+    assert "No check reads `var`" in str(explore_record(tmp_path, {"var": {"n": 0}}, checks="conformance"))
+
+
+@pytest.mark.second_tier
+def test_values_before_a_step_need_no_other_check(tmp_path):
+    assert explore_record(tmp_path, {"vars_before": {"n": 1}}).checks == ("conformance",)
+
+
+@pytest.mark.second_tier
+def test_a_recorded_header_does_not_hide_later_events(tmp_path):
+    with pytest.raises(ValueError, match="not the header of a trace"):
+        explore_record(tmp_path, {"format": "dscheck-trace/1"})
