@@ -11,7 +11,7 @@ from typing import Any
 from dscheck.explanations.descriptions import describe_step
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
-from dscheck.model.domains import Domain, Value
+from dscheck.model.domains import Domain, Record, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.plans import plans_of
 from dscheck.model.system import RuleKind, System
@@ -27,6 +27,7 @@ from dscheck.traces.conformance.name_matching import match_nodes
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, process_set
 from dscheck.traces.events.event import NETWORK
+from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.runner.specs import STEPPER, run_notes, system_as_declared, system_of
 from dscheck.verdicts.scenarios import steps_before
 
@@ -174,7 +175,7 @@ class SpecRuns:
         return frozenset(violated)
 
     def observed(self, values: Mapping[str, Any]) -> tuple[ObservedValue, ...]:
-        """Resolve observed values to variables of the spec.
+        """Resolve observed values to variables of the spec. A record without any of its fields is no observation.
 
         Args:
             values: JSON values by name: `{"Client[0].mode": "idle"}`, or `{"Client[0]": {"mode": "idle"}}`.
@@ -189,7 +190,12 @@ class SpecRuns:
             if self._observer.ignored:
                 known = ", ".join(self.variables[:12]) + (", …" if len(self.variables) > 12 else "")
                 raise UnknownVariable(f"`{name}` is observed, but {self.system.protocol} has: {known}")
-        return tuple(observations)
+        # Fresh copies are compared in full, so that `uncompared` does not depend on earlier tests.
+        return tuple(
+            ObservedValue(one.slot, one.name, one.recorded, one.domain)
+            for one in observations
+            if not _is_blank(plain(one.recorded), one.domain)
+        )
 
     @property
     def variables(self) -> tuple[str, ...]:
@@ -270,3 +276,11 @@ class SpecRuns:
         return {
             name: self._python(value, domain) for (name, domain), value in fields if not name.startswith(_HIDDEN_FIELDS)
         }
+
+
+def _is_blank(recorded: Any, domain: Domain | None) -> bool:
+    """Return whether a value matches every record of a domain, because it omits all fields."""
+    if not (isinstance(domain, Record) and isinstance(recorded, Mapping)):
+        return False
+    domains = {domain.name: domain, **dict(domain.fields)}
+    return all(_is_blank(plain(part), domains.get(name)) for name, part in recorded.items())

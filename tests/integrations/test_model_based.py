@@ -10,6 +10,7 @@ from hypothesis import Phase, settings
 from hypothesis.stateful import RuleBasedStateMachine, run_state_machine_as_test
 
 import dscheck
+from dscheck.host.assumption_log import collecting
 from dscheck.integrations.model_based.driver import AnotherWay, Deviation, PropertyBroken
 from dscheck.integrations.model_based.roles import WrongAdapter, roles_of
 from dscheck.runs.labelled import SpecRuns, UnknownVariable
@@ -434,3 +435,25 @@ def test_a_driven_step_that_is_never_enabled_causes_a_warning(spontaneous, left_
             dscheck.machine_for(spec, Fork, spontaneous=spontaneous, left_out=left_out),
             settings=settings(FAST, max_examples=3),
         )
+
+
+def drive_constant_observer(tmp_path, observation):
+    spec = tmp_path / "pair.dsc"
+    spec.write_text(
+        "protocol Pair\nrecord Two(a: 0..1, b: 0..1)\nenum Mode = idle | busy\nprocess P:\n"
+        "    var two: Two = Two(0, 0)\n"
+        "    var mode: Mode = idle\n    action go:\n        two = Two(1, 1)\n"
+    )
+    dscheck.drive(SimpleNamespace(go=lambda _: None, observe=lambda: observation), spec, ["P go"])
+
+
+def test_a_record_without_fields_is_no_observation(tmp_path):
+    with pytest.raises(WrongAdapter, match="reported no variable"):
+        drive_constant_observer(tmp_path, {"P.two": {}})
+
+
+def test_every_test_is_told_what_was_not_compared(tmp_path):
+    for _ in range(2):
+        with collecting() as notes:
+            drive_constant_observer(tmp_path, {"P.mode": {"tag": "idle", "value": 3}})
+        assert "Observed, but not compared: the payload of `idle`" in notes
