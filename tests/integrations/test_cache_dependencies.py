@@ -124,3 +124,22 @@ def test_a_model_that_appears_beside_the_trace_of_a_sidecar_invalidates_the_cach
     run().assert_outcomes(passed=1)
     (pytester.path / "logs" / "cell.dsc").write_text(MODEL.replace("held = value", "held = 3 - value"))
     run().assert_outcomes(failed=1)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("exists", [True, False], ids=["edited", "created"])
+def test_the_spec_of_the_header_counts_although_the_sidecar_replaces_it(pytester, exists):
+    def run():
+        return pytester.runpytest_inprocess("-p", "dscheck.integrations.pytest_plugin", "runs")
+
+    folder = pytester.mkdir("runs")
+    (pytester.mkdir("specs") / "cell.dsc").write_text(MODEL)
+    header = '{"format":"dscheck-trace/1","spec":"../cell.dsc","hidden":["put"]}'
+    for name in "ab":
+        (folder / f"{name}.trace.jsonl").write_text(header + '\n{"node":"Box","action":"get","args":{"result":2}}\n')
+        (folder / f"{name}.trace.toml").write_text('spec = "../specs/cell.dsc"')
+    if exists:
+        (pytester.path / "cell.dsc").write_text(MODEL)
+    run().assert_outcomes(passed=2)
+    (pytester.path / "cell.dsc").write_text(MODEL.replace("Cell", "Another"))
+    run().assert_outcomes(failed=2)

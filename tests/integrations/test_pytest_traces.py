@@ -447,3 +447,11 @@ def test_summary_lists_remarks_and_warnings_about_the_file(pytester, run):
     )
     pytester.makefile(".dsc", a=spec + "reachable top: A.x == 2\ncheck near: expect holds within 1 steps\n")
     run().stdout.fnmatch_lines(["dscheck: a.dsc::near: remark: top was not reached*", "dscheck: *warning: *UNUSED*"])
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("before", ["\n", "starting\n"])
+def test_an_expectation_without_a_format_is_an_error_on_any_line(run, pytester, before):
+    events = '{"node":"a","role":"leader","term":1}\n{"node":"b","role":"follower","term":1}\n'
+    (pytester.path / "a.trace.jsonl").write_text(f'{before}{{"expect":"rejected"}}\n{events}')
+    run().stdout.fnmatch_lines(["*a.trace.jsonl:2 expects a rejection, but is not a header*"])

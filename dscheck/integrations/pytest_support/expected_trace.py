@@ -73,7 +73,8 @@ class ExpectedTrace:
         outcome: accepted or rejected.
         by: the check that must reject the trace; empty allows any.
         line: the line of the event at which it must be rejected; 0 allows any.
-        files: the files that define the test. Specs and models are recorded when the check reads them.
+        files: the files that define the test. The spec of a header is one even if the sidecar replaces it, since it
+            decides whether the header's settings apply. Other specs are recorded when the check reads them.
         arguments: the equivalent options of `dscheck verify`.
     """
 
@@ -129,10 +130,11 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
             )
     reading = _read_options(table, shown, has_several_files=len(traces) > 1)
     found = [(file, header) for file in map(str, traces) for header in _headers_in(file, table.get("format"), reading)]
-    _refuse_renamed_check(table, {resolve_spec_path(file, header.spec) for file, header in found if header.spec}, shown)
+    specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
+    _refuse_renamed_check(table, specs, shown)
     headers = [header.other for _, header in found]
     table = {**_expectation_in(headers, table, shown), **({} if is_sidecar else _ignored_in(headers, shown)), **table}
-    return _expected(traces, sidecar, shown, table, reading, timeout)
+    return _expected(traces, (sidecar, *map(Path, sorted(specs))), shown, table, reading, timeout)
 
 
 def is_other_toml(path: Path) -> bool:
@@ -195,7 +197,7 @@ def _files_called(name: str, shown: Path) -> Iterable[Path]:
 
 def _expected(
     traces: tuple[Path, ...],
-    sidecar: Path,
+    other_files: tuple[Path, ...],
     shown: Path,
     table: Mapping[str, Any],
     reading: ReadOptions,
@@ -228,7 +230,7 @@ def _expected(
         timeout=timeout,
         **numbers,
     )
-    files = tuple(path for path in (*traces, sidecar, mapping) if isinstance(path, Path) and path.is_file())
+    files = tuple(path for path in (*traces, *other_files, mapping) if isinstance(path, Path) and path.is_file())
     return ExpectedTrace(
         traces,
         options,
@@ -346,13 +348,19 @@ def _headers_in(file: str, form: str | None, reading: ReadOptions) -> Iterator[T
             records = ((number, fields) for number, fields, _ in objects_in_array(source.text(), file))
         else:
             lines = source.lines("replace")
-            records = ((number, object_or_none(line)) for number, line in lines if "format" in line or number == 1)
+            records = ((number, object_or_none(line)) for number, line in lines if _may_be_header(number, line))
         for number, fields in records:
             if fields and "format" in fields and (header := json_lines.header_in(fields, Place(file, number))):
                 yield header
             elif fields and fields.get("expect") == TraceOutcome.REJECTED and "node" not in fields:
                 remedy = f'add "format": "{json_lines.FORMAT}", or move the expectation to a sidecar'
                 raise WrongSidecar(f"{file}:{number} expects a rejection, but is not a header; {remedy}")
+
+
+def _may_be_header(number: int, line: str) -> bool:
+    if number == 1 or "format" in line:
+        return True
+    return '"expect"' in line and (object_or_none(line) or {}).keys() <= {*KEYS, *json_lines.OF_HEADER}
 
 
 def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | str | None) -> Iterable[str]:

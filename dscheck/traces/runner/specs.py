@@ -4,7 +4,6 @@ The settings come from the check that the options or the trace header name, or e
 An initial value in the header overrides a constant of the same name.
 """
 
-import filecmp
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
@@ -329,7 +328,7 @@ class TraceSpecs:
         if options is None or named is None:
             return False
         own = Path(resolve_spec_path(file, named))
-        return not (filecmp.cmp(own, options, shallow=False) if own.is_file() else own.name == Path(options).name)
+        return own.read_bytes() != Path(options).read_bytes() if own.is_file() else own.name != Path(options).name
 
     def _settings(self, path: str, trace: Trace, file: str) -> tuple[CheckedSpec, str | None, Mapping[str, str]]:
         """Return the spec, the check whose settings apply, and the constants that the header or the options set."""
