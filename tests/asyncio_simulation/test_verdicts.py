@@ -851,3 +851,11 @@ def test_values_before_a_step_need_no_other_check(tmp_path):
 def test_a_recorded_header_does_not_hide_later_events(tmp_path):
     with pytest.raises(ValueError, match="not the header of a trace"):
         explore_record(tmp_path, {"format": "dscheck-trace/1"})
+
+
+def test_a_pass_says_that_the_operations_of_a_fault_injector_are_not_checked():
+    def scenario(world):
+        world.node("a", lambda node: node.operation("read", None, asyncio.sleep(0, 1)))
+        world.node("nemesis", lambda node: node.operation("cas", [7, 8], asyncio.sleep(0, True)))
+
+    assert "`nemesis` is taken for a fault injector" in str(assert_explored(scenario, initial=1, samples=0))

@@ -260,11 +260,12 @@ def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, obj
 
 
 def incomplete_event_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note for each field that was skipped on some events, where that does not affect the verdict."""
+    """Return a note for each field or operation that was skipped, where that does not affect the verdict."""
     incomplete = (_incomplete_events(trace.events, pair) for pair in _FIELD_PAIRS if pair.if_partial == "note")
-    return tuple(
-        f"{text} Those fields are not checked." for text, affects_all in incomplete if text and not affects_all
-    )
+    notes = [f"{text} Those fields are not checked." for text, affects_all in incomplete if text and not affects_all]
+    if (kinds_of(trace.events, ("ok",)) & ~_by_clients(trace.events)).any():
+        notes.append(f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked.")
+    return tuple(notes)
 
 
 def unread_state_notes(trace: Trace, findings: Sequence[TraceFinding], *, promotes: bool) -> Iterator[str]:
