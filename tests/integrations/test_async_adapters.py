@@ -4,11 +4,12 @@ import asyncio
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from unittest.mock import MagicMock
 
 import pytest
 from hypothesis import Phase, settings
+from hypothesis.errors import UnsatisfiedAssumption
 from hypothesis.stateful import run_state_machine_as_test
 
 import dscheck
@@ -458,3 +459,28 @@ def test_an_observed_payload_that_the_spec_lacks_is_noted(spec):
     with collecting() as notes:
         dscheck.drive(counter, spec, [])
     assert notes == ["Observed, but not compared: the payload of `idle`"]
+
+
+@pytest.mark.parametrize("ending", [UnsatisfiedAssumption, pytest.skip.Exception])
+def test_abandoning_a_step_does_not_hide_its_failed_assertion(spec, ending):
+    def add(process):
+        with suppress(Exception):
+            raise AssertionError("swallowed")
+        raise ending
+
+    counter = Counter()
+    counter.add = add
+    with pytest.raises(BaseException, match="swallowed"):
+        dscheck.drive(counter, spec, ["Counter add"])
+
+
+def test_a_waiting_callback_can_fail_the_test_beside_a_cancelled_task(spec):
+    async def add(process):
+        counter.n += 1
+        counter.task = asyncio.create_task(asyncio.sleep(99))
+
+    counter = Counter()
+    counter.add = add
+    counter.stop = lambda: counter.task.cancel() and counter.task.get_loop().call_soon_threadsafe(lose_key)
+    with pytest.raises(KeyError, match="lost"):
+        dscheck.drive(counter, spec, ["Counter add"])

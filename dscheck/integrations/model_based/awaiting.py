@@ -27,7 +27,7 @@ class AdapterLoop:
         """Obtain an adapter from `create`, and prepare to call its methods. `stop` must follow."""
         self._runner = asyncio.Runner(loop_factory=self._new_loop)
         self._futures: dict[asyncio.Future[Any], None] = {}  # the tasks, executor jobs and shields
-        self._unhandled: list[BaseException] = []
+        self._unhandled: list[dict[str, Any]] = []  # the contexts that reached the exception handler
         self._loops: set[asyncio.AbstractEventLoop] = set()
         self._threads = AssertionWatch(())
         self._examined: list[AssertionWatch] = []
@@ -54,15 +54,19 @@ class AdapterLoop:
         """
         __tracebackhide__ = True
         watch = AssertionWatch(self._threads.ignored_modules)
+        has_failed = False
         try:
             with watch.active():
-                result = self._await_call(method, args, kwargs)
+                return self._await_call(method, args, kwargs)
+        except BaseException as error:  # Others may only skip the test, or abandon an example of Hypothesis.
+            has_failed = isinstance(error, KeyboardInterrupt) or watch.failure_in(error) is not None
+            raise
         finally:
-            elsewhere = self._threads.take()  # If the call raises, `stop` must not report the same failure again.
-        watch.raise_discarded()
-        elsewhere.raise_discarded()
-        self._examined += (watch, elsewhere)
-        return result
+            elsewhere = self._threads.take()  # `stop` must not report the same failure again.
+            if not has_failed:
+                watch.raise_discarded()
+                elsewhere.raise_discarded()
+                self._examined += (watch, elsewhere)
 
     def _await_call(self, method: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
         result = method(*args, **kwargs)
@@ -115,7 +119,7 @@ class AdapterLoop:
 
     def _handle_exception(self, handle: Callable[[dict[str, Any]], None], context: dict[str, Any]) -> None:
         if context.get("exception") is not None:
-            self._unhandled.append(context["exception"])
+            self._unhandled.append(context.copy())
         handle(context)
 
     def stop(self) -> None:
@@ -130,14 +134,18 @@ class AdapterLoop:
                 if callable(getattr(self.adapter, "stop", None)):
                     self.call(self.adapter.stop)
             finally:
-                unhandled = [*self._unhandled, *_unretrieved(list(self._futures))]
+                unhandled = [context["exception"] for context in self._unhandled] + _unretrieved(list(self._futures))
+                waiting = [handle for loop in self._loops for handle in list(getattr(loop, "_ready", ()))]
                 unfinished = [future for future in self._futures if not future.done()]
                 jobs = [future for future in unfinished if not isinstance(future, asyncio.Task)]
                 # Closing runs the loop again, which delivers the outcomes of jobs and the calls of threads.
                 pending = self.call(self._close_loop)
                 unhandled += _unretrieved(jobs)
-                if unfinished == jobs:  # Otherwise a cancellation may have caused the error.
-                    unhandled += self._unhandled
+                unhandled += [
+                    context["exception"]
+                    for context in self._unhandled
+                    if unfinished == jobs or context.get("handle") in waiting  # Closing has not caused these.
+                ]
             has_live_thread = not self.call(self._join_threads)
         for watch in self._examined:  # An exception may still have been on its way to a handler.
             watch.raise_discarded()
