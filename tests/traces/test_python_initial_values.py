@@ -147,21 +147,8 @@ class Owned:
         return element == caller
 
 
-class Unset:
-    MISSING = Job()
-
-    def __init__(self):
-        self.value = self.MISSING
-
-    def contains(self, element):
-        return self.value is self.MISSING
-
-
-@pytest.mark.parametrize(
-    ("model", "example"), [(Owned, "the caller 0, as a string"), (Unset, "`MISSING`, which has no `__eq__`")]
-)
-def test_an_acceptance_names_a_caller_or_a_constant_that_a_model_class_got_in_another_form(model, example):
-    assert examples_in(dscheck.verify(membership_test(0, False, None), model=model)) == [example]
+def test_an_acceptance_names_a_caller_that_a_model_class_got_in_another_form():
+    assert examples_in(dscheck.verify(membership_test(0, False, None), model=Owned)) == ["the caller 0, as a string"]
 
 
 def test_an_acceptance_says_that_a_lock_with_the_initial_value_0_is_free():
@@ -197,10 +184,10 @@ def test_a_model_class_cannot_change_a_recorded_argument():
     assert ticket.uses == 0
 
 
-def test_an_acceptance_names_an_object_whose_equality_needs_an_identity():
+def test_an_object_whose_equality_needs_an_identity_is_unknown():
     ticket = Ticket(Job())
     report = dscheck.verify(records_of(ticket, False), model=Members, initial=[ticket])
-    assert examples_in(report) == [f"<{__name__}.Ticket object>"]
+    assert report.outcome == "unknown"
 
 
 def test_the_mark_of_a_lossy_value_is_not_an_unread_field(tmp_path):

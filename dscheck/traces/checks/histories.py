@@ -32,7 +32,13 @@ from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
-from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS, MODELS, OBJECTS, detect_object, object_named
+from dscheck.traces.histories.models.catalogue import (
+    BUILT_IN_FUNCTIONS,
+    MODEL_SPELLINGS,
+    OBJECTS,
+    detect_object,
+    object_named,
+)
 from dscheck.traces.histories.models.containers import (
     COUNTER,
     DECREMENT,
@@ -125,7 +131,7 @@ def model_of(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
         model: ObjectType = options.object
         return model
     declared = header_value(trace.header, "model")
-    return options.model if options.model is not None or declared not in MODELS else str(declared)
+    return options.model if options.model is not None or declared not in MODEL_SPELLINGS else str(declared)
 
 
 def conventions_of(trace: Trace, options: VerifyOptions) -> Conventions:
@@ -222,6 +228,11 @@ def prepare(
     sentences += header_caveats(trace, has_initial=assumed.given or chosen.has_variables)
     if isinstance(chosen, Lock) and frozen(assumed.value) == 0:
         sentences.append("The initial value 0 is taken for a free lock, not for the name of its holder.")
+    if chosen.is_opaque:
+        unused = sorted((word, name) for word, name in conventions.words.items() if name not in chosen.functions)
+        sentences += [
+            f"`{word}` is not renamed: the model has no `{name}`." for word, name in unused if word in functions
+        ]
     if echoing:
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
@@ -403,7 +414,8 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
 def _echoing_updates(groups: Groups, part: Partition) -> list[str]:
     """Return the names of the updates whose numeric results are not checked, but could be counts or flags."""
     model = part.object
-    names = model.updates if model in (COUNTER, SET, ELEMENT_SET) else DELETE if model is KEY_VALUE_STORE else ()
+    returns_numbers = model in (COUNTER, SET, ELEMENT_SET) or isinstance(model, Lock)
+    names = model.updates if returns_numbers else DELETE if model is KEY_VALUE_STORE else ()
     echoes = [
         one for one in groups.representatives if one.function.lower() in names and is_numeric_echo(one, part.assumed)
     ]

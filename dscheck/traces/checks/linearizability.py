@@ -205,6 +205,8 @@ def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, 
             "values, drain from one client after the others have finished, or pass --workload queue."
         )
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="concurrent drain")
+    for result in results if prepared.model.is_opaque else ():
+        prepared.model.confirm(result.part.assumed, result.part.calls_at(result.order))
     count = len(prepared.history.effective)
     subject = f"{counted(count, 'operation')} on {counted(len(results), 'object')} ({prepared.model.name})"
     reason = f"{subject} {'is' if count == 1 else 'are'} linearizable."

@@ -2,6 +2,7 @@
 
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks import causality, checks_for, chosen_checks
+from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.workloads import is_built_in
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import operation_names
@@ -53,12 +54,12 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
     unused = [option for option, value in spec_options.items() if value and not has_spec]
     if unused:
         notes.append(f"{', '.join(unused)}: not used, because there is no spec.")
-    if options.words and not has_spec and options.object is None:
+    if not has_spec and options.object is None and (words := words_of(trace, options)):
         recorded = {name.lower() for name in operation_names(events, {})}
         notes += [
             f"--word {word}={name} is not used, because no model has such an operation."
-            for word, name in options.words.items()
-            if word.lstrip(":").lower() in recorded and not is_built_in(name.lstrip(":").lower())
+            for word, name in words.items()
+            if word in recorded and not is_built_in(name)
         ]
     if options.checks:
         given = {

@@ -36,7 +36,7 @@ from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep, programs_of
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import minimize
-from dscheck.traces.histories.models.object_type import ObjectType
+from dscheck.traces.histories.models.object_type import Call, ObjectType
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
@@ -80,6 +80,8 @@ def _decide(parts: Sequence[Partition], counts: dict[str, int], nodes: int, seco
     started = time.monotonic()
     results = decide(parts, nodes=nodes, seconds=seconds)
     if all(result.linearizable for result in results):
+        for result in results:
+            result.part.object.confirm(result.part.assumed, result.part.calls_at(result.order))
         reason = "The history is linearizable, so it is sequentially consistent."
         return _accepted(reason, _merged(results), counts)
     for part in parts if len(parts) > 1 else ():
@@ -100,6 +102,12 @@ def _decide(parts: Sequence[Partition], counts: dict[str, int], nodes: int, seco
         done = f"{sum(search.furthest[0]):,} of {counted(total, 'operation')}"
         reason = f"The search budget ran out after ordering {done}. Try a shorter history."
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="budget", counts=counts)
+    steps = {step.index: step for program in together.programs for step in program}
+    calls: list[list[Call]] = [[] for _ in parts]
+    for index in search.witness():
+        calls[steps[index].object].append(steps[index].call)
+    for part, own in zip(parts, calls, strict=True):
+        part.object.confirm(part.assumed, own)
     order = tuple(describe_with_location(together.operations[index]) for index in search.witness())
     return _accepted("A legal order of all operations respects program order.", order, counts)
 

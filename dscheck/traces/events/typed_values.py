@@ -53,11 +53,13 @@ class TypedValues:
     Attributes:
         singletons: the processes that are written without an index.
         report_unread: is called with a description of each part of a matching value that the spec lacks.
+        report_partial: is called with a description of each value that is recorded only in part.
     """
 
     names: Names
     singletons: frozenset[str] = frozenset()
     report_unread: Callable[[str], None] | None = None
+    report_partial: Callable[[str], None] | None = None
 
     def agrees(self, recorded: Any, value: Value, domain: Domain) -> bool:
         """Whether a recorded value matches a spec value of the given domain."""
@@ -73,6 +75,8 @@ class TypedValues:
         if isinstance(recorded, str) and recorded == show(value, domain, self.singletons):
             return True
         if recorded.__class__ is int and isinstance(domain, domains.List | domains.Set | domains.Bag | domains.Map):
+            if self.report_partial and recorded == len(value):
+                self.report_partial("a collection by its length")
             return bool(recorded == len(value))
         match domain:
             case domains.Bool():
@@ -152,6 +156,8 @@ class TypedValues:
         return recorded is not None and len(recorded) == len(value) and all(map(self.agrees, recorded, value, of))
 
     def _some_fields(self, parts: Mapping[str, Any], value: Sequence[Value], fields: _Fields) -> bool:
+        if self.report_partial and len(parts) < len(fields):
+            self.report_partial("a record by some of its fields")
         return all(
             self.agrees(parts[name], item, of) for (name, of), item in zip(fields, value, strict=True) if name in parts
         )

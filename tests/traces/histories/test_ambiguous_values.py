@@ -378,3 +378,41 @@ def test_a_python_model_receives_an_ordinary_nan():
             return number == number
 
     assert verify([("reflexive", nan, False)], model=Comparer).outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("calls", "outcome"),
+    [
+        ([("acquire", False, False)], "rejected"),
+        ([("acquire", False, True), ("acquire", False, False)], "accepted"),
+        ([("acquire", 0, 0), ("acquire", 1, 0)], "rejected"),
+        ([("acquire", 1, 1), ("acquire", 0, 0), ("acquire", 2, 0)], "accepted"),
+        ([("acquire", 0, 1), ("release", 0, 1), ("acquire", 0, 1), ("release", 0, 0)], "rejected"),
+    ],
+)
+def test_a_refusal_by_a_lock_is_not_an_echo(calls, outcome):
+    assert verify(calls).outcome == outcome
+
+
+def test_an_acceptance_says_that_a_lock_echoes_0():
+    (result,) = verify([("acquire", 0, 1), ("release", 0, 0)]).traces
+    assert "release are taken for echoes" in " ".join(result.assumptions)
+
+
+def with_header(calls, **fields):
+    events = [
+        {"node": node, "kind": kind, "f": function, "value": value}
+        for node, function, argument, result in calls
+        for kind, value in (("invoke", argument), ("ok", result))
+    ]
+    return dscheck.verify([{"format": "dscheck-trace/1", **fields}, *events])
+
+
+def test_a_header_may_name_a_model_by_its_synonym():
+    calls = [("a", "acquire", None, True), ("b", "release", None, False)]
+    assert with_header(calls, model="mutex").outcome == "rejected"
+
+
+def test_a_misspelled_word_of_the_header_is_reported():
+    (result,) = with_header([("a", "put", 1, None), ("a", "get", None, 1)], words={"put": "enqeue"}).traces
+    assert "put=enqeue is not used" in " ".join(result.notes)

@@ -220,3 +220,98 @@ def test_a_trace_header_cannot_make_dscheck_execute_a_file(tmp_path):
     events = [{"node": "a", "kind": kind, "f": "read"} for kind in ("invoke", "ok")]
     assert dscheck.verify([header, *events]).outcome == "unknown"
     assert not (tmp_path / "ran").exists()
+
+
+def closable(closed):
+    class File:
+        state = None
+
+        def close(self) -> None:
+            self.state = closed
+
+        def write(self):
+            return self.state is not closed
+
+    return File
+
+
+class Bounded:
+    def __init__(self):
+        self.uses = []
+        self.is_full = lambda: bool(self.uses)
+
+    def close(self) -> None:
+        self.uses.append(1)
+
+    def write(self):
+        return not self.is_full()
+
+
+@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
+@pytest.mark.parametrize("model", [Bounded, *map(closable, ["is closed", [], SimpleNamespace()])])
+def test_a_class_whose_copies_behave_differently_gives_no_verdict(model, check):
+    trace = sequential_trace(("a", "close", None, None), ("a", "write", None, True))
+    [finding] = dscheck.verify(trace, checks=check, model=model).traces[0].findings
+    assert (finding.outcome, finding.kind) == ("unknown", "model")
+
+
+def test_an_order_that_is_not_linearizable_is_replayed_too():
+    trace = sequential_trace(("a", "close", None, None), ("b", "write", None, True), ("a", "write", None, True))
+    assert dscheck.verify(trace, checks="sequential-consistency", model=Bounded).outcome == "unknown"
+
+
+def test_a_list_that_instances_share_is_not_changed():
+    empty = []
+
+    class Bag:
+        def __init__(self):
+            self.items = empty
+
+        def add(self, item):
+            self.items.append(item)
+            return len(self.items)
+
+    finding = finding_of(sequential_trace(("a", "add", 5, 1, "x"), ("a", "add", 5, 1, "y")), Bag)
+    assert (finding.outcome, empty) == ("accepted", [])
+
+
+class Fields:
+    def __init__(self):
+        self.fields = {}
+
+    def update(self, **fields) -> None:
+        self.fields.update(fields)
+
+    def get(self, name, **_):
+        return self.fields.get(name)
+
+    def has(self, entry):
+        return entry in self.fields.values()
+
+    def limit(self):
+        return float("inf")
+
+
+@pytest.mark.parametrize(
+    ("calls", "outcome", "text"),
+    [
+        ([("a", "update", {"x": 1}, None), ("a", "get", "x", None)], "rejected", ""),
+        (
+            [("a", "update", {"x": 1}, None), ("a", "update", None, None), ("a", "get", {"name": "x", "y": 2}, 1)],
+            "accepted",
+            "",
+        ),
+        ([("a", "update", [["x", 1]], None), ("a", "get", "x", None)], "unknown", "does not fit"),
+        ([("a", "has", {"entry": 1}, False)], "accepted", "receives the whole object"),
+        ([("a", "limit", None, "Infinity")], "accepted", ""),
+    ],
+)
+def test_arguments_by_name(calls, outcome, text):
+    finding = finding_of(sequential_trace(*calls), Fields)
+    assert (finding.outcome, text in finding.reason) == (outcome, True), finding.reason
+
+
+def test_a_word_takes_any_spelling_of_a_method_and_is_reported_if_there_is_none():
+    trace = sequential_trace(("a", "deposit", 1, True))
+    assert finding_of(trace, Account, words={"deposit": "try-withdraw"}).outcome == "rejected"
+    assert "`deposit` is not renamed" in finding_of(trace, Account, words={"deposit": "withdraw"}).reason

@@ -320,3 +320,36 @@ def test_callers_and_arguments_reach_the_spec_or_are_reported(calls, outcome, te
     [finding] = dscheck.verify(records, model=str(spec), checks="linearizability").traces[0].findings
     assert finding.outcome == outcome, finding.reason
     assert text in finding.reason
+
+
+SHAPES = """protocol Shapes
+type Slot = 0..3
+record Pair(a: 0..3, b: 0..3)
+process Box:
+    var holder: Slot? = 0
+    action holds(result in {holder}):
+        pass
+    action pair(result in {Pair(1, 2)}):
+        pass
+    action members(result in {{3}}):
+        pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("function", "result", "text"),
+    [("pair", {}, "some of its fields"), ("pair", {"a": 1}, "some of its fields"), ("members", 1, "its length")],
+)
+def test_an_acceptance_says_that_a_value_is_recorded_in_part(function: str, result: Any, text: str) -> None:
+    finding = check(sequential_trace(("a", function, None, result)), object_name=made(SHAPES).object({}))
+    assert (finding.outcome, text in finding.reason) == (ACCEPTED, True), finding.reason
+
+
+def test_the_initial_value_may_be_none() -> None:
+    trace = sequential_trace(("a", "holds", None, 0))
+    assert check(trace, object_name=made(SHAPES).object({}), initial=None).outcome is REJECTED
+
+
+def test_a_word_takes_any_spelling_of_an_action() -> None:
+    trace = sequential_trace(("a", "holds", None, 0))
+    assert check(trace, object_name=made(SHAPES).object({"holds": "Pair"})).outcome is not ACCEPTED

@@ -26,6 +26,7 @@ OBJECTS: tuple[ObjectType, ...] = (
 MODELS = tuple(model.name for model in OBJECTS)
 BUILT_IN_FUNCTIONS = frozenset(function for model in OBJECTS for function in model.functions)
 _BY_NAME = {model.name: model for model in OBJECTS} | {"mutex": LOCK, "key-value": KEY_VALUE_STORE}
+MODEL_SPELLINGS = tuple(_BY_NAME)
 
 
 def object_named(name: str) -> ObjectType:

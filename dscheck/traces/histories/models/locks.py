@@ -5,6 +5,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import replace
 
 from dscheck.traces.events.history import Aspect, Operation
+from dscheck.traces.events.recorded_values import Truth
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
     Call,
@@ -14,6 +15,7 @@ from dscheck.traces.histories.models.object_type import (
     boolean_result,
     invalid_initial_value,
     is_acknowledgement,
+    with_own_numbers,
 )
 
 ACQUIRE = frozenset({"acquire", "lock"})
@@ -22,9 +24,13 @@ FREE = None
 _HELD = "held"  # the holder of a lock that does not track its owner
 
 
-def was_refused(operation: Operation) -> bool:
-    """Whether an acquire or a release returned false or 0, like a try-lock that found the lock taken."""
-    return boolean_result(operation) is False and not is_acknowledgement(operation)
+def was_refused(operation: Operation, numeric_results: frozenset[str] = frozenset()) -> bool:
+    """Whether an acquire or a release returned false or 0, like a try-lock that found the lock taken.
+
+    A 0 may instead echo the argument, unless the operation is one of those that return numbers of their own.
+    """
+    may_echo = operation.result is not Truth.FALSE and operation.function.lower() not in numeric_results
+    return boolean_result(operation) is False and not (may_echo and is_acknowledgement(operation))
 
 
 def unmatched_release(operations: Sequence[Operation]) -> Operation | None:
@@ -33,7 +39,8 @@ def unmatched_release(operations: Sequence[Operation]) -> Operation | None:
     The argument may name a lock, an owner or a token. Under each reading, such a release is an error that the model
     cannot see. Every acquire must have an argument. A release before all acquires is left to the initial state.
     """
-    effective = [operation for operation in operations if not was_refused(operation)]
+    numeric = with_own_numbers(operations)
+    effective = [operation for operation in operations if not was_refused(operation, numeric)]
     acquires = collections.deque(operation for operation in effective if operation.function.lower() in ACQUIRE)
     if any(acquire.argument is None for acquire in acquires):
         return None
@@ -77,8 +84,8 @@ class Lock(ObjectType):
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call:
         function = operation.function.lower()
-        is_token = function in assumed.numeric_results and isinstance(operation.result, int)
-        succeeded = is_token or not was_refused(operation)
+        is_token = function in assumed.token_results and isinstance(operation.result, int)
+        succeeded = is_token or not was_refused(operation, assumed.numeric_results)
         return Call("acquire" if function in ACQUIRE else "release", self._holder(operation), succeeded)
 
     def _holder(self, operation: Operation) -> str:
@@ -92,7 +99,8 @@ class Lock(ObjectType):
 
     def fits(self, operations: Sequence[Operation]) -> bool:
         """A lock that refuses a release tracks its owner."""
-        return not any(operation.function.lower() in RELEASE and was_refused(operation) for operation in operations)
+        numeric = with_own_numbers(operations)
+        return not any(one.function.lower() in RELEASE and was_refused(one, numeric) for one in operations)
 
     def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
         """Find the operations that return fencing tokens, for which 0 is a token and not a refusal."""
@@ -101,7 +109,7 @@ class Lock(ObjectType):
             for operation in operations
             if isinstance(operation.result, int) and not self.checks_result(operation, assumed)
         }
-        return replace(assumed, numeric_results=frozenset(names))
+        return replace(assumed, numeric_results=with_own_numbers(operations), token_results=frozenset(names))
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
         if len({operation.argument for operation in operations} - {None}) < 2:

@@ -103,6 +103,7 @@ class Assumptions:
         given: the user or the trace header supplied the initial value.
         null_is_wildcard: a read that returned null matches any value, as in Knossos.
         numeric_results: the operations, by lower-case name, whose numeric results are not echoes of their arguments.
+        token_results: the operations of a lock whose numeric results are fencing tokens, and not flags.
         list_keys: the keys that are read as lists, so that appending a string adds an element.
         adds_decimals: a counter adds 0.1 and 0.2 to 0.3, which doubles do not.
     """
@@ -111,6 +112,7 @@ class Assumptions:
     given: bool = False
     null_is_wildcard: bool = False
     numeric_results: frozenset[str] = frozenset()
+    token_results: frozenset[str] = frozenset()
     list_keys: frozenset[Hashable] = frozenset()
     adds_decimals: bool = False
 
@@ -163,6 +165,10 @@ class ObjectType(ABC):
             if not states:
                 return False
         return True
+
+    def confirm(self, assumed: Assumptions, calls: Iterable[Call]) -> None:
+        """Raise `ModelError` if an order that the search has accepted is legal only because states were copied."""
+        return
 
     def part(self, operation: Operation) -> Hashable:
         """Return the partition key. Different partitions must be independent objects (Herlihy & Wing 1990)."""
@@ -266,7 +272,9 @@ def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> d
     named: dict[str, _Defined] = {}
     for separator in ("", "-", "_"):  # The exact name comes last, so that it takes precedence.
         named |= {name.lower().replace("_", separator): defined for name, defined in operations.items()}
-    return named | {word.lstrip(":").lower(): operations[name] for word, name in words.items() if name in operations}
+    targets = named | dict(operations)
+    renamed = ((word, name if name in targets else name.lstrip(":").lower()) for word, name in words.items())
+    return named | {word.lstrip(":").lower(): targets[name] for word, name in renamed if name in targets}
 
 
 def result_of(operation: Operation) -> Hashable:

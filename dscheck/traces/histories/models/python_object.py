@@ -6,10 +6,12 @@ defining equality or copying, and two states are merged only if they cannot beha
 
 import inspect
 import io
+import json
 import pickle
 import re
 import traceback
-from collections.abc import Callable, Hashable, Iterable, Mapping, MutableMapping, MutableSequence, MutableSet
+from collections import deque
+from collections.abc import Callable, Hashable, Iterable, Mapping, MutableMapping, MutableSequence, MutableSet, Sequence
 from decimal import Decimal
 from types import FunctionType
 from typing import Any, NoReturn
@@ -17,7 +19,7 @@ from typing import Any, NoReturn
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.lossy_values import equal_copy, equals_no_copy
+from dscheck.traces.events.lossy_values import equal_copy
 from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
@@ -104,14 +106,6 @@ def _methods_of(model: type) -> dict[str, _Method]:
     return methods
 
 
-def _constants_of(model: type) -> dict[int, tuple[str, object]]:
-    """Return by id the class attributes and the global variables, with their names, that no copy would equal."""
-    scopes: list[Mapping[str, object]] = [vars(base) for base in model.__mro__[:-1]]
-    scopes += [one.__globals__ for scope in scopes for one in scope.values() if isinstance(one, FunctionType)]
-    named = (entry for scope in {id(scope): scope for scope in scopes}.values() for entry in scope.items())
-    return {id(value): (name, value) for name, value in named if equals_no_copy(value)}
-
-
 def _call(method: _Method, operation: Operation) -> Call:
     """Return a call whose argument is the name, value and `repr` of each parameter that is given.
 
@@ -120,11 +114,15 @@ def _call(method: _Method, operation: Operation) -> Call:
     parameters = method.signature.parameters
     context = {"key": operation.key, "caller": operation.process}
     arguments = {name: value for name, value in context.items() if name in parameters and value is not None}
-    others = [name for name in parameters if name not in arguments]
+    others = [name for name, one in parameters.items() if name not in arguments and one.kind is not one.VAR_KEYWORD]
+    takes_any_name = len(arguments) + len(others) < len(parameters)
     recorded: Any = operation.argument
-    if len(others) == 1 and (recorded is not None or parameters[others[0]].default is inspect.Parameter.empty):
+    is_single = len(others) == 1 and not takes_any_name
+    if is_single and (recorded is not None or parameters[others[0]].default is inspect.Parameter.empty):
         arguments[others[0]] = recorded
-    elif isinstance(recorded, Map) and set(recorded) <= set(others):
+    elif isinstance(recorded, Map) and (
+        set(recorded).isdisjoint(arguments) if takes_any_name else set(recorded) <= set(others)
+    ):
         arguments |= recorded
     elif isinstance(recorded, tuple) and len(recorded) <= len(others):
         arguments |= zip(others, recorded, strict=False)
@@ -172,6 +170,8 @@ def _matches(returned: Any, recorded: Hashable) -> bool:
     value = frozen(returned)
     if value == recorded or (isinstance(recorded, Unserializable) and repr(returned) == recorded):
         return True
+    if isinstance(value, float) and isinstance(recorded, str):
+        return recorded in ("NaN", "Infinity", "-Infinity") and json.dumps(value) == recorded
     if isinstance(value, frozenset) and isinstance(recorded, tuple):
         return len(recorded) == len(value) and frozenset(recorded) == value
     parts = plain(returned)  # A file lists a `bytearray`.
@@ -192,8 +192,7 @@ class PythonObject(ObjectType):
 
     def __init__(self, model: type, words: Mapping[str, str]) -> None:
         self._methods = _methods_of(model)
-        by_lower_name = {name.lower(): name for name in self._methods}
-        self._named = spellings(self._methods, {word: by_lower_name.get(name, name) for word, name in words.items()})
+        self._named = spellings(self._methods, words)
         self._is_keyed = any("key" in method.signature.parameters for method in self._methods.values())
         self.name = model.__name__
         self.functions = frozenset(self._named)
@@ -201,12 +200,46 @@ class PythonObject(ObjectType):
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
         self.lossy_value: str | None = None  # describes something that the class has received in another form
         self._model = model
-        self._constants = _constants_of(model)
         self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
         self._shared: list[Any] = []  # the class attributes whose contents are watched
         self._class_state = self._pickled_class_state()
 
     def initial(self, assumed: Assumptions) -> State:
+        return self._pickled(self._created(assumed))
+
+    def step(self, state: State, call: Call) -> tuple[State, ...]:
+        instance = self._unpickled(state)
+        is_legal = self._execute(instance, call)
+        if self._pickled_class_state() != self._class_state:
+            remedy = "Keep all state in attributes that `__init__` creates."
+            raise ModelError(f"{self.name}.{call.function} changed a class attribute. {remedy}")
+        return (self._pickled(instance),) if is_legal else ()
+
+    def confirm(self, assumed: Assumptions, calls: Iterable[Call]) -> None:
+        """Run the calls on one instance that is never copied."""
+        instance = self._created(assumed)
+        saved: list[tuple[Any, Any]] = []
+
+        def save(part: Any) -> int | None:
+            if isinstance(part, list | dict | set | deque) and type(part).__module__ in ("builtins", "collections"):
+                saved.append((part, part.copy()))
+            return self._definition_id(part)
+
+        self._pickled(instance, save)
+        try:
+            refused = next((call for call in calls if not self._execute(instance, call)), None)
+        finally:
+            for part, contents in saved:  # Instances may share one, such as a default argument of the constructor.
+                part.clear()
+                (part.extend if isinstance(part, list | deque) else part.update)(contents)
+            self._class_state = self._pickled_class_state()
+        if refused is not None:
+            raise ModelError(
+                f"{self.name}.{refused.function} behaves differently on a copy of the instance. Compare with `==` "
+                "instead of `is`, give constants an `__eq__`, and keep no state in closures or global variables."
+            )
+
+    def _created(self, assumed: Assumptions) -> Any:
         arguments = [_thawed(frozen(assumed.value))] if assumed.given else []
         try:
             instance = self._model(*arguments)
@@ -215,17 +248,17 @@ class PythonObject(ObjectType):
             raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
         self._shared = list(filter(self._is_watched, self._class_attributes()))
         self._class_state = self._pickled_class_state()
-        return self._pickled(instance, self._id_in_state)
+        return instance
 
-    def step(self, state: State, call: Call) -> tuple[State, ...]:
+    def _execute(self, instance: Any, call: Call) -> bool:
+        """Call a method of an instance, and return whether that gives the recorded result."""
         method = self._methods[call.function]
-        instance = self._unpickled(state)
         arguments: Any = call.argument
         name = f"{self._model.__name__}.{method.name}"
         try:
             returned = getattr(instance, method.name)(**{name: _thawed(value) for name, value, _ in arguments})
         except _REFUSALS:
-            return ()
+            return False
         except (MemoryError, ModelError):
             raise
         except Exception as error:
@@ -236,13 +269,11 @@ class PythonObject(ObjectType):
             raise ModelError(f"{name} does not run when it is called. Write it without `async` and `yield`.")
         if method.is_void and returned is not None:
             raise ModelError(f"{name} is annotated with `-> None` but returned a value. Correct the annotation.")
-        if self._pickled_class_state() != self._class_state:
-            raise ModelError(f"{name} changed a class attribute. Keep all state in attributes that `__init__` creates.")
         is_legal = call.result is Unknown.RESULT or _matches(returned, call.result)
         if is_legal and call.result is not Unknown.RESULT:
             for form, class_name in classes_in(returned):
                 self.result_classes.setdefault(form, set()).add(class_name)
-        return (self._pickled(instance, self._id_in_state),) if is_legal else ()
+        return is_legal
 
     def confused_result(self, results: Iterable[object]) -> str | None:
         """Return a reason for doubt if a result has matched although it may have had another class."""
@@ -269,6 +300,14 @@ class PythonObject(ObjectType):
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         return not self._named[operation.function.lower()].is_void or is_acknowledgement(operation)
+
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        for operation in operations:
+            if isinstance(recorded := operation.argument, Map) and len(recorded) == 1:
+                given: Any = _call(method := self._named[operation.function.lower()], operation).argument
+                if any(name in recorded and value is recorded for name, value, _ in given):
+                    return f"`{method.name}` has one parameter, so it receives the whole object {text_of(recorded)}."
+        return ""
 
     def describe(self, state: State, call: Call) -> str:
         instance = self._unpickled(state)
@@ -301,11 +340,6 @@ class PythonObject(ObjectType):
             remedy = "Keep only plain data in its attributes."
             raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}. {remedy}") from error
         return output.getvalue()
-
-    def _id_in_state(self, value: Any) -> int | None:
-        if id(value) in self._constants:
-            self.lossy_value = f"`{self._constants[id(value)][0]}`, which has no `__eq__`"
-        return self._definition_id(value)
 
     def _definition_id(self, value: Any) -> int | None:
         if not isinstance(value, type | FunctionType) and type(value) is not object:  # A sentinel keeps its identity.

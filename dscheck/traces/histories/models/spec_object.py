@@ -41,7 +41,8 @@ class _Numbered:
 
     def __init__(self) -> None:
         self.unread: list[str] = []  # the parts of matching values that the spec lacks
-        self.typed = TypedValues(self, report_unread=self.unread.append)
+        self.partial: set[str] = set()  # the ways in which values are recorded only in part
+        self.typed = TypedValues(self, report_unread=self.unread.append, report_partial=self.partial.add)
         self._callers: dict[tuple[Domain, Value], str] = {}
         self._names: dict[int, tuple[str, str]] = {}  # the first name with each number, and the rest of that name
 
@@ -188,6 +189,10 @@ class _SpecObject(ObjectType):
         result = self._named[operation.function.lower()].result
         return result is None or operation.result is not None or isinstance(result.domain, Bool | Optional)
 
+    def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        ways = " and ".join(sorted(self._clients.partial))
+        return ways and f"The history gives {ways}, so the rest of that value is not checked."
+
     def keeps_state(self, call: Call) -> bool:
         if len(self._first) > 1:
             return False  # Even a read narrows the set of initial states.
@@ -195,6 +200,8 @@ class _SpecObject(ObjectType):
         return not any(self._actions[call.function].writes(arguments, result) for result in _results(call))
 
     def initial(self, assumed: Assumptions) -> State:
+        if assumed.value is None and assumed.given and [type(domain) for domain in self._domains] == [Optional]:
+            return (None,)
         if assumed.value is None and self._initial:
             assumed = replace(assumed, value=self._initial)
         if assumed.value is None:
