@@ -156,8 +156,9 @@ def _without_flat_events(problem: _Problem) -> _Problem:
     distinct = [event for event in problem.distinct if _is_validated(event, (), (), sends_only=problem.sends_only)]
     if len(distinct) == len(problem.distinct):
         return problem
-    events = problem.trace.events
-    chosen = [at for at in problem.chosen if _is_validated(events[at], (), (), sends_only=problem.sends_only)]
+    events = map(problem.classes.representatives.__getitem__, problem.classes.class_of)
+    is_kept = [_is_validated(event, (), (), sends_only=problem.sends_only) for event in events]
+    chosen = [at for at in problem.chosen if is_kept[at]]
     return replace(problem, chosen=chosen, distinct=distinct)
 
 
@@ -216,7 +217,9 @@ def _validate_steps(
     moves = Moves(problem.steps, matcher, hidden, grouped)
     validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
-    finding = _with_coverage(finding, grouped, moves, properties)
+    unstated = set(matcher.up_slots.values()) - {observed.slot for observed in pattern}
+    torn_start = any(not state[slot] for state in initial for slot in unstated)
+    finding = _with_coverage(finding, grouped, moves, properties, torn_start=torn_start)
     notes = [*validation.notes, *_guessed_nodes(problem, matcher)]
     notes += [f"assumed that {text}" for text in matcher.names.assumed]
     if finding.outcome is TraceOutcome.ACCEPTED:
@@ -246,11 +249,12 @@ def _validate_steps(
 
 
 def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:
-    """Yield notes on the names that match no process, if they take no step or leave the process set open."""
+    """Yield notes on the names whose process is a guess that may matter."""
     acting = {event.node for event in problem.distinct}
     silent = {event.peer for event in problem.distinct} - acting
     doubtful = silent | acting if len(matcher.system.processes) > 1 else silent
     guesses = {node: process for node, process in matcher.names.by_position.items() if node in doubtful}
+    guesses |= matcher.names.guessed
     if EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None and problem.trace.format != "itf":
         guesses[EVERYWHERE] = "any process"
     for noun, nodes in ("peer", silent), ("node", acting):
@@ -258,7 +262,9 @@ def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:
             yield f"assumed that the {noun} {listed_values(texts, 3)}; assign it with --node"
 
 
-def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, properties: Properties) -> TraceFinding:
+def _with_coverage(
+    finding: TraceFinding, grouped: GroupedSteps, moves: Moves, properties: Properties, *, torn_start: bool
+) -> TraceFinding:
     """Add what was compared to an acceptance. A verdict that rests on missing information becomes unknown."""
     if finding.outcome is TraceOutcome.REJECTED and finding.kind != "initial" and grouped.detached:
         place = grouped.events[grouped.detached[0]].place
@@ -275,7 +281,8 @@ def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, moves: Moves, p
         return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="nothing checked")
     skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
     plain = f"{finding.reason}\n{coverage.describe(properties.count)}"
-    assumed = sorted(moves.deliveries.assumed)
+    assumed = [f"deliveries of {kind}" for kind in sorted(moves.deliveries.assumed)]
+    assumed += ["a crash in `on start`"] if torn_start else []
     caveats = uncovered(moves.steps.system, moves.hidden, skipped=skipped, blank=coverage.blank, assumed=assumed)
     by_timestamps = finding.data.get("by_timestamps")
     return replace(finding, reason="; ".join((plain, *caveats)), unconditional="" if by_timestamps else plain)
@@ -332,5 +339,6 @@ def _hidden_rules(
             raise UnknownName(f"the spec has no step called `{name}`, so it cannot be hidden")
         found |= rules
     seen = {words.get(event.action, event.action) for event in events if event.action is not None}
+    seen -= {rule.name for rule in system.rules if rule.kind == "action"}
     found |= {index for index, rule in enumerate(system.rules) if rule.kind in _ALWAYS_HIDDEN - seen}
     return frozenset(found)

@@ -12,6 +12,8 @@ from dscheck.traces.conformance.steps import Actor, Process, process_set
 from dscheck.traces.events.event import EVERYWHERE, Event
 
 START = -1  # in place of a rule, for the messages that `on start` sends
+TORN_START = -2  # likewise, if the process crashes in the middle of it
+STARTS = (START, TORN_START)
 Ticket = int | str  # stands for a message id; see `message_links`
 
 

@@ -62,7 +62,7 @@ def uncovered(
         hidden: the rules that may occur without an event.
         skipped: the number of events that the options exclude.
         blank: as in `Coverage`.
-        assumed: the message kinds that quorums counted without recorded deliveries.
+        assumed: descriptions of the other things that may have happened without an event.
     """
     if skipped:
         yield f"skipped {counted(skipped, 'event')}"
@@ -72,7 +72,7 @@ def uncovered(
         yield "any step may be unrecorded"
     elif hidden or assumed:
         rules = [system.rules[at] for at in sorted(hidden)]
-        names = [f"deliveries of {kind}" for kind in assumed]
+        names = list(assumed)
         names += ["a crash in a hidden step"] if any(rule.torn for rule in rules) else []
         names += [f"deliveries of {rule.about}" if rule.only_counts else rule.name for rule in rules]
         yield f"may be unrecorded: {listed_values(list(dict.fromkeys(names)), 6)}"

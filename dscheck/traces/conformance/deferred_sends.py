@@ -15,7 +15,7 @@ from dscheck.model.layout import State
 from dscheck.record import record
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import Transition, initial_notes
-from dscheck.traces.conformance.constraints import START, RecordedStep, SentMessage, ends_of
+from dscheck.traces.conformance.constraints import RecordedStep, SentMessage, ends_of
 from dscheck.traces.conformance.step_matcher import SENT_KINDS, StepMatcher
 from dscheck.traces.conformance.steps import Process, Steps
 
@@ -109,7 +109,8 @@ class SendLedger:
 def initial_ledgers(matcher: StepMatcher) -> Iterator[tuple[State, SendLedger]]:
     """Yield each initial state with a ledger of the messages that `on start` sent."""
     for state, notes in initial_notes(matcher.system):
-        yield state, SendLedger(_sorted(_sent(matcher, Transition(START, (), state, notes=notes))))
+        sent = matcher.sent_at_start(state, notes)
+        yield state, SendLedger(_sorted((sender, replace(one, number=0)) for sender, one in sent))
 
 
 def _sent(matcher: StepMatcher, step: Transition) -> list[tuple[Process, SentMessage]]:

@@ -6,16 +6,21 @@ its results by class.
 
 import pickle
 from collections.abc import Hashable, Iterable, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from functools import cache, partial
 from typing import Any
 
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import column_of, marks_of
+from dscheck.traces.formats.tagged_values import decode
 
 # All that `StepMatcher.constraint` and `RecordedStep` take from an event, apart from its place in a step.
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")
 _COMPARED_OTHER_FIELDS = ("message", "torn", "observes")
 _GROUPING_FIELDS = ("step", "step_of")
+# The attributes of `Event` whose entries may be recorded as fields such as `vars.x`.
+_OBJECTS = {"vars": "variables", "vars_before": "before", "args": "arguments"}
 # The attributes of `Event` for fields of a log that are common names of variables, too.
 _NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")} | {"hold": "holds"}
 # The attributes for the fields that always keep their own meaning. Every event has `node`, `seq`, `kind` and `src`.
@@ -37,6 +42,18 @@ def fingerprint(value: Any) -> Hashable:
         return pickle.dumps(value)
     except (pickle.PicklingError, TypeError, AttributeError, RecursionError):
         return object()
+
+
+def _with_entries(event: Event, dotted: Iterable[str]) -> Event:
+    """Copy fields such as `vars.x` into `vars`. If that has `x` already, the entry keeps the whole name."""
+    for name in filter(event.other.__contains__, dotted):
+        outer, _, inner = name.partition(".")
+        entries, value = getattr(event, _OBJECTS[outer]), event.other[name]
+        with suppress(ValueError):  # A malformed value matches nothing as it is.
+            value = decode(value)
+        changes: dict[str, Any] = {_OBJECTS[outer]: {**entries, name if inner in entries else inner: value}}
+        event = replace(event, **changes)
+    return event
 
 
 class EventClasses:
@@ -64,8 +81,12 @@ class EventClasses:
         reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}
         reserved |= names & {"seq", "src"}  # An event has these whether or not they are recorded.
         self.reserved_names = tuple(sorted((reserved | (names & self._other_names)) - own))
-        columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own)), *native.values()]
-        columns += [[name in other for other in self._others] for name in own]  # A null differs from a missing field.
+        dotted = sorted(
+            name for name in self._other_names if str(name).startswith(tuple(f"{one}." for one in _OBJECTS))
+        )
+        columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own, *dotted)), *native.values()]
+        # A null differs from a missing field.
+        columns += [[name in other for other in self._others] for name in (*own, *dotted)]
         # Readers share the values of equal lines, so most events need no fingerprint of their own.
         shared: dict[tuple[int, ...], int] = {}
         identities = zip(*(map(id, column) for column in columns), strict=True)
@@ -75,6 +96,8 @@ class EventClasses:
         classes = {at: first.setdefault(fingerprint(row), at) for at, row in zip(shared.values(), rows, strict=True)}
         self.class_of = list(map(classes.__getitem__, originals))
         self.representatives = {index: events[index] for index in first.values()}
+        if dotted:
+            self.representatives = {at: _with_entries(event, dotted) for at, event in self.representatives.items()}
 
     def other_field(self, name: str) -> list[Any]:
         """Return one entry of `Event.other` for each event, or None where it is missing."""

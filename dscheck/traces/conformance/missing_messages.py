@@ -10,7 +10,7 @@ from dscheck.model.effects import If
 from dscheck.model.layout import State
 from dscheck.semantics.evaluate import elements_of
 from dscheck.traces.conformance.candidates import kinds_sent
-from dscheck.traces.conformance.constraints import START, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
+from dscheck.traces.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep, SentMessage
 from dscheck.traces.conformance.message_tags import MessageTags, Tags
 from dscheck.traces.conformance.name_matching import argument_names
 from dscheck.traces.conformance.step_matcher import StepMatcher
@@ -121,13 +121,13 @@ def compare_lone_send(
             continue
         if item.first.torn is not None and item.first.torn != matcher.is_torn(sent):
             of_values.append(Mismatch("`torn`", str(item.first.torn).lower(), str(not item.first.torn).lower()))
-        name = "on start" if sent.rule == START else matcher.system.rules[sent.rule].name
+        name = "on start" if sent.rule in STARTS else matcher.system.rules[sent.rule].name
         if item.first.is_broadcast and not matcher.broadcasts(item.actor, sent, mine):
             of_values.append(Mismatch("the other end", "a broadcast", "not every node"))
         differences = "; ".join(map(matcher.difference, (*mismatches, *of_values))) or OUT_OF_ORDER
         lines = [f"the previous step, `{name}`, sends {matcher.message_text(item.actor, sent)}: {differences}"]
         slots = tuple(mismatch.place for mismatch in of_values if mismatch.place >= 0)
-        if mismatches and sent.rule != START:
+        if mismatches and sent.rule not in STARTS:
             slots = tuple(_decisive(matcher, item, sent.rule))
             plain = [slot for slot in slots if not isinstance(matcher.layout.slots[slot][0].domain, List | Map | Bag)]
             context = ", ".join(

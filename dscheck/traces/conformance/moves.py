@@ -10,7 +10,7 @@ from dataclasses import replace
 from dscheck.model.layout import State
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes
 from dscheck.traces.conformance.candidates import ParameterConstraints, choices_at, parameter_constraints
-from dscheck.traces.conformance.constraints import START, EventConstraint, Link, RecordedStep, SentMessage, ends_of
+from dscheck.traces.conformance.constraints import START, EventConstraint, Link, RecordedStep, SentMessage
 from dscheck.traces.conformance.deferred_sends import SendLedger, initial_ledgers
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.message_tags import MessageTags, Tags
@@ -93,10 +93,9 @@ class Moves:
             found[state] = True
             start = Transition(START, (), state, notes=notes)
             (tags,) = self.tags.after_step((), None, start, None, marks=self._follows_ids)
-            ends = [ends_of(one)[0] for one in notes if one.note.kind in SENT_KINDS]
-            sent = list(zip(ends, self.matcher.sent(start), strict=True))
+            sent = self.matcher.sent_at_start(state, notes)
             unrecorded: Unrecorded = ()
-            for actor in dict.fromkeys(ends):
+            for actor in dict.fromkeys(sender for sender, _ in sent):
                 if actor in senders:
                     unrecorded = _with(unrecorded, actor, tuple(one for sender, one in sent if sender == actor))
                 else:

@@ -7,7 +7,7 @@ in the header.
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import field
+from dataclasses import field, replace
 from typing import Any
 
 from dscheck.model.analysis.traversal import effects_in
@@ -36,6 +36,7 @@ class Naming:
         actors: the process of each node; None for the network.
         ids: for each process, all recorded values that may denote it.
         by_position: the name of the process of each node that no other rule matched.
+        guessed: the same for each node whose number or prefix could also denote another process.
         from_one: for each process set whose nodes are numbered from 1, such as `n1`, the node with the index 0.
         may_lack_zero: the process sets that are assumed to begin with the node `1`, though `0` may just be silent.
         assumed: collects what the comparisons of recorded values have assumed.
@@ -44,6 +45,7 @@ class Naming:
     actors: Mapping[str, Actor]
     ids: Mapping[tuple[str, int], frozenset[str]]
     by_position: Mapping[str, str] = field(default_factory=dict)
+    guessed: Mapping[str, str] = field(default_factory=dict)
     from_one: Mapping[str, str] = field(default_factory=dict)
     may_lack_zero: frozenset[str] = frozenset()
     assumed: dict[str, None] = field(default_factory=dict)
@@ -94,7 +96,7 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     for node in open_nodes:
         if (match := _INDEXED.fullmatch(node.lower())) and match[1] in sizes and int(match[2]) >= sizes[match[1]]:
             raise _no_process(node, written)
-    others = _by_number(system, open_nodes, actors)
+    others, guessed = _by_number(system, open_nodes, actors)
     open_nodes = [node for node in open_nodes if node not in actors]
     taken = set(actors.values())
     free = [actor for actor in written.values() if actor not in taken]
@@ -118,7 +120,7 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
         if not named[actor] and node not in actors:
             named[actor].add(node)
     by_position = {node: system.process_name(*actor) for node, actor in zip(open_nodes, free, strict=False)}
-    return _naming(system, actors, named, by_position)
+    return replace(_naming(system, actors, named), by_position=by_position, guessed=guessed)
 
 
 def _no_process(node: str, processes: Collection[str]) -> UnknownName:
@@ -126,12 +128,7 @@ def _no_process(node: str, processes: Collection[str]) -> UnknownName:
     return UnknownName(f"{problem}. {_ASSIGNMENT_HINT}, or add processes with --set")
 
 
-def _naming(
-    system: System,
-    actors: Mapping[str, Actor],
-    named: Mapping[tuple[str, int], set[str]],
-    by_position: Mapping[str, str],
-) -> Naming:
+def _naming(system: System, actors: Mapping[str, Actor], named: Mapping[tuple[str, int], set[str]]) -> Naming:
     """Add the names and indices of the processes to the nodes that are `named` for each."""
     claimed = {(process, node) for (process, _), own in named.items() for node in own}
     # Where the nodes are called 1, 2 and 3, a number denotes a node and never an index.
@@ -152,7 +149,7 @@ def _naming(
                     from_one[process] = node
         ids[process, index] = frozenset(own | {text for text in texts if (process, text) not in claimed})
     silent = {actor[0] for actor in named.keys() - actors.values()}
-    return Naming(actors, ids, by_position, from_one, frozenset(() if "0" in actors else renumbered & silent))
+    return Naming(actors, ids, from_one=from_one, may_lack_zero=frozenset(() if "0" in actors else renumbered & silent))
 
 
 def require_distinct(system: System, names: Naming, nodes: Iterable[str], given: Mapping[str, str]) -> None:
@@ -187,13 +184,16 @@ def require_known_peers(system: System, names: Naming, peers: Iterable[str], nod
             raise UnknownName(f"the peer `{peer}` is neither a node of the trace nor a process. {_ASSIGNMENT_HINT}")
 
 
-def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> dict[str, tuple[str, int]]:
+def _by_number(
+    system: System, nodes: list[str], actors: dict[str, Actor]
+) -> tuple[dict[str, tuple[str, int]], dict[str, str]]:
     """Add numbered nodes, such as `n1`, `server-2` or `3`, to `actors` if their process set is unambiguous.
 
     Returns:
-        The implied names of all processes of those sets: `n1` implies `n2`, `n3` and so on.
+        The implied names of all processes of those sets: `n1` implies `n2`, `n3` and so on. And `Naming.guessed`.
     """
     others: dict[str, tuple[str, int]] = {}
+    guessed: dict[str, str] = {}
     groups: dict[str, list[tuple[int, str]]] = {}
     for node in nodes:
         match = _NUMBERED.fullmatch(node)
@@ -203,7 +203,8 @@ def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> di
     for word, numbered in groups.items():
         fitting = [process for process in many if process.lower() in {word, f"{word}s"}]
         fitting = fitting or [process for process in system.singletons if process.lower() == word]
-        fitting = fitting or [process for process in many if word and process.lower().startswith(word)]
+        alike = fitting or [process for process in system.processes if word and process.lower().startswith(word)]
+        fitting = fitting or [process for process in many if process in alike]
         if len(fitting) != 1 and len(groups) == 1:
             fitting = many
         if len(fitting) != 1:
@@ -213,11 +214,14 @@ def _by_number(system: System, nodes: list[str], actors: dict[str, Actor]) -> di
         first = 0 if 0 in numbers else 1
         if max(numbers) - first < size and len(numbers) == len(numbered):
             actors.update({node: (fitting[0], number - first) for number, node in numbered})
+            may_shift = first == 1 and max(numbers) < size and fitting[0] not in system.symmetric | system.rings
+            if may_shift or (alike != fitting and len(system.processes) > 1):
+                guessed.update({node: system.process_name(fitting[0], number - first) for number, node in numbered})
             number, node = numbered[0]
             before, digits, after = node.rpartition(str(number))
             if digits:
                 others.update({f"{before}{index + first}{after}": (fitting[0], index) for index in range(size)})
-    return others
+    return others, guessed
 
 
 def without_module(name: str) -> str:
@@ -234,6 +238,13 @@ def rules_named(system: System, name: str) -> frozenset[int]:
     return frozenset(
         index for index, rule in enumerate(system.rules) if plain in map(_plain, _names_of_rule(rule.name))
     )
+
+
+def namesakes(system: System, rules: frozenset[int], process: str | None) -> str:
+    """List the different steps of a process set, or of any if it is None, among some rules. Empty if there is one."""
+    own = (system.rules[at] for at in sorted(rules) if process in (None, system.rules[at].process))
+    steps = dict.fromkeys(f"the {'action' if rule.kind == 'action' else 'step'} `{rule.name}`" for rule in own)
+    return " or ".join(steps) if len(steps) > 1 else ""
 
 
 def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:

@@ -14,11 +14,12 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import TALLY, System
 from dscheck.model.values import show
 from dscheck.options import setting_text
-from dscheck.semantics.step import Binding, Transition
+from dscheck.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.spelling import hint
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.constraints import (
     START,
+    TORN_START,
     EventConstraint,
     MessagePattern,
     Mismatch,
@@ -33,6 +34,7 @@ from dscheck.traces.conformance.name_matching import (
     UnknownName,
     argument_names,
     messages_named,
+    namesakes,
     rules_named,
     without_module,
 )
@@ -68,18 +70,27 @@ class StepMatcher:
         self._messages = messages_between(system)
         self.kinds = {kind.name: kind for message in self._messages.values() for kind in message.kinds}
         self._slots = {(variable.name, indices): slot for slot, (variable, indices) in enumerate(self.layout.slots)}
+        self.up_slots = {
+            (variable.indices[0].process, indices[0]): slot
+            for slot, (variable, indices) in enumerate(self.layout.slots)
+            if variable.role == "up"
+        }
         self.fields = {name for kind in self.kinds.values() for name, _ in kind.fields}
         self._field_layouts = {
             (*pair, kind.name): {name: (at, domain) for at, (name, domain) in enumerate(kind.fields, 1)}
             for pair, messages in self._messages.items()
             for kind in messages.kinds
         }
-        self._rule_names = {rule.name for rule in system.rules}
         self._arguments = tuple(map(argument_names, system.rules))
         rules = tuple(enumerate(system.rules))
         self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.name.startswith(TALLY))
         self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
+        self._step_names = {
+            "send": {rule.name for rule in system.rules},
+            "recv": {system.rules[at].name for at in self._handlers | self._unhandled},
+        }
         self._rules_named = cache(partial(rules_named, system))
+        self._namesakes = cache(partial(namesakes, system))
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
         self._choices_of_sends: set[str] = set()  # the arguments of sends that may be choices of their steps
@@ -105,6 +116,8 @@ class StepMatcher:
             rules = self._rules_named(name)
             if event.kind in ("send", "recv") and (kinds := self._kinds_of_action(event)):
                 rules = None
+            elif event.kind != "recv" and (steps := self._namesakes(rules, actor and actor[0])):
+                self.names.assumed[f"`{event.action}` may be {steps}"] = None
         if event.kind in ("send", "recv"):
             kinds = self._kinds(event, kinds, known)
         elif event.other.get("message") != event.action:
@@ -140,7 +153,7 @@ class StepMatcher:
     def _kinds_of_action(self, event: Event) -> frozenset[str] | None:
         """Return the message kinds that the action of a send or delivery names, or None if it may name a step."""
         name = self._word(event.action)
-        if not name or name in self._rule_names or (event.kind == "send" and name.startswith("on ")):
+        if not name or name in self._step_names[event.kind] or (event.kind == "send" and name.startswith("on ")):
             return None
         return self._messages_named(name) or None
 
@@ -349,6 +362,13 @@ class StepMatcher:
             sent.append(SentMessage(step.rule, one.message, ends_of(one)[1], number, origin, choices))
         return tuple(sent)
 
+    def sent_at_start(self, state: State, notes: tuple[EvaluatedNote, ...]) -> list[tuple[Process, SentMessage]]:
+        """Return the messages that `on start` sent on the way to an initial state, with their senders."""
+        senders = [ends_of(note)[0] for note in notes if note.note.kind in SENT_KINDS]
+        crashed = {process for process, slot in self.up_slots.items() if not state[slot]}
+        sent = zip(senders, self.sent(Transition(START, (), state, notes=notes)), strict=True)
+        return [(sender, replace(one, rule=TORN_START) if sender in crashed else one) for sender, one in sent]
+
     def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
         """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
         width = 1 + sum(not name.startswith(("@", "·")) for name, _ in self.kinds[sent.message[0]].fields)
@@ -400,7 +420,7 @@ class StepMatcher:
 
     def is_torn(self, sent: SentMessage) -> bool:
         """Return whether the sender of a message crashed in the step that sent it."""
-        return sent.rule != START and self.system.rules[sent.rule].torn
+        return sent.rule == TORN_START or (sent.rule != START and self.system.rules[sent.rule].torn)
 
     def values(self, recorded: Sequence[ObservedValue], state: State) -> Iterator[Mismatch]:
         """Yield the recorded variables that differ from a state."""

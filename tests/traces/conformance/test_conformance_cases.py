@@ -212,6 +212,12 @@ SPECS = {
         "    on Open:",
         "    clock vector\n    var at: vector[Voter]? = none\n    action stamp:\n        at = now\n    on Open:",
     ),
+    "torn relay": RELAY.replace(
+        "check all", "faults:\n    crash up to 1 of Source\n    recover up to 1 of Source\n    torn\n\ncheck all"
+    ),
+    "homonymous pipe": PIPE.replace("action stop", "timer stop\n    on timeout stop:\n        pass\n    action stop"),
+    "lossy pipe": PIPE.replace("action put", "action loss").replace("order fifo", "order fifo\n    loss up to 1"),
+    "ordered poll": POLL.replace("Voter[2]", "Voter[2] ordered"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -727,6 +733,23 @@ CASES = {
         "rejected",
         "no order",
     ),
+    "crash in a start hook": ("torn relay", [act("recover", "Source")], "accepted", "a crash in `on start`"),
+    "torn send of a start hook": ("torn relay", [send(None, "Source", torn=True)], "accepted", ""),
+    "recovery after a complete start hook": (
+        "torn relay",
+        [send(None, "Source", torn=False), act("recover", "Source")],
+        "rejected",
+        "",
+    ),
+    "dotted variable": ("pipe", [act("put", **{"vars.n": 1}), act("put", **{"vars.n": 1})], "rejected", "n is 2"),
+    "dotted earlier variable": ("pipe", [act("put", **{"vars_before.n": 1})], "rejected", "n is 0"),
+    "dotted argument": ("pipe", [act("twice"), act("stop", **{"args.code": 2})], "rejected", ""),
+    "variable in both forms": ("pipe", [act("put", vars={"n": 1}, **{"vars.n": 2})], "accepted", "compared: `vars.n`"),
+    "name of two steps": ("homonymous pipe", [act("twice"), act("stop")], "accepted", "or the step `timeout stop`"),
+    "action named like a fault": ("lossy pipe", [act("loss"), act("loss"), recv(None, args={"v": 2})], "accepted", ""),
+    "delivery named like an action": ("pipe", [act("put"), recv(None, action="put")], "accepted", ""),
+    "numbered node of any set": ("poll", [act("vote", "db-1")], "accepted", "the node `db-1` is Voter[0]"),
+    "ordered node without 0": ("ordered poll", [act("vote", "voter-1")], "accepted", "`voter-1` is Voter[0]"),
 }
 
 
