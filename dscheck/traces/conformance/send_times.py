@@ -17,7 +17,7 @@ def assumed_send_times(
     if sends_only and is_fifo and any(step.is_lone_send for step in grouped.steps.values()):
         yield "assumed that messages enter a FIFO channel in the order of their steps, and not of their send events"
     if (delivery := _first_without_id(grouped)) is not None and _has_later_sends(grouped, execution):
-        yield f"assumed that a delivery without the id of a send, as at {delivery.place}, follows its send event"
+        yield f"assumed that a delivery without the id of one send, as at {delivery.place}, follows its send event"
 
 
 def _has_later_sends(grouped: GroupedSteps, execution: Explanation) -> bool:
@@ -28,8 +28,8 @@ def _has_later_sends(grouped: GroupedSteps, execution: Explanation) -> bool:
 
 
 def _first_without_id(grouped: GroupedSteps) -> Event | None:
-    """Return the first validated delivery that no id ties to a send."""
+    """Return the first validated delivery that no id ties to exactly one send."""
     for index, step in grouped.steps.items():
-        if step.first.event.kind == "recv" and not step.observes and index not in grouped.links.linked:
+        if step.first.event.kind == "recv" and not step.observes and not grouped.links.is_certain(index):
             return grouped.events[index]
     return None

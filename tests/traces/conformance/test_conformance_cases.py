@@ -741,6 +741,12 @@ CASES = {
         "rejected",
         "",
     ),
+    "delivery before the later send of its id": (
+        "bag",
+        [TOTAL, PUTS[0], act("put", step=2), recv("m1", args={"v": 2}), send("m1", step=2)],
+        "accepted",
+        "follows its send event",
+    ),
     "dotted variable": ("pipe", [act("put", **{"vars.n": 1}), act("put", **{"vars.n": 1})], "rejected", "n is 2"),
     "dotted earlier variable": ("pipe", [act("put", **{"vars_before.n": 1})], "rejected", "n is 0"),
     "dotted argument": ("pipe", [act("twice"), act("stop", **{"args.code": 2})], "rejected", ""),
