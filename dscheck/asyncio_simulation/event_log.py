@@ -116,6 +116,12 @@ class EventLog:
         return self.snapshot(dict(fields))
 
 
+def is_simulated_id(message_id: object) -> bool:
+    """Return whether a message id has the form that `EventLog.message_sent` gives it."""
+    _, mark, number = str(message_id).rpartition("#")
+    return bool(mark) and number.isdecimal()
+
+
 def _call_decoder(name: str, decoder: Callable[[bytes], Any], data: bytes) -> Any:
     try:
         return decoder(data)

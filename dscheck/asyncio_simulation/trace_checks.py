@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from hashlib import sha256
 
-from dscheck.asyncio_simulation.event_log import Record
+from dscheck.asyncio_simulation.event_log import Record, is_simulated_id
 from dscheck.record import record
 from dscheck.traces.checks import CONFORMANCE, chosen_checks, mutual_exclusion
 from dscheck.traces.events.confused_values import ConfusedValues
@@ -32,6 +32,12 @@ _SPEC_FIELDS = {"action", *_STATE_FIELDS}
 _STEP_FIELDS = {"node", "args", *_SPEC_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
+_CLOCK_FIELDS = {"lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
+_UNCLOCKED_MESSAGES = (
+    "Recorded clocks are not compared with the simulated messages. "
+    "Record each send and recv with `kind`, `msg` and its clock."
+)
+_UNMATCHED_MESSAGES = "A send and a recv that the nodes record are not matched by `msg` unless they have clocks."
 _NAME = "run"
 
 
@@ -49,10 +55,22 @@ def _is_protocol_step(event: Record) -> bool:
     return event.get("kind") == "send" or has_state or event.get("action") not in (None, "crash", "recover")
 
 
-def _without_messages(records: list[Record]) -> Iterator[Record]:
-    """Omit sends and deliveries, but keep a role, a term or a lock that a node has recorded with one."""
+def _is_message(event: Record) -> bool:
+    return event.get("kind") in ("send", "recv")
+
+
+def _clocked_messages(records: list[Record]) -> list[object]:
+    """Return the ids of the messages that have a clock. The clocks of sends or deliveries alone would have gaps."""
+    clocked = [event for event in records if not _CLOCK_FIELDS.isdisjoint(event)]
+    if any(all(event.get("kind") == kind for event in clocked) for kind in ("send", "recv")):
+        return []
+    return [event.get("msg") for event in clocked if _is_message(event)]
+
+
+def _without_messages(records: list[Record], kept: list[object]) -> Iterator[Record]:
+    """Omit the messages whose ids are not `kept`, except for a role, a term or a lock that is recorded with one."""
     for event in records:
-        if event.get("kind") not in ("send", "recv"):
+        if not _is_message(event) or event.get("msg") in kept:
             yield event
         elif event.keys() & _EXCLUSION_FIELDS:
             yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
@@ -107,14 +125,14 @@ class TraceChecks:
 
     def check(self, records: list[Record], *, has_conditions: bool) -> Verdict:
         """Check the trace of one run. With `has_conditions`, actions need no spec, and only label the diagram."""
-        for event in records:
-            self._uncompared |= _uncompared_fields(event, has_spec=self.has_spec)
+        clocked = _clocked_messages(records)
+        self._note_omissions(records, clocked)
         if self.has_spec and any(map(_is_protocol_step, records)):
             steps = [{**event, "msg": None} for event in records if event.get("kind") != "recv"]
             verdict = self._cached(self._conformance, steps)
             if verdict != Verdict():
                 return verdict
-        local = list(_without_messages(records))
+        local = list(_without_messages(records, clocked))
         remaining = [event for event in local if not self._is_step(event, has_conditions=has_conditions)]
         if self.options.checks == (CONFORMANCE,) or not remaining:
             return Verdict()
@@ -122,6 +140,18 @@ class TraceChecks:
         # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
         return self._cached(self._built_in, [*others, *local])
+
+    def _note_omissions(self, records: list[Record], clocked: list[object]) -> None:
+        """Remember the recorded fields and the messages that no check sees."""
+        for event in records:
+            self._uncompared |= _uncompared_fields(event, has_spec=self.has_spec) - (
+                _CLOCK_FIELDS if clocked else set()
+            )
+        omitted = [event.get("msg") for event in records if _is_message(event) and event.get("msg") not in clocked]
+        if omitted and not all(map(_CLOCK_FIELDS.isdisjoint, records)):
+            self._assumptions[_UNCLOCKED_MESSAGES] = _UNCLOCKED_MESSAGES
+        if not all(name is None or is_simulated_id(name) for name in omitted):
+            self._assumptions[_UNMATCHED_MESSAGES] = _UNMATCHED_MESSAGES
 
     def _is_step(self, event: Record, *, has_conditions: bool) -> bool:
         """Return whether an event needs no check other than conformance."""
@@ -150,7 +180,9 @@ class TraceChecks:
     def trace(self, records: list[Record]) -> Trace:
         """Convert records to a trace, whose header lets `dscheck verify` repeat the checks."""
         options = self.options
-        header: Record = {"format": "dscheck-trace/1", "order": "total", "delivery": ["duplicates"]}
+        header: Record = {"format": "dscheck-trace/1", "order": "total"}
+        if any(map(_is_message, records)):
+            header["delivery"] = ["duplicates"]
         if self.has_spec:
             header |= {"spec": options.spec, "sends_only": True, "hidden": list(options.hidden)}
         settings = {"check": options.spec_check, "set": dict(options.constants), "model": options.model}

@@ -738,6 +738,8 @@ def explore_records(records, **options):
         ([LEADER, {"role": "coordinator", "term": 3}], {}, "other roles: coordinator"),
         ([LEADER, {"action": "add", "vars": {"n": 3}}], {}, "compared with no spec: `action`, `vars`"),
         ([{"action": "add"}, {"kind": "recv", "vars": {"n": 3}}], {"spec": "counting.dsc"}, "no spec: `vars`"),
+        ([LEADER, {"kind": "recv", "msg": "never sent"}], {}, "not matched by `msg`"),
+        ([LEADER, {"kind": "send", "vc": {"Counter": 3}}], {}, "compared with no spec: `vc`"),
         ([{"action": "add"}], {"spec": "counting.dsc", "check": "sweep"}, "Only its first member"),
         (ADDITION, {"model": "counting.dsc"}, "not checked along a history: `small`"),
     ],
@@ -762,6 +764,44 @@ def test_a_pass_names_the_fields_of_a_send_that_no_check_reads():
         node.record(kind="send", msg="m", peer=node.name, epoch=3)
 
     assert "compared with no spec: `epoch`" in str(explore_node(main))
+
+
+def clocked_nodes(sender, receiver):
+    """Return a scenario in which `a` records events and sends a datagram, on which `b` records events."""
+
+    async def send(node):
+        await asyncio.sleep(1)
+        for fields in sender:
+            node.record(**fields)
+        (await udp(None))("b", "hello")
+
+    async def receive(node):
+        async def handle(*_):
+            for fields in receiver:
+                node.record(**fields)
+
+        await udp(handle)
+
+    return lambda world: (world.node("a", send), world.node("b", receive))
+
+
+@pytest.mark.parametrize(("name", "early", "late"), [("vc", {"a": 1}, {"b": 1}), ("lc", 5, 1), ("hlc", [5, 0], [1, 0])])
+def test_the_clocks_of_recorded_messages_are_checked_and_other_messages_are_noted(name, early, late):
+    result = assert_explored(clocked_nodes([{name: early}], [{name: late}]), samples=0)
+    assert "clocks are not compared with the simulated messages" in str(result)
+    send, receive = ({"kind": kind, "msg": "m"} for kind in ("send", "recv"))
+    with pytest.raises(SimulationFailure, match="causality"):
+        assert_explored(clocked_nodes([{**send, name: early}], [{**receive, name: late}]), samples=0)
+
+
+@pytest.mark.parametrize("of_send", [{"vc": {"a": 2}}, {}])
+def test_correct_clocks_may_count_recorded_messages(of_send):
+    sender = [{"vc": {"a": 1}}, {"kind": "send", "msg": "m", **of_send}]
+    known = {"a": 1 + len(of_send)}
+    receiver = [{"kind": "recv", "msg": "m", "vc": {**known, "b": 1}}, {"vc": {**known, "b": 2}}]
+    result = assert_explored(clocked_nodes(sender, receiver), samples=0)
+    assert "causality" in result.checks
+    assert "no spec" not in str(result)
 
 
 def test_a_run_is_unknown_if_its_history_confuses_two_values():
