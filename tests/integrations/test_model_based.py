@@ -457,3 +457,43 @@ def test_every_test_is_told_what_was_not_compared(tmp_path):
         with collecting() as notes:
             drive_constant_observer(tmp_path, {"P.mode": {"tag": "idle", "value": 3}})
         assert "Observed, but not compared: the payload of `idle`" in notes
+
+
+FAULTY = """protocol Faulty
+message Ping
+process Node[2]:
+    var sent: bool = false
+    action ping(q in others) when not sent:
+        sent = true
+        send Ping to q
+    on Ping:
+        sent = sent
+network:
+    loss up to 1
+    duplicate up to 1
+    cut up to 1
+    heal up to 1
+faults:
+    crash up to 1 of Node
+    recover up to 1 of Node
+"""
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [
+        ["Ping from Node[0] to Node[1] is lost"],
+        ["Ping from Node[0] to Node[1] is duplicated"],
+        ["Node[1] crashes", "Node[1] recovers"],
+        ["cut link Node[0]–Node[1]", "heal link Node[0]–Node[1]"],
+    ],
+)
+def test_spontaneous_faults_may_be_listed(tmp_path, faults):
+    spec = tmp_path / "faulty.dsc"
+    spec.write_text(FAULTY)
+    spontaneous = {rule.name for rule in SpecRuns.of(str(spec)).system.rules} - {"ping"}
+    adapter = SimpleNamespace(ping=lambda node, q: None, observe=lambda: {"Node[0].up": True})
+    run = partial(dscheck.drive, adapter, spec, spontaneous=spontaneous, settled=False)
+    assert run(["Node[0] ping (q = Node[1])", *faults]).events
+    with pytest.raises(AssertionError, match="no run of Faulty"):
+        run(["Node[0] ping (q = Node[1])", faults[0].replace("Node[1]", "Node[2]")])

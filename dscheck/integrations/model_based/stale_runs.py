@@ -25,6 +25,12 @@ _OTHER_LABELS = {
     "expiry": re.compile(r"\S+ timer (\w+) expires and waits"),
     "pause": re.compile(r"\S+ pauses"),
     "resume": re.compile(r"\S+ resumes"),
+    "loss": re.compile(r".+ is lost"),
+    "duplicate": re.compile(r".+ is duplicated"),
+    "crash": re.compile(r"\S+ crashes\b.*"),
+    "recover": re.compile(r"\S+ recovers\b.*"),
+    "cut": re.compile(r"cut link \S+"),
+    "heal": re.compile(r"heal link \S+"),
 }
 
 _Taken = dict[State, Counter[str]]  # For each listed step, the most times that a run to the state takes it.
@@ -42,8 +48,9 @@ def is_spontaneous(runs: SpecRuns, roles: Roles, text: str) -> bool:
     """Return whether a label names a spontaneous step. One of the form `PROCESS RULE …` must fit that process."""
     kinds = {rule.kind for rule in runs.system.rules}
     for kind, form in _OTHER_LABELS.items():
-        if kind in kinds and (match := form.fullmatch(text)):
-            return " ".join((kind, *match.groups())) in roles.spontaneous
+        match = form.fullmatch(text)
+        if match and kind in kinds and " ".join((kind, *match.groups())) in roles.spontaneous:
+            return True
     node, _, rest = text.partition(" ")
     return any(
         rule.name in roles.spontaneous
