@@ -139,6 +139,10 @@ class SpecRuns:
         up = [slot for slot, (variable, _) in enumerate(layout_of(self.system).slots) if variable.role == "up"]
         return tuple(state for state in initial_states(self.system)[0] if all(state[slot] for slot in up))
 
+    def start_can_fail(self) -> bool:
+        """Return whether `initial` omits a state because its initialization fails, as by an `assert`."""
+        return bool(initial_states(self.system)[1])
+
     def labels_of(self, run: Counterexample) -> list[str]:
         """Return the step labels of a counterexample, after those of the scenario that the check starts from."""
         steps = run.steps

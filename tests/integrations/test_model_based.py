@@ -497,3 +497,11 @@ def test_spontaneous_faults_may_be_listed(tmp_path, faults):
     assert run(["Node[0] ping (q = Node[1])", *faults]).events
     with pytest.raises(AssertionError, match="no run of Faulty"):
         run(["Node[0] ping (q = Node[1])", faults[0].replace("Node[1]", "Node[2]")])
+
+
+def test_a_start_that_fails_in_the_spec_causes_a_warning(tmp_path):
+    spec = tmp_path / "start.dsc"
+    start = "    on start:\n        choose x in 0..1:\n            assert x == 0\n"
+    spec.write_text(f"protocol Start\nprocess P:\n    var n: 0..1 = 0\n{start}    action tick:\n        n = 1 - n\n")
+    with pytest.warns(UserWarning, match="some initial states of Start fail"):
+        dscheck.drive(SimpleNamespace(tick=print, observe=lambda: {"P.n": 0}), spec, [])

@@ -199,7 +199,13 @@ class Driver:
                 raise PropertyBroken(message)
 
     def warn_of_failing_steps(self) -> None:
-        """Warn if every state that matched some observation was waiting for a spontaneous step that fails."""
+        """Warn if the start can fail, or all states that matched an observation await a spontaneous step that does."""
+        if self.runs.start_can_fail():
+            warnings.warn(
+                f"some initial states of {self.runs.system.protocol} fail, so they are not tested; "
+                "`dscheck check` shows the failure",
+                stacklevel=3,
+            )
         for rule in sorted(self._failing_rules):
             warnings.warn(
                 f"the spontaneous step `{rule}` fails in {self.runs.system.protocol}, so the implementation was "
