@@ -8,6 +8,7 @@ A. Schiper, J. Eggli, A. Sandoz: A new algorithm to implement causal ordering. W
 """
 
 from bisect import bisect_left
+from itertools import pairwise
 
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.happens_before import HappensBefore, message_cycle
@@ -60,6 +61,44 @@ def _earliest_copies_in_order(columns: Columns, matching: Matching, messages: Se
         chosen[got] = copies[min(at, len(copies) - 1)]
         latest[channel] = row[chosen[got]]
     return SendOf.of({got: chosen[got] for got in messages})
+
+
+def distinct_copies(columns: Columns, choices: dict[int, list[int]], *, in_order: bool) -> SendOf:
+    """Try to give each delivery another of its sends; if `in_order`, in FIFO order. This greedy choice may fail.
+
+    The deliveries of an id with the fewest sends choose first, and then those whose nodes have had earlier sends.
+
+    Args:
+        choices: the possible sends of each delivery, in program order. They are narrowed in place.
+    """
+    row, node = columns.row.tolist(), columns.node[columns.row].tolist()
+    channels = sorted(choices, key=lambda got: (node[choices[got][0]], row[got])) if in_order else []
+    pairs = [(one, two) for one, two in pairwise(channels) if node[one] == node[two]]
+    before = {two: one for one, two in pairs if node[choices[one][0]] == node[choices[two][0]]}
+    after = {one: two for two, one in before.items()}
+
+    def narrow(got: int) -> None:
+        least = row[choices[before[got]][0]] if got in before else -1
+        most = row[choices[after[got]][-1]] if got in after else len(row)
+        choices[got] = [sent for sent in choices[got] if least < row[sent] < most] or choices[got]
+
+    for got in reversed(channels):
+        narrow(got)
+    by_id: dict[int, list[int]] = {}
+    ids = columns.events.messages()[0].tolist()
+    for got in sorted(choices, key=lambda got: row[choices[got][0]]):
+        by_id.setdefault(ids[got], []).append(got)
+    used: set[int] = set()
+    latest: dict[int, int] = {}  # by receiver
+    for deliveries in by_id.values():
+        for got in deliveries:
+            narrow(got)
+        deliveries.sort(key=lambda got: (len(choices[got]), row[choices[got][-1]], latest.get(node[got], -1)))
+        for got in deliveries:
+            choices[got] = [next((sent for sent in choices[got] if sent not in used), choices[got][0])]
+            used.update(choices[got])
+            latest[node[got]] = row[choices[got][0]]
+    return SendOf.of({got: sends[0] for got, sends in choices.items()})
 
 
 def _overtaking_on_channel(columns: Columns, messages: SendOf) -> Fault | None:

@@ -166,7 +166,7 @@ def happens_before(trace: Trace) -> HappensBefore | NoOrder:
     known = _known_from_vectors(trace, stamped)
     if known is None:
         return NoOrder("its vector clocks are invalid; see the `causality` check")
-    return _joined(HappensBefore(columns, known, "vector clocks"), edges)
+    return with_messages(HappensBefore(columns, known, "vector clocks"), edges)
 
 
 @once_per_trace
@@ -209,8 +209,8 @@ def rebuilt(columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
     return HappensBefore(columns, known, "messages")
 
 
-def _joined(by_clocks: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
-    """Add the message edges that the order given by the clocks lacks."""
+def with_messages(by_clocks: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
+    """Add the message edges that an order lacks."""
     columns = by_clocks.columns
     messages = np.column_stack([edges.deliveries, edges.sends])
     messages = messages[~by_clocks.before_all(messages[:, 1], messages[:, 0])]
@@ -224,7 +224,7 @@ def _joined(by_clocks: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
         cyclic = messages[stuck[stuck >= len(rows)] - len(rows)]
         return NoOrder("its vector clocks and its messages contradict each other", _contradiction(by_clocks, cyclic))
     together = _propagate_clocks(columns, graph)
-    return together if isinstance(together, NoOrder) else HappensBefore(columns, together, "vector clocks")
+    return together if isinstance(together, NoOrder) else HappensBefore(columns, together, by_clocks.basis)
 
 
 def _contradiction(order: HappensBefore, messages: Numbers) -> tuple[int, ...]:

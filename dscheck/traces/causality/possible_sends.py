@@ -8,7 +8,7 @@ of clocks and messages to report.
 from collections.abc import Iterator
 
 from dscheck.traces.causality.columns import columns_of, once_per_trace
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, rebuilt
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, with_messages
 from dscheck.traces.causality.known_order import declares_causes_first, timestamp_orders
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_ranks
@@ -29,12 +29,14 @@ class PossibleSends:
         order = happens_before(trace)
         self._order = HappensBefore(columns, None, "program order") if isinstance(order, NoOrder) else order
         self._counters = list(self._bounded_counters(trace))
+        has_vector = columns.events.marks("vector")[columns.index]
+        if isinstance(order, HappensBefore) and has_vector.any() and not has_vector.all():
+            self._counters += self._bounded_entries(has_vector)
         self._times = {
             assumed: by_time.times.narrowed(self._order)
             for assumed in (False, True)
             if (by_time := next(timestamp_orders(trace, assumed=assumed), None)) is not None
         }
-        has_vector = columns.events.marks("vector")[columns.index]
         self._vector_rows = np.flatnonzero(has_vector & (isinstance(order, HappensBefore) or bool(order.cycle)))
 
     def _bounded_counters(self, trace: Trace) -> Iterator[Intervals]:
@@ -48,6 +50,13 @@ class PossibleSends:
             if (has_clock := by_row != ABSENT).any():
                 recorded = Intervals(np.where(has_clock, by_row, -FOREVER), np.where(has_clock, by_row, FOREVER))
                 yield recorded.narrowed(self._order)
+
+    def _bounded_entries(self, has_vector: Marks) -> Iterator[Intervals]:
+        """Yield the range of each entry of the vector clocks. It starts 1 lower, because an entry need not increase."""
+        for entries in self._columns.recorded_vectors.T:
+            least, most = np.full(len(has_vector), -FOREVER), np.full(len(has_vector), FOREVER)
+            least[has_vector], most[has_vector] = entries - 1, entries
+            yield Intervals(least, most).narrowed(self._order)
 
     def by_causes(self, delivery: int) -> list[int]:
         """Return the sends that happens-before, a declared order of the lines and the logical clocks allow."""
@@ -69,8 +78,8 @@ class PossibleSends:
         return sends
 
     def allow_together(self, chosen: SendOf, *, assumed: bool) -> bool:
-        """Return whether the scalar clocks and the timestamps also allow the causal chains that some sends form."""
-        order = rebuilt(self._columns, chosen)
+        """Return whether the logical clocks and the timestamps also allow the causal chains that some sends form."""
+        order = with_messages(self._order, chosen)
         if isinstance(order, NoOrder):
             return not order.cycle
         got, sent = self._columns.row[chosen.deliveries], self._columns.row[chosen.sends]

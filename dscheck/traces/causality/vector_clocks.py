@@ -105,7 +105,7 @@ def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | 
     is_blind = may_receive(trace)
     is_blind[matching.send_of.deliveries] = False
     counts = order.known[clocks.rows]
-    counts[order.greatest_in_past(is_blind[columns.index])[clocks.rows]] = 0
+    counts[order.greatest_in_past(is_blind[columns.index].astype(np.int8))[clocks.rows] > 0] = 0
     counts[np.arange(len(counts)), columns.node[clocks.rows]] = columns.rank()[clocks.rows] - 1
     at, node = np.nonzero(counts)
     row = columns.starts[node] + counts[at, node] - 1

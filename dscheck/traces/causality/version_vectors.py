@@ -17,6 +17,7 @@ from dscheck.traces.causality.versions import (
     Version,
     at_most,
     format_dot,
+    is_kept,
     maximal,
     sibling_fault,
     supersedes,
@@ -140,6 +141,7 @@ class _Versions:
         self._numbers: dict[tuple[_Key, str], list[tuple[int, int]]] = {}  # each replica's (number, event index)
         self._unassigned: dict[int, dict[str, int]] = {}  # the new entries of the writes that have several
         self._written: set[_Key] = set()
+        self._plainly_written: set[_Key] = set()  # the keys that have a write with neither a dot nor a context
         self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
         self._row = columns.row
 
@@ -154,6 +156,8 @@ class _Versions:
                 if self._by_dot.setdefault((key, event.dot), index) == index:
                     self._numbers.setdefault((key, event.dot[0]), []).append((event.dot[1], index))
             else:
+                if event.context is None:
+                    self._plainly_written.add(key)
                 base = seen if event.context is None else event.context
                 new = {node: number for node, number in (event.version or {}).items() if number > base.get(node, 0)}
                 replicas = {event.node} & new.keys() or new.keys()  # a client may write on behalf of a replica
@@ -197,7 +201,7 @@ class _Versions:
         sent = self._sent(index, key)
         if sent is not None and event.siblings is None and version is not None and event.dot is None:
             for entry in sent.versions:
-                if not at_most(entry, version):
+                if not is_kept(entry, version):
                     return _not_above(NOT_CLOSED, event, version, sent.event, entry)
         seen = self._seen.setdefault((event.node, key), [])
         if event.context is not None and not write:
@@ -212,15 +216,17 @@ class _Versions:
                 return fault
             self._held[event.node, key] = HeldVersions(event, stored)
             seen[:] = [(entry, event) for entry in stored]
+            self._learn_contexts(event.node, key, stored, event)
         elif version is not None:
             plain = event.dot is None and event.context is None
             if plain and not write and held is not None and event.node in self._replicas:
                 for entry in held.versions:
-                    if not at_most(entry, version):
+                    if not is_kept(entry, version):
                         return _not_above(BACKWARDS, event, version, held.event, entry)
             kept = () if plain or held is None else held.versions
             self._held[event.node, key] = HeldVersions(event, maximal([*kept, version]))
             _include(seen, version, event)
+            self._learn_contexts(event.node, key, (version,), event)
         return None
 
     def receive(self, index: int, node: str) -> None:
@@ -229,6 +235,13 @@ class _Versions:
         sent = self._sent(index, key)
         for version in () if sent is None else sent.versions:
             _include(self._seen.setdefault((node, key), []), version, self._events[self._send_of[index]])
+            self._learn_contexts(node, key, (version,), self._events[self._send_of[index]])
+
+    def _learn_contexts(self, node: str, key: _Key, versions: Iterable[Version], cause: Event) -> None:
+        """Note what the writers of some dots had read, which a plain write must dominate too."""
+        for version in versions if key in self._plainly_written else ():
+            if version.dot is not None:
+                _include(self._contexts.setdefault((node, key), []), Version(version.vector), cause)
 
     def _dot_fault(self, index: int, event: Event, key: _Key, *, write: bool) -> Fault | None:
         """Check that a dot belongs to one write, is not in its own context, and always has the same context."""

@@ -52,6 +52,11 @@ def at_most(lower: Version, upper: Version) -> bool:
     )
 
 
+def is_kept(lower: Version, upper: Version) -> bool:
+    """Like `at_most`, but a plain vector, which lists a whole history, must also include the context of a dot."""
+    return at_most(lower, upper) and (upper.dot is not None or at_most(Version(lower.vector), upper))
+
+
 def supersedes(upper: Version, lower: Version) -> bool:
     """Return whether `upper` strictly dominates `lower`."""
     return at_most(lower, upper) and not at_most(upper, lower)
@@ -110,7 +115,7 @@ def sibling_fault(
                 return Fault(SUPERSEDED, reason, (witness(event, f"{lower} and {upper}"),))
     for candidate in got if contexts else ():
         for version in candidate.versions:
-            if not any(at_most(version, kept) for kept in stored):
+            if not any(is_kept(version, kept) for kept in stored):
                 role = "it writes" if candidate.event is event else f"{placed(candidate.event)} has"
                 reason = (
                     f"{subject} stores{of}: {_shown(stored)}; but {version}, which {role}, is neither among them nor "

@@ -3,7 +3,7 @@
 A rule that some events lack the data for is never reported as kept. If it is required, the result is unknown.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import chain
@@ -15,6 +15,7 @@ from dscheck.traces.causality.delivery_order import (
     NOT_CAUSAL,
     NOT_FIFO,
     causal_fault,
+    distinct_copies,
     fifo_fault,
     first_deliveries,
     with_last_copies,
@@ -25,7 +26,7 @@ from dscheck.traces.causality.happens_before import (
     happens_before,
     matching_of,
     message_cycle,
-    rebuilt,
+    with_messages,
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, declares_causes_first, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
@@ -39,6 +40,8 @@ from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
 from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
+from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
+from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.wording import counted
 
 CHECK = "delivery"
@@ -150,7 +153,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
         return rejected(CHECK, fault, counts, kept)
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
     if lossless and once and matching.candidates and not omissions and not messages.without_sender:
-        omissions += _unexplained_copies(trace, matching, in_order=fifo or causal)
+        omissions += _unexplained_copies(trace, matching, fifo=fifo or causal, causal=causal)
     if early := _early_by_timestamps(trace, matching, assumed=True):
         omissions.append(Omission("clocks", f"{early.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
     if (fifo or causal) and matching.candidates:
@@ -198,7 +201,7 @@ def _orders(trace: Trace, *, assumed: bool) -> _Orders:
     matching = replace(matching, candidates=candidates)
     fifo, copies = fifo_fault(columns, matching, first_copies)
     # These are the earliest copies in FIFO order, so later ones would only lengthen the causal chains.
-    if copies is not first_copies and not possible_sends(trace).allow_together(copies, assumed=assumed):
+    if copies is not first_copies and not _can_arrive(trace, copies, assumed=assumed):
         fifo, copies = fifo_fault(columns, replace(matching, candidates={}), first_copies)
     if isinstance(order, NoOrder):
         return _Orders(fifo, fifo, order.reason)
@@ -206,11 +209,29 @@ def _orders(trace: Trace, *, assumed: bool) -> _Orders:
         return _Orders(fifo, causal)
     if causal := causal_fault(order, first_copies, with_last_copies(matching, first_copies)) or fifo:
         return _Orders(fifo, causal)
-    # Later copies lengthen the causal pasts. Vector clocks have recorded those pasts already.
-    later = order if order.basis == "vector clocks" else rebuilt(columns, copies)
-    if isinstance(later, HappensBefore) and causal_fault(later, copies) is None:
+    if _are_in_causal_order(order, copies):
         return _Orders(None)
     return _Orders(None, None, "it depends on which copy of a retransmitted message arrived, so give each its own id")
+
+
+def _are_in_causal_order(order: HappensBefore | NoOrder, copies: SendOf) -> bool:
+    """Whether the deliveries of these copies keep causal order. Later copies lengthen the causal pasts."""
+    later = order if isinstance(order, NoOrder) else with_messages(order, copies)
+    return isinstance(later, HappensBefore) and causal_fault(later, copies) is None
+
+
+def _can_arrive(trace: Trace, copies: SendOf, *, assumed: bool) -> bool:
+    """Whether the clocks and the minimum delay allow all these copies together; if `assumed`, by clocks that agree."""
+    if not possible_sends(trace).allow_together(copies, assumed=assumed):
+        return False
+    model = replace(clock_model(trace), delay_max=None)
+    if assumed and model.skew is None and model.drift_ppm is None:
+        model = replace(model, skew=0)
+
+    def is_too_fast(chosen: Mapping[int, int]) -> bool:
+        return isinstance(time_system(trace, model, copies=chosen).solved(), NegativeCycle)
+
+    return not (model.delay_min and is_too_fast(copies)) or is_too_fast({})  # The latter is for clock-bounds to report.
 
 
 def _surplus_sends(trace: Trace) -> Sequence[int]:
@@ -222,18 +243,23 @@ def _surplus_sends(trace: Trace) -> Sequence[int]:
     return sorted(dict(zip(msg[surplus].tolist(), surplus.tolist(), strict=True)).values())
 
 
-def _unexplained_copies(trace: Trace, matching: Matching, *, in_order: bool) -> Iterator[Omission]:
-    """Yield an omission unless each of the sends that share an id gets a delivery of its own that can follow it."""
-    left = set(chain.from_iterable(matching.candidates.values())).difference(matching.send_of.sends.tolist())
+def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal: bool) -> Iterator[Omission]:
+    """Yield an omission unless each of the sends that share an id gets a delivery, and all rules hold with those."""
     columns = columns_of(trace)
-    earliest = fifo_fault(columns, matching, matching.edges())[1] if in_order else matching.edges()
-    choices = (
-        [sent for sent in possible_sends(trace).by_times(got, assumed=True) if columns.row[sent] >= columns.row[first]]
-        for got, first in earliest.items()
-        if got in matching.candidates
-    )
-    for sends in sorted(choices, key=len):
-        left.difference_update([sent for sent in sends if sent in left][-1:])
+    earliest = fifo_fault(columns, matching, matching.edges())[1] if fifo else matching.edges()
+    choices = {got: [sent] for got, sent in earliest.items()}
+    for got in matching.candidates:
+        sends = possible_sends(trace).by_times(got, assumed=True)
+        choices[got] = [sent for sent in sends if columns.row[sent] >= columns.row[earliest[got]]] or choices[got]
+    copies = distinct_copies(columns, choices, in_order=fifo)
+    shared = set(chain.from_iterable(matching.candidates.values()))
+    left = shared.difference(copies.sends.tolist())
+    if not left and (
+        not _can_arrive(trace, copies, assumed=True)
+        or (fifo and fifo_fault(columns, replace(matching, candidates={}), copies)[0] is not None)
+        or (causal and not _are_in_causal_order(happens_before(trace), copies))
+    ):
+        left = shared.difference(earliest.sends.tolist()) or shared
     if left:
         reason = f"{placed(trace.events[min(left)])}, and no delivery was found that can belong to this send."
         yield Omission(LOST, reason, "Record its receiver in `peer`.")

@@ -16,7 +16,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
@@ -102,7 +102,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         return doubts.attach_to(
             replace(made, header=header, notes=(why, *made.notes, *of_lines, *count), files=files, spans=kept, **unread)
         )
-    notes = (why, *spellings.notes, *_combined_notes(traces))
+    notes = (why, *spellings.notes, *_relaxations(traces), *_combined_notes(traces))
     unread["time_bases"], assumed = joined_time_bases(traces)
     notes = tuple(dict.fromkeys((*notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
@@ -110,7 +110,10 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     if rotated:
-        header = replace(header, order=traces[0].header.order)
+        orders = {trace.header.order for trace in traces if trace.has_header or trace is traces[0]}
+        header = replace(header, order=max(orders, key=ORDERS.index))
+        if len(orders) > 1:
+            notes = (*notes, "The files declare different orders, of which the weakest counts.")
     elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
@@ -131,6 +134,16 @@ def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: Sk
     for place, problem in problems:
         doubts.doubt_at(place, problem)
     return {"spellings": spellings.first, "claims": claims}
+
+
+def _relaxations(traces: Sequence[Trace]) -> Iterator[str]:
+    """Yield a note on each fault that only some of the headers allow."""
+    headers = [trace.header for trace in traces if trace.has_header or trace.header.gaps]
+    gaps = {header.gaps for header in headers}
+    duplicates = {"duplicates" in (header_value(header, "delivery") or ()) for header in headers}
+    for name, values in (("gaps", gaps), ("duplicates", duplicates)):
+        if len(values) > 1:
+            yield f"Only some headers allow {name}, but that applies to all files."
 
 
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:

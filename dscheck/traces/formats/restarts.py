@@ -39,7 +39,7 @@ def resolve_restarts(
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
     of_operation, invokes = kinds_of(events, OPERATION_KINDS), kinds_of(events, ("invoke",))
     file = np.repeat(np.arange(len(sizes)), sizes)
-    restarted, overlapping = [], []
+    restarted, overlapping, falling = [], [], []
     clocks_restart = False
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
@@ -52,6 +52,8 @@ def resolve_restarts(
         restarted.append(name)
         parts = _in_numbered_order(in_files, seq)
         order = np.concatenate(parts)
+        if any((np.diff(seq[part]) < 0).any() for part in parts):
+            falling.append(name)
         steps = _steps([seq[part] for part in parts], rotated=rotated)
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
         if not rotated and name not in wrapping and timed[own].all():
@@ -65,6 +67,8 @@ def resolve_restarts(
     notes: tuple[str, ...] = ()
     if restarted and not rotated:
         notes = (f"Events of {_shown(restarted)} span several files, and are ordered by timestamp, or else by file.",)
+    if falling:
+        notes = (f"`seq` of {_shown(falling)} falls within a file, which is assumed to be a restart.", *notes)
     if clocks_restart:
         events.forget_clocks()
         notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")
@@ -92,14 +96,14 @@ def _steps(files: Sequence[Numbers], *, rotated: bool) -> Numbers:
     A file either restarts, or continues from the end of a file that no other continues: if `rotated`, the previous.
     """
     ends = [numbers[-1] for numbers in files]
-    advances = []
+    advances: list[Numbers] = []
     for at, numbers in enumerate(files):
         previous = max((end for end in (ends[:at][-1:] if rotated else ends) if end < numbers[0]), default=0)
         if previous and not rotated:
             ends.remove(previous)
-        advances += [[max(1, numbers[0] - previous)], np.diff(numbers)]
+        advances += [np.maximum(1, numbers[:1] - previous), np.diff(numbers)]
     steps = np.concatenate(advances)
-    return np.where(steps < 0, 1, np.minimum(steps, _MAX_STEP))
+    return np.minimum(np.where(steps < 0, np.concatenate(files), steps), _MAX_STEP)
 
 
 def _start_times(times: Numbers, of_operation: Marks, invokes: Marks) -> Numbers:

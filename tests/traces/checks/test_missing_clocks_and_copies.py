@@ -124,3 +124,85 @@ def test_recorder_keeps_the_declared_nodes():
     recorder = dscheck.TraceRecorder(nodes=("a", "b", "c"), delivery=["lossless"])
     recorder.receive("b", recorder.send("a", "*", "Hello"))
     assert dscheck.verify(recorder).exit_code() == 3
+
+
+def to(node, msg, peer, **fields):
+    return send(node, msg, peer=peer, **fields)
+
+
+def overtaken(*fields, last, **settings):
+    """`n` overtakes `m` unless the second copy arrived. Only `c`, which hears of it, records anything."""
+    sends = [to("a", msg, "b", **one) for msg, one in zip("mnm", fields, strict=True)]
+    relayed = [recv("b", "n"), recv("b"), send("b", "z"), recv("c", "z", **last)]
+    return [header(delivery=["duplicates", "fifo"], **settings), *sends, *relayed]
+
+
+def delayed(arrival, **clock):
+    return overtaken({"ts": 1}, {"ts": 2}, {"ts": 100}, last={"ts": arrival}, delay={"min": 10}, clock=clock)
+
+
+def both_receive(sends, of_b, of_c, guarantee):
+    lines = [header(delivery=["lossless", guarantee]), *(send("a", msg) for msg in sends)]
+    return [*lines, *(recv("b", msg) for msg in of_b), *(recv("c", msg) for msg in of_c)]
+
+
+COUNTED = [vc(a=1), vc(a=2), vc(a=3)]
+LATE_COPY = [header(delivery=["duplicates", "causal"]), to("a", "m", "b", **vc(a=1)), to("a", "n", "b")]
+LATE_COPY += [to("a", "y", "c"), to("a", "m", "b"), recv("b", "n"), recv("b"), to("b", "z", "c")]
+CROSSED = [header(delivery=["lossless"]), send("a"), recv("a", "n"), send("a"), send("b", "n"), recv("b")]
+CROSSED += [send("b", "n"), recv("c"), recv("c", "n"), send("c", "k", peer="a"), send("c", "l", peer="b")]
+CROSSED = [*CROSSED[:2], recv("a", "k"), *CROSSED[2:5], recv("b", "l"), *CROSSED[5:]]
+DOTTED = [event("b", f="put", vv={"b": 1}), event("a", f="put", dot=["a", 1], vv_context={"b": 1})]
+DOT_SENT = [*DOTTED, send("a", dot=["a", 1], vv={"a": 1, "b": 1})]
+SECOND_DOT = event("a", f="put", dot=["a", 2], vv_context={"a": 1})
+TOGETHER = {
+    "copy that a third clock rules out": (overtaken(*COUNTED, last=vc(a=2, b=3, c=1)), 1),
+    "copy that a third clock allows": (overtaken(*COUNTED, last=vc(a=3, b=3, c=1)), 0),
+    "copy too late for two delays": (delayed(119, skew=0), 1),
+    "copy too late if the clocks agree": (delayed(119), 3),
+    "copy in time for two delays": (delayed(120, skew=0), 0),
+    "late copy breaks causal order": ([*LATE_COPY, recv("c", "z"), recv("c", "y")], 3),
+    "late copy keeps causal order": ([*LATE_COPY, recv("c", "y"), recv("c", "z")], 0),
+    "second send overtakes everywhere": (both_receive("mnm", "mn", "mn", "fifo"), 3),
+    "second send overtakes causally": (both_receive("mnm", "mn", "mn", "causal"), 3),
+    "sends by receiver": (both_receive("mnmn", "mn", "mn", "causal"), 0),
+    "sends in two orders": (both_receive("mnnm", "mn", "nm", "fifo"), 0),
+    "second sends form a cycle": (CROSSED, 3),
+    "delivery lacks the context of a dot": ([*DOT_SENT, recv("c", vv={"a": 1})], 1),
+    "delivery has the context of a dot": ([*DOT_SENT, recv("c", vv={"a": 1, "b": 1})], 0),
+    "write lacks the context of a dot": ([*DOTTED, SECOND_DOT, event("a", f="put", vv={"a": 3})], 1),
+    "write has the context of a dot": ([*DOTTED, SECOND_DOT, event("a", f="put", vv={"a": 3, "b": 1})], 0),
+    "sibling lacks the context of a dot": ([*DOTTED, event("a", siblings=[{"a": 1}])], 1),
+    "sibling has the context of a dot": ([*DOTTED, event("a", siblings=[{"a": 1, "b": 1}])], 0),
+}
+
+
+@pytest.mark.parametrize("name", TOGETHER)
+def test_choices_must_hold_together(verify, name):
+    lines, exit_code = TOGETHER[name]
+    report = verify(lines)
+    assert report.exit_code() == exit_code, report
+
+
+@pytest.mark.parametrize(("numbers", "exit_code"), [((1, 2, 3, 2), 1), ((1, 2, 1, 2), 0)])
+def test_numbers_that_fall_within_a_file_must_restart(verify, numbers, exit_code):
+    report = verify([event("a", seq=seq, lc=at) for at, seq in enumerate(numbers)], [event("a", seq=3, lc=9)])
+    assert report.exit_code() == exit_code, report
+    assert "`seq` of a falls within a file" in " ".join(report.traces[0].notes)
+
+
+@pytest.mark.parametrize(("newer", "is_ordered"), [([header(order="per-node")], False), ([], True)])
+def test_rotated_file_keeps_its_weaker_order(verify, newer, is_ordered):
+    sections = [event(node, lock="L", hold=hold) for node in "ab" for hold in (True, False)]
+    report = verify([header(order="total"), *sections], [*newer, *sections])
+    assert report.ok == is_ordered, report
+    assert ("declare different orders" in " ".join(report.traces[0].notes)) != is_ordered
+
+
+@pytest.mark.parametrize("setting", [{"gaps": True}, {"delivery": ["duplicates"]}])
+def test_note_says_that_one_header_relaxes_the_others(verify, setting):
+    def notes(**second):
+        return " ".join(verify([header(**setting), send("a")], [header(**second), recv("b")]).traces[0].notes)
+
+    assert "applies to all files" in notes()
+    assert "applies to all files" not in notes(**setting)
