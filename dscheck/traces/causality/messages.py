@@ -158,11 +158,16 @@ def matched_messages(events: Sequence[Event]) -> Matching:
     )
 
 
+def addressed_to_all(events: PackedEvents) -> Marks:
+    """Return a mask of the events whose peer is `*` or a synonym."""
+    to_all: Marks = events.map_rows(lambda row: bool(row.peer) and row.peer in BROADCAST_PEERS, bool)
+    return to_all
+
+
 def incomplete_broadcasts(events: PackedEvents, matching: Matching, declared: Sequence[str]) -> Numbers:
     """Return the sends to `*` or a synonym that some other node never receives. A declared one may lack events."""
-    msg, peers, peer = events.messages()
-    to_all = np.array([bool(name) and name in BROADCAST_PEERS for name in peers], bool)[peer]
-    sends = np.flatnonzero(kinds_of(events, ("send",)) & to_all & (msg >= 0))
+    msg, _, _ = events.messages()
+    sends = np.flatnonzero(kinds_of(events, ("send",)) & addressed_to_all(events) & (msg >= 0))
     names, node = events.nodes()
     possible = np.array([(got, sent) for got, sends in matching.candidates.items() for sent in sends], np.int64)
     got, sent = np.hstack([[matching.send_of.deliveries, matching.send_of.sends], possible.reshape(-1, 2).T])

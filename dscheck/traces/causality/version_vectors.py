@@ -77,6 +77,9 @@ def version_fault(
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
         elif index in invocations:
             versioned[index] = _completed(event, columns.events[invocations[index]])
+    for end, call in invocations.items():
+        if call in versioned and not (marks[0][end] or marks[1][end]):
+            versioned[call] = _completed(versioned[call], columns.events[end])
     unversioned = np.flatnonzero(is_named_write & ~failed & ~at_either_end(marks[0] | marks[1]))
     incomplete = {frozen(columns.events[index].key) for index in unversioned.tolist()}
     tracker = _Versions(columns, versioned, send_of, invocations, incomplete, gaps=gaps)
@@ -188,7 +191,7 @@ class _Versions:
         self.count += 1
         key = frozen(event.key)
         held = self._held.get((event.node, key))
-        version = _version(event)
+        version = self._resolved(event, key)
         write = index in self._is_write
         fault = (
             self._dot_fault(index, event, key, write=write)
@@ -313,6 +316,16 @@ class _Versions:
         write = self._by_dot.get((key, stored))
         return (_version(self._events[write]) if write is not None else None) or Version({}, stored)
 
+    def _resolved(self, event: Event, key: _Key) -> Version | None:
+        """Return the version of an event. A dot without a context also has that of its write."""
+        version = _version(event)
+        if version is None or event.dot is None or event.context is not None:
+            return version
+        read = self._sibling(event.dot, key).vector
+        return Version(
+            {**read, **{node: max(count, read.get(node, 0)) for node, count in version.vector.items()}}, event.dot
+        )
+
     def _is_written(self, stored: Mapping[str, int] | Dot, key: _Key) -> bool:
         """Return whether the context of a sibling is known."""
         return isinstance(stored, Mapping) or (key, stored) in self._by_dot
@@ -324,7 +337,7 @@ class _Versions:
             return None
         if send.siblings is not None:
             return HeldVersions(send, tuple(self._sibling(entry, key) for entry in send.siblings))
-        version = _version(send)
+        version = self._resolved(send, key)
         return None if version is None else HeldVersions(send, (version,))
 
     def fault_of_names(self, index: int, event: Event, before: _Before) -> Fault | None:
@@ -373,11 +386,10 @@ class _Versions:
             yield tuple(last.values())
 
 
-def _completed(completion: Event, invocation: Event) -> Event:
-    """Give a completion the function, the key and, for a write, the context that only its invocation records."""
-    function = completion.function or invocation.function
-    event = replace(completion, function=function, key=invocation.key if completion.key is None else completion.key)
-    return replace(event, context=invocation.context) if event.context is None and _is_write(event, {}) else event
+def _completed(end: Event, other: Event) -> Event:
+    """Give one end of an operation the function, the key and, for a write, the context that only the other records."""
+    event = replace(end, function=end.function or other.function, key=other.key if end.key is None else end.key)
+    return replace(event, context=other.context) if event.context is None and _is_write(event, {}) else event
 
 
 def _include(maximal_versions: list[tuple[Version, Event]], version: Version, cause: Event) -> None:

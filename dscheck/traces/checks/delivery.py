@@ -29,7 +29,7 @@ from dscheck.traces.causality.happens_before import (
     with_messages,
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, declares_causes_first, timestamp_orders
-from dscheck.traces.causality.messages import Ends, Matching, SendOf, incomplete_broadcasts
+from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
@@ -247,9 +247,12 @@ def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal:
     """Yield an omission unless each of the sends that share an id gets a delivery, and all rules hold with those."""
     columns = columns_of(trace)
     earliest = fifo_fault(columns, matching, matching.edges())[1] if fifo else matching.edges()
+    is_broadcast = addressed_to_all(columns.events)
     choices = {got: [sent] for got, sent in earliest.items()}
     for got in matching.candidates:
         sends = possible_sends(trace).by_times(got, assumed=True)
+        if columns.node[columns.row[got]] != columns.node[columns.row[sends[0]]]:  # A broadcast needs this delivery.
+            sends = [sent for sent in matching.candidates[got] if is_broadcast[sent]] or sends
         choices[got] = [sent for sent in sends if columns.row[sent] >= columns.row[earliest[got]]] or choices[got]
     copies = distinct_copies(columns, choices, in_order=fifo)
     shared = set(chain.from_iterable(matching.candidates.values()))

@@ -110,7 +110,8 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     if rotated:
-        orders = {trace.header.order for trace in traces if trace.has_header or trace is traces[0]}
+        declaring = [trace.header for trace in traces if trace.has_header or trace is traces[0]]
+        orders = {"per-node" if header_value(one, "sort") else one.order for one in declaring}
         header = replace(header, order=max(orders, key=ORDERS.index))
         if len(orders) > 1:
             notes = (*notes, "The files declare different orders, of which the weakest counts.")

@@ -174,6 +174,10 @@ TOGETHER = {
     "write has the context of a dot": ([*DOTTED, SECOND_DOT, event("a", f="put", vv={"a": 3, "b": 1})], 0),
     "sibling lacks the context of a dot": ([*DOTTED, event("a", siblings=[{"a": 1}])], 1),
     "sibling has the context of a dot": ([*DOTTED, event("a", siblings=[{"a": 1, "b": 1}])], 0),
+    "bare dot has the context of its write": ([*DOTTED, send("a", dot=["a", 1]), recv("c", vv={"a": 1})], 1),
+    "read of a bare dot": ([*DOTTED, event("c", f="get", dot=["a", 1]), event("c", f="put", vv={"a": 1, "c": 1})], 1),
+    "send beside a broadcast": ([LOSSLESS, to("a", "m", "*"), send("a"), recv("b"), recv("c")], 3),
+    "send to itself beside a broadcast": ([LOSSLESS, to("a", "m", "*"), send("a"), recv("b"), recv("a")], 0),
 }
 
 
@@ -206,3 +210,18 @@ def test_note_says_that_one_header_relaxes_the_others(verify, setting):
 
     assert "applies to all files" in notes()
     assert "applies to all files" not in notes(**setting)
+
+
+@pytest.mark.parametrize("last", ["key", "f", "vv_context"])
+def test_write_takes_fields_from_its_completion(verify, last):
+    write = {"f": "put", "key": "x", "vv": {"b": 1}, "vv_context": {"a": 1}}
+    ends = [event("c", kind="invoke", **write | {last: None}), event("c", kind="ok", **{last: write[last]})]
+    report = verify([event("a", f="put", **version(1)), *ends], checks=["causality"])
+    assert "its version of x is {b: 1}, but its writer had read" in report.traces[0].findings[0].reason
+
+
+def test_sorted_file_declares_no_order_when_it_is_rotated(verify):
+    steps = [(node, hold) for node in "ab" for hold in (True, False)]
+    sections = [event(node, lock="L", hold=hold, ts=at) for at, (node, hold) in enumerate(steps)]
+    report = verify([header(order="total", sort="time", clock={"skew": 5}), *sections], [event("a", ts=50)])
+    assert report.exit_code() == 3, report
