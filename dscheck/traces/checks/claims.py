@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.checks.elections import (
-    ARROW,
     GROUP_NAMES,
     Leadership,
     elections_in,
@@ -27,6 +26,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_LEADER, Event, Trace, is_observation
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
+from dscheck.traces.events.role_names import ARROW
 from dscheck.traces.exclusion.sections import Section, acquires_and_releases, lock_uses
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.real_time.lease_overlap import event_beyond_lease

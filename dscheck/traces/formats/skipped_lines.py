@@ -134,7 +134,7 @@ class SkippedLines:
         self.first_problem = ""
         self._partial_match = ""
         self._previous_text = ""
-        self._previous_part = ""
+        self._previous_parts: dict[str | None, str] = {}  # by writer
         self.has_colours = False
         self.translated: Callable[[str], str] = str
 
@@ -166,13 +166,14 @@ class SkippedLines:
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
         self._previous_text = text
 
-    def watch_for_split(self, line: int, text: str, *, is_continued: bool) -> None:
-        """Report an event in a line that a container runtime has split, wherever the cut is."""
-        joined = self._previous_part + text
-        if (is_continued or self._previous_part) and resembles_event(self.translated(joined)):
-            self.doubt(line, "is only a part of a line, which the container runtime has split")
-            is_continued = False  # one report is enough
-        self._previous_part = joined[-_MAX_OVERLAP:] if is_continued else ""
+    def watch_for_split(self, line: int, text: str, *, is_continued: bool, writer: str | None = None) -> None:
+        """Report an event in a line that a container runtime or a collector has split, wherever the cut is."""
+        previous = self._previous_parts.pop(writer, "")
+        joined = previous + text
+        if (is_continued or previous) and resembles_event(self.translated(joined)):
+            self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
+        elif is_continued:  # one report is enough
+            self._previous_parts[writer] = joined[-_MAX_OVERLAP:]
 
     def add_truncated(self, line: int, text: str) -> None:
         """Count the incomplete last line that a crash left behind."""

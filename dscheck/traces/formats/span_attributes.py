@@ -4,13 +4,14 @@ OpenTelemetry has no convention for them, so they are recognized by the names of
 """
 
 import re
-from collections.abc import Container, Mapping
+from collections.abc import Mapping
 from functools import lru_cache
 from math import inf
 from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
+from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
@@ -64,6 +65,12 @@ def attribute_value(field: str, key: str, value: Any) -> Any:
     return str(value) if truth is None else None
 
 
+@lru_cache(maxsize=4096)
+def may_lead(role: str) -> bool:
+    """Whether a role denotes a leader, or is unclear."""
+    return is_leader(role) is not False
+
+
 def attribute_sets(span: Span) -> tuple[Mapping[str, Any], ...]:
     """Return the attributes of a span, and those of each of its events."""
     return span.attributes, *(own for _, _, own in span.events)
@@ -80,18 +87,26 @@ def end_of(span: Span) -> float:
     return inf if span.end is None else span.end
 
 
-def unread_part(span: Span, mapped: Container[str]) -> str:
-    """Describe a part of a span that may hold a lock or a role, but is not read."""
+def unread_part(span: Span, *, has_unix_times: bool) -> str:
+    """Describe a part of a span that may hold a lock or a role, but is not read.
+
+    Args:
+        has_unix_times: the trace counts from 1970, so a time of zero is a missing one.
+    """
     subject = f"The span {shortened(span.name)} ({span.place})"
     if span.is_truncated:
         return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
     if end_of(span) < span.start and any(map(meaning_of, span.attributes)):
         return f"{subject} ends before it starts. Record it again, with a clock that is not set back."
+    if has_unix_times and not span.start and any(map(meaning_of, span.attributes)):
+        return f"{subject} has no start time. Export it again, with its timestamps."
     for attributes in attribute_sets(span):
         roles = role_attributes(attributes)
-        if "role" not in roles and len(set(map(mentions_leader, roles.values()))) > 1:
+        is_decided = "role" in roles and ("role" in span.mapped_fields or may_lead(roles["role"]))
+        if not is_decided and len(set(map(may_lead, roles.values()))) > 1:
             return f"{subject} has both a leader's role and another one. Pass a mapping with `role = NAME`."
-        if twice := next((key for key in attributes.get(REPEATED, ()) if key in mapped or meaning_of(key)), None):
+        repeated = attributes.get(REPEATED, ())
+        if twice := next((key for key in repeated if key in span.mapped_keys or meaning_of(key)), None):
             return f"{subject} gives {shortened(twice)} two values. Record one span, or span event, for each."
         keys = [key for _, field, key in sorted(filter(None, map(meaning_of, attributes))) if field == "lock"]
         names = {_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}

@@ -17,6 +17,8 @@ RELEASES = frozenset({"release", "released", "unlock", "unlocked"})
 ONLY_MENTIONS = frozenset({"wait", "waiting", "renew", "renewed", "extend", "refresh", "acquiring", "failed"})
 _DENIES = frozenset({"not", "cannot", "unable", "failed", "failure", "error", "denied", "skipped"})
 _FILLERS = frozenset({"for", "to", "successfully", "successful", "success", "succeeded"})  # These name no object.
+MODIFIERS = frozenset({"async", "sync", "safe", "safely", "force", "do", "internal", "impl", "loop"})  # of a method
+_ELECTORS = frozenset({"etcd", "raft", "consul", "zookeeper", "zk"})
 _NAMES_OF_LOCKS = frozenset({"lock", "locks", "mutex", "lease"})
 HOLDS = frozenset({"hold", "held", "holding", "with", "critical", "section"})
 CHANGES_ROLE = frozenset(
@@ -165,11 +167,11 @@ def succeeds(record: Mention) -> bool:
 
 
 def may_change_role(record: Mention) -> bool:
-    """Whether the verb of a span with a role may have another object, as in `apply config change`."""
+    """Whether the verb of a span with a role may have another object, as in `apply change` or `send campaign`."""
     verbs = record.words & CHANGES_ROLE
     rest = record.words - verbs
     is_of_role = any(is_role(word) or _OF_ELECTIONS.match(word) for word in rest)
-    is_noun = verbs == {"campaign"} and words_in(_QUALIFIER.sub("", record.name)) != verbs  # `send campaign`
+    is_noun = verbs == {"campaign"} and words_in(_QUALIFIER.sub("", record.name)) - MODIFIERS - _ELECTORS != verbs
     is_general = bool(verbs and rest) and (verbs <= _GENERAL_VERBS or is_noun) and not is_of_role
     return is_general and "role" in record.fields and record.first != record.last
 
@@ -188,7 +190,8 @@ def is_release(record: Mention) -> bool:
     """A false `hold` is a release, except on an attempt to acquire."""
     if not record.words.isdisjoint(RELEASES):
         return True
-    return record.fields.get("hold") is False and record.words.isdisjoint(ACQUIRES | ONLY_MENTIONS | {"lock"})
+    attempts = ACQUIRES | ONLY_MENTIONS | ({"lock"} if record.words.isdisjoint(("lost", "expired")) else set())
+    return record.fields.get("hold") is False and record.words.isdisjoint(attempts)
 
 
 def is_acquire(record: Mention, *, is_released: bool) -> bool:

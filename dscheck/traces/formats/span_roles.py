@@ -1,13 +1,14 @@
 """Finds where the roles of overlapping spans would end a leadership that may have lasted."""
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from math import inf
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role
-from dscheck.traces.formats.span_attributes import end_of
+from dscheck.traces.formats.span_attributes import end_of, may_lead
 from dscheck.traces.formats.span_names import (
     CHANGES_ROLE,
     Mention,
@@ -15,7 +16,6 @@ from dscheck.traces.formats.span_names import (
     announces_leader,
     may_precede,
     time_of,
-    words_in,
 )
 from dscheck.traces.formats.span_record import Span
 
@@ -38,9 +38,9 @@ def moment_of_role(record: Mention) -> Moment:
 def _rank(record: Mention) -> int:
     """Return 2 for a leader's role, 1 for one that `--word` may make a leader's, and 0 for any other."""
     role = record.fields["role"]
-    if mentions_leader(role):
-        return 2 if words_in(role).isdisjoint(("not", "non", "pre")) else 0
-    return 0 if is_role(role) or role == RESIGNED else 1
+    if may_lead(role):
+        return 2
+    return 0 if is_role(role) or mentions_leader(role) or role == RESIGNED else 1
 
 
 def attempts_in(records: Sequence[Mention], *, has_groups: bool) -> set[Moment]:
@@ -66,17 +66,47 @@ def attempts_in(records: Sequence[Mention], *, has_groups: bool) -> set[Moment]:
     return attempts
 
 
+def _leading_rank(roles: Sequence[TimedRole]) -> int:
+    """Return the rank of the leaders of an election. If no role is known as a leader's, `--word` has to name one."""
+    return max(1, *(_rank(record) for _, record in roles))
+
+
+def without_terms(
+    elections: Mapping[str | None, Sequence[TimedRole]], first_terms: Mapping[tuple[str, str | None], int]
+) -> Iterator[Sequence[TimedRole]]:
+    """Yield the elections in which a node leads before it records a term, so that times decide.
+
+    Args:
+        first_terms: for each node and group, when it first records a term.
+    """
+    for group, roles in elections.items():
+        leading = _leading_rank(roles)
+        leaders = ((time, record.span.node) for time, record in roles if _rank(record) == leading)
+        if any(all(time < first_terms.get((node, one), inf) for one in (group, None)) for time, node in leaders):
+            yield roles
+
+
+def _is_period(record: Mention) -> bool:
+    return record.first != record.last and record.words.isdisjoint(CHANGES_ROLE)
+
+
+def _may_be_earlier(other: Mention, lead: Mention, time: int) -> bool:
+    """Whether a role that is set at the same time as a leader's may have preceded it."""
+    has_ended = lead.first != lead.last and end_of(lead.span) == time
+    return other.span is not lead.span and not (has_ended and _is_period(other) and time < end_of(other.span))
+
+
 def unconfirmed_claim(roles: Sequence[TimedRole]) -> str:
     """Describe a name such as `won election` with another role, unless its node next leads, in the same term."""
     claims: dict[str, Mention] = {}
     for _, record in sorted(roles, key=lambda role: role[0]):
         if claim := claims.get(record.span.node):
             terms = {one.fields.get("term") for one in (claim, record)} - {None}
-            if mentions_leader(record.fields["role"]) and len(terms) < 2:
+            if may_lead(record.fields["role"]) and len(terms) < 2:
                 del claims[record.span.node]
             else:
                 break
-        elif not mentions_leader(record.fields["role"]) and announces_leader(record.name):
+        elif not may_lead(record.fields["role"]) and announces_leader(record.name):
             claims[record.span.node] = record
     else:
         claim = next(iter(claims.values()), None)
@@ -103,17 +133,29 @@ def contested_leader_span(roles: Sequence[TimedRole]) -> str:
     """Describe a leader's span that outlasts another role of its node, if a second node leads before it ends.
 
     The span may be a request that outlived the leadership, or the leadership itself. A span event or a name such as
-    `become follower` records the change of role, and settles this.
+    `become follower` records the change of role, and settles this. Roles that two spans set at the same time have no
+    known order, so the node may lead until its next role.
 
     Args:
         roles: the records with a role in one group, and the times at which they set it.
     """
     longest: dict[str, Span] = {}  # the leader's span of each node that ends last
     interrupted: dict[str, Span] = {}
-    for time, record in sorted(roles, key=lambda pair: pair[0]):
+    latest: dict[str, TimedRole] = {}  # the last leader's role of each node
+    tied: dict[str, TimedRole] = {}
+    leading = _leading_rank(roles)
+    for time, record in sorted(roles, key=lambda pair: (pair[0], -_rank(pair[1]))):
         node = record.span.node
-        is_period = record.first != record.last and record.words.isdisjoint(CHANGES_ROLE)
-        if _rank(record) == 2:
+        is_period = _is_period(record)
+        if node in tied and tied[node][0] < time:
+            del tied[node]
+        if _rank(record) == leading:
+            latest[node] = time, record
+            if lead := next((lead for other, (_, lead) in tied.items() if other != node), None):
+                return (
+                    f"{lead.span.node} takes a leader's role ({lead.span.place}) and another one at the same time, and "
+                    f"then {node} leads ({record.span.place}). Record terms, or finer timestamps."
+                )
             interrupted = {other: span for other, span in interrupted.items() if time < end_of(span)}
             if span := next((span for other, span in interrupted.items() if other != node), None):
                 return (
@@ -123,6 +165,8 @@ def contested_leader_span(roles: Sequence[TimedRole]) -> str:
                 )
             if is_period:
                 longest[node] = max(longest.get(node, record.span), record.span, key=end_of)
+        elif node in latest and latest[node][0] == time and _may_be_earlier(record, latest[node][1], time):
+            tied[node] = latest[node]
         elif not is_period:
             longest.pop(node, None)
             interrupted.pop(node, None)

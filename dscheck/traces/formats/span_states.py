@@ -12,12 +12,12 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import RESIGNED
-from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.span_attributes import (
     STATE_FIELDS,
     attribute_sets,
     attribute_value,
     end_of,
+    may_lead,
     meaning_of,
     role_attributes,
     unread_part,
@@ -26,6 +26,7 @@ from dscheck.traces.formats.span_names import (
     ACQUIRES,
     CHANGES_ROLE,
     HOLDS,
+    MODIFIERS,
     ONLY_MENTIONS,
     RELEASES,
     Mention,
@@ -56,6 +57,7 @@ from dscheck.traces.formats.span_roles import (
     moment_of_role,
     unconfirmed_claim,
     ungrouped_end,
+    without_terms,
 )
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import counted, listed
@@ -64,6 +66,7 @@ _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch
 _NUMBERED = lazy_pattern(r"(?<![^\W_])[0-9a-fA-F-]*\d[0-9a-fA-F-]*(?![^\W_])")  # a number or an id in a name
 _MAX_LISTED = 10
 _MAX_NAMES = 50
+_UNIX_TIME = 10**15  # a lower bound, in microseconds or nanoseconds
 # The ways in which a name is read.
 _ACQUIRE = "acquire their lock when they end"
 _RELEASE = "release their lock when they start"
@@ -71,7 +74,7 @@ _FAILED_RELEASE = "release their lock, although their status is an error"
 _SECTION = "hold their lock from start to end"
 _NO_STEP = "neither acquire nor release a lock"
 _ROLE_AT_END = "have their role only once they end"
-_ROLE_AT_START = "set their role when they start"
+_ROLE_AT_START = "end any other role of their node, and set their own when they start"
 _TENURE = "lead from start to end, and then resign"
 
 
@@ -81,12 +84,9 @@ class SpanStates:
     Attributes:
         fields: the native fields to add at each moment.
         doubts: sentences about spans that have more than one reading.
-
-    Args:
-        mapped: the attributes that a mapping file has read already.
     """
 
-    def __init__(self, spans: Sequence[Span], mapped: Container[str]) -> None:
+    def __init__(self, spans: Sequence[Span]) -> None:
         self.fields: dict[Moment, dict[str, Any]] = {}
         self.doubts: list[str] = []
         self._sources: dict[str, str] = {}
@@ -94,7 +94,8 @@ class SpanStates:
         self._unread: dict[str, None] = {}
         self._readings: dict[str, dict[str, str]] = {}  # for each reading, one example of every name
         self._without_role = ""
-        self._mapped = mapped
+        self._mapped = frozenset[str]().union(*{span.mapped_keys for span in spans})
+        self._resource_keys = sorted(filter(meaning_of, set[str]().union(*{span.resource_keys for span in spans})))
         self._span_count = len(spans)
         self._role_keys = {key for span in spans for part in attribute_sets(span) for key in role_attributes(part)}
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
@@ -105,7 +106,9 @@ class SpanStates:
             self._assumptions[note] = None
         if any("role" in record.fields for record in records):
             self._read_roles(records)
-        if self.fields and (doubt := next(filter(None, (unread_part(span, mapped) for span in spans)), None)):
+        has_unix_times = any(span.start > _UNIX_TIME for span in spans)
+        parts = (unread_part(span, has_unix_times=has_unix_times) for span in spans)
+        if self.fields and (doubt := next(filter(None, parts), None)):
             self.doubts.append(doubt)
 
     def notes(self) -> tuple[str, ...]:
@@ -115,8 +118,8 @@ class SpanStates:
         notes = [f"Read the attributes {read}."] if read else []
         if self.fields:
             spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
-            keys = sorted(self._unread, key=_is_unrelated)
-            unread = listed((f"`{key}`" for key in keys if key not in self._mapped), _MAX_LISTED)
+            keys = [f"`{key}`" for key in sorted(self._unread, key=_is_unrelated) if key not in self._mapped]
+            unread = listed((*(f"`{key}` of a resource" for key in self._resource_keys), *keys), _MAX_LISTED)
             notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
             notes += filter(None, (self._without_role,))
             for reading, names in self._readings.items():
@@ -133,6 +136,8 @@ class SpanStates:
         for number, (_, name, attributes) in enumerate(span.events):
             fields = self._fields(name, attributes)
             words = words_in(name)
+            if may_lead(fields.get("role", "")) and _wins_one_term(span, own):
+                fields.setdefault("term", own["term"])  # the span itself sets it only at its end
             if "lock" not in fields and ("lock" not in own or not (fields or words & (ACQUIRES | RELEASES))):
                 self._read_without_lock(name)
             if fields or (shared and words & (ACQUIRES | RELEASES)):
@@ -161,7 +166,8 @@ class SpanStates:
         for _, field, key in sorted(filter(None, map(meaning_of, attributes))):
             value = attribute_value(field, key, attributes[key])
             if value is None and key in self._role_keys and key.endswith("role") and isinstance(attributes[key], str):
-                value = attributes[key] or None  # `--word` may make it a leader's
+                leads = any(map(may_lead, role_attributes(attributes).values()))
+                value = None if leads else attributes[key] or None  # `--word` may make it a leader's
             if field not in fields and value is not None:
                 fields[field] = value
                 self._sources[key] = field
@@ -266,7 +272,8 @@ class SpanStates:
             elif not is_vague(record):
                 continue
             elif is_release(record):
-                is_settled = record.words - RELEASES <= acquires.get(use_of(record), set()) and not is_denied(record)
+                rest = record.words - RELEASES - MODIFIERS or record.words - RELEASES
+                is_settled = rest <= acquires.get(use_of(record), set()) and not is_denied(record)
             else:
                 is_settled = record.words in paired if lock in released else not has_other_object(record)
             if not is_settled:
@@ -306,12 +313,13 @@ class SpanStates:
 
     def _read_roles(self, records: Sequence[Mention]) -> None:
         roles = [record.fields["role"] for record in records if "role" in record.fields]
-        records_other_roles = any(attribute_value("role", "role", role) and not mentions_leader(role) for role in roles)
+        records_other_roles = any(attribute_value("role", "role", role) and not may_lead(role) for role in roles)
         # With one group, a role without a group belongs to it.
         has_groups = len({group_of(record) for record in records if "role" in record.fields} - {None}) > 1
         attempts = attempts_in(records, has_groups=has_groups)
         tenures: dict[tuple[str, str | None], list[Mention]] = {}
         elections: dict[str | None, list[TimedRole]] = {}
+        first_terms: dict[tuple[str, str | None], int] = {}
         for record in records:
             group = {name: value for name, value in record.fields.items() if name in GROUP_FIELDS}
             election = group_of(record) if has_groups else None
@@ -320,31 +328,34 @@ class SpanStates:
             moment = record.first if record.first in attempts else moment_of_role(record)
             if state:
                 self._set(moment, **state, **group)
+            time = time_of(record.span, moment)
+            if "term" in state:
+                first_terms[record.span.node, election] = min(time, first_terms.get((record.span.node, election), time))
             if "role" not in state:
                 continue
-            elections.setdefault(election, []).append((time_of(record.span, moment), record))
+            elections.setdefault(election, []).append((time, record))
             if is_change or records_other_roles or record.first == record.last:
                 self._read_as(_ROLE_AT_START if moment == record.first else _ROLE_AT_END, record.name)
             else:
                 self._read_as(_TENURE, record.name)
                 tenures.setdefault((record.span.node, election), []).append(record._replace(fields=group))
         self.doubts += filter(None, map(unconfirmed_claim, elections.values()))
-        if not any("term" in record.fields for record in records):
-            self._doubt_unread_term(records)
-            if span := next((record.span for record in records if may_change_role(record)), None):
+        for timed in without_terms(elections, first_terms):
+            self._doubt_unread_term(record for _, record in timed if "term" not in record.fields)
+            if span := next((record.span for _, record in timed if may_change_role(record)), None):
                 self._doubt_once(
                     f"The span {shortened(span.name)} ({span.place}) may have its role or only lead to it. Record "
                     "terms, or use a name such as `lead` or `become leader`."
                 )
-            self.doubts += filter(None, map(contested_leader_span, elections.values()))
+            self.doubts += filter(None, (contested_leader_span(timed),))
         self.doubts += filter(None, (ungrouped_end(tenures),))
         for of_node in tenures.values():
             for _, record in _overlapping(of_node):
                 self._set(record.last, role=RESIGNED, **record.fields)
 
-    def _doubt_unread_term(self, records: Sequence[Mention]) -> None:
+    def _doubt_unread_term(self, records: Iterable[Mention]) -> None:
         """Report an attribute of a leader that may be its term, since leaders of one term need not overlap."""
-        for record in (record for record in records if mentions_leader(record.fields.get("role", ""))):
+        for record in (record for record in records if may_lead(record.fields.get("role", ""))):
             _, part = record.first
             own = record.span.events[part][2] if isinstance(part, int) else {}
             for key, value in {**record.span.attributes, **own}.items():
@@ -354,6 +365,13 @@ class SpanStates:
                         f"is its term, pass a mapping file with `term = {key}`."
                     )
                     return
+
+
+def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
+    """Whether a span with these fields ends as the leader of a term, and its events name no other."""
+    if "term" not in fields or not may_lead(fields.get("role", "")) or words_in(span.name).isdisjoint(CHANGES_ROLE):
+        return False
+    return all(field != "term" for _, _, own in span.events for _, field, _ in filter(None, map(meaning_of, own)))
 
 
 def _is_unrelated(key: str) -> bool:

@@ -23,6 +23,7 @@ from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import conflicting_keys
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
 from dscheck.traces.formats.span_names import Moment
 from dscheck.traces.formats.span_record import Span
@@ -75,9 +76,10 @@ def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -
         node = str(about.get("service.name", "unknown_service"))
         if "service.instance.id" in about:
             node = f"{node}/{about['service.instance.id']}"
+        host, keys = host_of(about), tuple(about)
         for scope in objects_in(resource_spans, whole, "scopeSpans", "instrumentationLibrarySpans", "scope_spans"):
             for span in objects_in(scope, whole, "spans"):
-                yield _span(span, node, host_of(about), Place(file, lines.get(id(span), 1)))
+                yield _span(span, node, host, keys, Place(file, lines.get(id(span), 1)))
 
 
 def host_of(resource: Mapping[str, Any]) -> str:
@@ -86,7 +88,7 @@ def host_of(resource: Mapping[str, Any]) -> str:
     return ":".join(dict.fromkeys(str(resource[name]) for name in names if name in resource))
 
 
-def _span(span: Mapping[str, Any], node: str, host: str, place: Place) -> Span:
+def _span(span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[str, ...], place: Place) -> Span:
     trace_id = identifier(span, place, "traceId", "trace_id", optional=True)
     span_id = identifier(span, place, "spanId", "span_id", optional=True)
     parent = identifier(span, place, "parentSpanId", "parent_span_id", optional=True)
@@ -120,6 +122,7 @@ def _span(span: Mapping[str, Any], node: str, host: str, place: Place) -> Span:
         status=span.get("status") or None,
         events=happened,
         host=host,
+        resource_keys=resource_keys,
         is_truncated=any(
             part.get(name) not in (None, 0, "0")
             for part in (span, *objects_in(span, place, "events"))
@@ -212,13 +215,17 @@ def trace_of_spans(
         raise no_event(file, "no span was found")
     mapping = mapping_of(options)
     if mapping.rules and maps_attributes(mapping):
-        spans = [_with_mapped_attributes(span, mapping) for span in spans]
+        paths = mapping.source_paths
+        spans = [_with_mapped_attributes(span, mapping, paths) for span in spans]
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
-    states = SpanStates(spans, mapping.source_paths)
+    states = SpanStates(spans)
     if states.fields:
         spans = _with_replicas_as_nodes(spans)
-        states = SpanStates(spans, mapping.source_paths)
+        states = SpanStates(spans)
+    invalid = SkippedLines(file, permitted=options.unmatched == "skip")
+    for problem in mapping.doubts():
+        invalid.doubt(0, problem)
     builder = EventBuilder()
     events = EventList(options.unread)
     messages, late = _messages(spans)
@@ -249,7 +256,8 @@ def trace_of_spans(
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
         notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
-    return Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=tuple(states.doubts))
+    trace = Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=tuple(states.doubts))
+    return invalid.attach_to(trace)
 
 
 def in_nanoseconds(span: Span) -> Span:
@@ -263,7 +271,7 @@ def maps_attributes(mapping: FieldMapping) -> bool:
     return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and not mapping.keep
 
 
-def _with_mapped_attributes(span: Span, mapping: FieldMapping) -> Span:
+def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[str]) -> Span:
     """Add the fields that a mapping computes from the name and the attributes of a span, and of its events."""
 
     def mapped(name: str, attributes: Mapping[str, Any], by: FieldMapping) -> dict[str, Any]:
@@ -274,7 +282,8 @@ def _with_mapped_attributes(span: Span, mapping: FieldMapping) -> Span:
         # `hold = true` makes the span a critical section. It must not make each of its events an acquire.
         of_events = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.name != "hold"))
     events = tuple((time, name, mapped(name, attributes, of_events)) for time, name, attributes in span.events)
-    return replace(span, attributes=mapped(span.name, span.attributes, mapping), events=events)
+    own = mapped(span.name, span.attributes, mapping)
+    return replace(span, attributes=own, events=events, mapped_keys=paths, mapped_fields=mapping.fields)
 
 
 def _with_replicas_as_nodes(spans: list[Span]) -> list[Span]:

@@ -10,7 +10,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.traces.checks import WrongQuestion
-from dscheck.traces.checks.elections import is_leader
+from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.input_files import group_rotations
 from tests.support.history_traces import history_trace, sequential_trace

@@ -9,7 +9,7 @@ Rules that never match are reported, because a misspelled path would otherwise d
 
 import json
 import re
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import field, replace
 from textwrap import dedent
 from typing import Any, Literal
@@ -53,6 +53,7 @@ class MappingLine:
         fits: it has matched at least one record.
         untranslated: for a rule, the first value that none of its translations matched.
         drops_null: for a rule, it has found a null, which it treats as absent.
+        invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
     """
 
     number: int
@@ -61,6 +62,7 @@ class MappingLine:
     fits: bool = field(default=False, compare=False)
     untranslated: str | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
+    invalid_json: str = field(default="", compare=False)
 
 
 def unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], names: Iterable[str]) -> tuple[str, ...]:
@@ -121,6 +123,7 @@ _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _NAME = re.compile(r"[\w-]+")
 _HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
+_JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 
 Term = Callable[[Mapping[str, Any], str], Any]
@@ -350,6 +353,11 @@ class FieldMapping:
                 notes = (*notes, f"{self.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
         return notes
 
+    def doubts(self) -> Iterator[str]:
+        """Yield what the rules could not read in the records so far, as predicates of sentences about their file."""
+        for line in (rule.lines[0] for rule in (*self.rules, *self.keep) if rule.lines[0].invalid_json):
+            yield f"has invalid JSON where {self.file}:{line.number} reads a string: {shortened(line.invalid_json)}"
+
     @property
     def unit(self) -> Any:
         """The value of `header.unit`, or None."""
@@ -472,8 +480,9 @@ def _rule(name: str, value: str, place: Place) -> Rule:
         return Rule(target, kind, lambda _, __: held, (), lines)
     function = _FUNCTION.fullmatch(value)
     if target in _TIME_FIELDS and function and function[1] != "own" and " + " not in value:
-        return Rule(target, kind, _timestamp(function[1], _path(function[2], place)), (), lines)
-    return Rule(target, kind, _joined([_term(word.strip(), place) for word in value.split(" + ")]), (), lines)
+        return Rule(target, kind, _timestamp(function[1], _path(function[2], place, lines[0])), (), lines)
+    terms = [_term(word.strip(), place, lines[0]) for word in value.split(" + ")]
+    return Rule(target, kind, _joined(terms), (), lines)
 
 
 def _timestamp(function: str, look_up: Term) -> Term:
@@ -504,10 +513,10 @@ def _joined(terms: list[Term]) -> Term:
     return joined
 
 
-def _term(text: str, place: Place) -> Term:
+def _term(text: str, place: Place, line: MappingLine) -> Term:
     function = _FUNCTION.fullmatch(text)
     if function:
-        look_up = _path(function[2], place)
+        look_up = _path(function[2], place, line)
         if function[1] == "own":
             return lambda of, node: _own(look_up(of, node), node)
         convert = date_in_nanoseconds if function[1] == "date" else seconds_in_nanoseconds
@@ -515,7 +524,7 @@ def _term(text: str, place: Place) -> Term:
     try:
         value = DECODER.decode(text)
     except (ValueError, RecursionError):
-        return _path(text, place)
+        return _path(text, place, line)
     return lambda _, __: value
 
 
@@ -523,7 +532,7 @@ def _own(vector: Any, node: str) -> Any:
     return vector.get(node, ABSENT) if isinstance(vector, dict) else ABSENT
 
 
-def _path(text: str, place: Place) -> Term:
+def _path(text: str, place: Place, line: MappingLine) -> Term:
     segments = _SEGMENT.findall(text)
     if not segments or ".".join(segments) != text:
         raise TraceError(place, f"invalid path: {shortened(text)}", "write keys joined by dots, such as event.msg.from")
@@ -539,8 +548,10 @@ def _path(text: str, place: Place) -> Term:
     def look_up(of: Mapping[str, Any], _: str) -> Any:
         found: Any = of
         for name in names:
-            if found.__class__ is str and found[:1] in ("[", "{"):  # JSON inside a string, such as a regex group
+            if found.__class__ is str and found.lstrip()[:1] in ("[", "{"):  # JSON in a string or a regex group
                 found = constant(found)
+                if found.__class__ is str and _JSON_OBJECT.match(found) and f'"{name}"' in found:
+                    line.invalid_json = line.invalid_json or found
             if isinstance(found, dict) and name in found:
                 found = found[name]
             elif isinstance(found, list) and name.isdecimal() and name.isascii() and int(name[:9]) < len(found):

@@ -15,7 +15,7 @@ from typing import Any
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, object_or_none
-from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.service_logs.log_envelopes import IS_PART, LoggedLine, date_of_unix_time, message_lines
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
@@ -112,6 +112,8 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
     if forwarded is not None and isinstance(forwarded.get("log"), str) and forwarded.keys() & {"stream", "source"}:
         text = forwarded["log"]
         envelope = fields_beside_line(forwarded) | envelope
+        is_docker_part = forwarded.get("partial_message") == "true" and forwarded.get("partial_last") != "true"
+        envelope[IS_PART] = is_docker_part or "P" in (forwarded.get("_p"), forwarded.get("logtag"))
     return place.line, envelope, text
 
 
@@ -128,7 +130,7 @@ def _json_events(source: Source, skipped: SkippedLines) -> _Events:
         events: list[tuple[int, dict[str, Any]]] | None = None
         for name in cursor.members():
             if name in _EVENT_LISTS and cursor.at("["):
-                events = list(_listed_events(cursor))
+                events = [*(events or ()), *_listed_events(cursor)]
             else:
                 response[name] = cursor.value()
         if events is None:

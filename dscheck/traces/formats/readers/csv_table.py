@@ -21,8 +21,9 @@ from dscheck.traces.formats.mapping.log_pattern import text_fields
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults
@@ -237,10 +238,21 @@ def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
     for number, line in enumerate(head.split("\n")[: table.line - 1], 1):
         skipped.watch_for_loss(number, line)
         row = _at([line], 0, table.separator)
-        if row is not None and _fullness(row) == (True, len(table.names)):
+        if row is not None and _may_be_row(row, table):
             skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
         elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
             skipped.add(number)
+
+
+def _may_be_row(row: Table, table: Table) -> bool:
+    """Return whether a line fills most columns of a table, or those that make an event."""
+    cells = {field: cell for field, cell in zip(table.fields, row.names, strict=False) if cell}
+    if "node" in cells and len(cells) > 1:
+        pairs = " ".join(f"{field}={cell}" for field, cell in cells.items())
+        is_operation = "f" in cells and cells.get("call", "")[:1].isdigit()
+        if is_operation or resembles_event(pairs) or is_role(cells.get("role")):
+            return True
+    return _fullness(row) == (True, len(table.names))
 
 
 def _rows(

@@ -100,6 +100,7 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         attributes={name: value for name, value in tags.items() if name != _KIND},
         events=tuple(_logged(entry, place) for entry in objects_in(span, place, "logs")),
         host=host_of(about),
+        resource_keys=tuple(about),
         is_truncated=any(tags.get(name) not in (None, 0, "0") for name in _DROPPED),
     )
 

@@ -10,10 +10,11 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
+from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.service_logs.log_envelopes import IS_PART, LoggedLine, date_of_unix_time, message_lines
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
-from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -54,11 +55,11 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         custom = {name.lower(): values for name, values in fields.items() if not _STANDARD_FIELD.match(name)}
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
             skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
-        is_split = fields.get("CONTAINER_PARTIAL_MESSAGE") == ["true"] or fields.get("_LINE_BREAK") == ["line-max"]
-        if is_split and any(map(resembles_event, filter(None, messages))):
-            skipped.doubt(line, "is only a part of a line, which the journal has split")
+        if any(None in values and (name in FIELDS or name == "result") for name, values in custom.items()):
+            skipped.doubt(line, "has a field that journalctl omits without --all")
         first = {name: values[0] for name, values in fields.items() if values and values[0]}
         envelope = {name: values[0] for name, values in custom.items() if values} | _origin(first, source.name, line)
+        envelope[IS_PART] = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("_LINE_BREAK") == "line-max"
         yield from message_lines(line, envelope, "\n".join(filter(None, messages)), skipped)
 
 

@@ -110,6 +110,8 @@ class MappedReader:
         events = self._events(self._with_nodes(self._translated(records)))
         if not events:
             self._report_no_events()
+        for problem in self.mapping.doubts():
+            self.skipped.doubt(0, problem)
         self._assign_claims()
         claims = [(Place(self._file, line), problem) for line, problem in self._claims.unconfirmed()]
         for claim in claims if self._claims.records_elections else ():

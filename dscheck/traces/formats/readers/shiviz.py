@@ -137,6 +137,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             traces.append(reader.skipped.attach_to(trace))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
+    for problem in mapping.doubts():
+        between.doubt(0, problem)
     traces[0] = between.attach_to(traces[0])
     unused = replace(mapping, keep=()).unfitted(list(expression.groupindex))  # ShiViz logs keep every event
     return tuple(replace(trace, notes=with_total_count((*trace.notes, *unused))) for trace in traces)

@@ -18,6 +18,7 @@ LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of t
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
 UNKNOWN_OFFSET = "@unknown_offset"  # marks an envelope whose delay is known only modulo `_ZONE_STEP`
+IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
@@ -64,6 +65,8 @@ def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
+    is_part = envelope.pop(IS_PART, False)
+    skipped.watch_for_split(number, message, is_continued=is_part, writer=envelope.get(CONTAINER, ""))
     skipped.has_colours |= "\x1b[" in message
     lines = (plain_text(message).rstrip() or _NO_MESSAGE).split("\n")
     if any(not key.startswith("@") for key in envelope) and StackTraces().includes(lines[0]):
