@@ -5,7 +5,7 @@ trace from being accepted: the violation may be in that line.
 """
 
 import re
-from collections.abc import Callable, Container, Iterable, Sequence
+from collections.abc import Callable, Container, Hashable, Iterable, Sequence
 from dataclasses import replace
 
 from dscheck.traces.errors import shortened
@@ -15,7 +15,7 @@ from dscheck.traces.formats.sources import Source
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
-ASSIGNED = r"""[\\"']{0,4}(?:\s?(?:=>|[=:])\s?|,\s?["']value["']:\s?\{["']\w+["']:\s?)[\\"':]{0,4}"""
+ASSIGNED = r"""[\\"']{0,4}(?:\s*+(?:=>|[=:])\s*+|,\s?["']value["']:\s?\{["']\w+["']:\s?)[\\"':]{0,4}"""
 _FIELD_START = r"(?<![^\W_])(?<!-)(?<!\w_)"  # GELF puts an underscore before each name
 _STEP_FIELDS = {
     name: lazy_pattern(rf"{_FIELD_START}{name}{ASSIGNED}(?:{values})\b", re.IGNORECASE)
@@ -134,7 +134,7 @@ class SkippedLines:
         self.first_problem = ""
         self._partial_match = ""
         self._previous_text = ""
-        self._previous_parts: dict[str | None, str] = {}  # by writer
+        self._previous_parts: dict[Hashable, str] = {}  # by writer
         self.has_colours = False
         self.translated: Callable[[str], str] = str
 
@@ -166,7 +166,7 @@ class SkippedLines:
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
         self._previous_text = text
 
-    def watch_for_split(self, line: int, text: str, *, is_continued: bool, writer: str | None = None) -> None:
+    def watch_for_split(self, line: int, text: str, *, is_continued: bool, writer: Hashable) -> None:
         """Report an event in a line that a container runtime or a collector has split, wherever the cut is."""
         previous = self._previous_parts.pop(writer, "")
         joined = previous + text

@@ -142,7 +142,7 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
         return None
     parts = found.groupdict()
     hour = int(parts["hour"])
-    if half := parts["half"]:
+    if (half := parts["half"]) and hour <= _NOON:
         hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
     if zone is None and form is _FORMS[-1] and parts["zone"] == "Z":
         # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.

@@ -26,7 +26,7 @@ from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carrie
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
-from dscheck.traces.formats.service_logs.log_envelopes import UNKNOWN_OFFSET
+from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, uninterpreted_text, unread_kind
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
@@ -43,7 +43,6 @@ DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
 _NODE_SAMPLE = 1000  # events from which the key of the node is chosen
 _DECISIVE_FIELDS = frozenset({"role", "hold", "kind", "action"})
-_SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
 
 
 class MappedReader:
@@ -191,8 +190,8 @@ class MappedReader:
         translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
-            if logged.pop(UNKNOWN_OFFSET, False) and _SHORT_DELAY not in self._notes:
-                self._notes.append(_SHORT_DELAY)
+            if isinstance(logged.get(ASSUMPTIONS), tuple):  # A logged value is never a tuple.
+                self._notes += [note for note in logged.pop(ASSUMPTIONS) if note not in self._notes]
             defaults = self._default_fields(logged) if uses_defaults else {}
             logged[FILE] = file_node
             self._sample.add(logged)

@@ -20,6 +20,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
+from dscheck.traces.formats.service_logs.unread_times import beside_time
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import listed
@@ -36,6 +37,7 @@ _NUMBER = lazy_pattern(r"#?\d+(?!\S)")
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
 _NAMES = ("node", "client", "key", "lock")
 _IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
+_TIMES = ("ts", "call", "return")
 _MAX_LISTED = 10
 
 
@@ -47,21 +49,23 @@ class Ambiguities:
         self._source_paths = mapping.source_paths
         self._is_partial = mapping.is_partial
         self._mapped_keys = mapping.source_keys | mapping.source_paths
-        self._value_keys = {"value", "result"} | {
-            path for rule in mapping.rules if rule.name in ("value", "result") for path in rule.paths
-        }
-        self._id_keys = {path for rule in mapping.rules if rule.name in (*_NAMES, "msg", "op") for path in rule.paths}
+        self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
+        self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
+        self._kind_keys = _paths_of(mapping, "kind") or ["kind"]
+        self._time_keys = _paths_of(mapping, *_TIMES) or _TIMES
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
         self._cut_name = ""
+        self._cut_time = ""
         self._repeated_keys: dict[str, None] = {}
         self._word_after_name: dict[tuple[str, str], str] = {}
         self._take_arguments: set[str] = set()  # the functions that are invoked with a value
 
     @property
     def notes(self) -> tuple[str, ...]:
-        """Notes on the first name that may continue after a space, and on the keys that had two values."""
+        """Notes on the first name and time that may have been read in part, and on the keys that had two values."""
         keys = listed((f"`{key}`" for key in self._repeated_keys), _MAX_LISTED)
-        return tuple(filter(None, (self._cut_name, keys and f"A line gives two values to {keys}; one is ignored.")))
+        repetition = keys and f"A line gives two values to {keys}; one is ignored."
+        return tuple(filter(None, (self._cut_name, self._cut_time, repetition)))
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
@@ -77,8 +81,12 @@ class Ambiguities:
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
                 if self._is_partial and key not in LEVEL_KEYS:
                     self._repeated_keys[key] = None
+            if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
+                return "may be two events, because it gives their kind twice"
             if problem := self._cut_value(logged, native, place):
                 return problem
+            if logged.line and not self._cut_time:
+                self._examine_time(logged, native, place)
         if "f" in native and (hidden := _PLACEHOLDER.search(str([*map(native.get, ("key", "value", "result"))]))):
             return f"has {shortened(hidden[0])}, which may stand for any value"
         if self._is_partial and (problem := self._second_result(logged, native)):
@@ -86,6 +94,14 @@ class Ambiguities:
         if self._reads_terms and _LEADER.search(role := str(native.get("role", ""))) and is_role(role):
             return _other_term(logged, native.get("term"))
         return ""
+
+    def _examine_time(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> None:
+        keys = [key for key in self._time_keys if key in logged and not native.keys().isdisjoint(_TIMES)]
+        if not keys and "timestamp" in native:
+            keys = [aliases_in(logged).get("timestamp", "timestamp")]
+        for key in keys:
+            if text := beside_time(logged, key):
+                self._cut_time = f"{shortened(text)} at {place} is assumed to have no bearing on the time of the event."
 
     def _is_read(self, key: str) -> bool:
         return key in self._mapped_keys or (
@@ -147,6 +163,10 @@ class Ambiguities:
             one, other = (shortened(f"{name}{space}{rest}") for rest in (earlier, word))
             end = "at a space" if space else "before punctuation"
             self._cut_name = f"An unquoted `{key}` is assumed to end {end}, so {one} and {other} are the same."
+
+
+def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
+    return [path for rule in mapping.rules if rule.name in fields for path in rule.paths]
 
 
 def _qualifies(key: str, native: Mapping[str, Any]) -> bool:

@@ -17,15 +17,19 @@ from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, par
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
-UNKNOWN_OFFSET = "@unknown_offset"  # marks an envelope whose delay is known only modulo `_ZONE_STEP`
 IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
+ASSUMPTIONS = "@assumptions"  # the notes on how the time of an envelope was corrected
 
+_SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
+_END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
 _SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 _NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
+_ERRORS = ("stderr P ", "stderr F ")
+_DOCKER_ERRORS = '"stream":"stderr"'
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
@@ -40,7 +44,8 @@ def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: SkippedLines) -> LoggedLine:
     prefix, text = split_prefix(line)
     if TIME in prefix:
-        skipped.watch_for_split(number, text, is_continued=_is_part(line, text))
+        stream = (prefix.get(CONTAINER), line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line)
+        skipped.watch_for_split(number, text, is_continued=_is_part(line, text), writer=stream)
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
         skipped.has_colours = True
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
@@ -79,21 +84,24 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
 def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
-    The envelope still supplies the date and the zone, which the text may omit, and the digits that it lacks.
+    The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
+    lacks.
     """
     if not isinstance(envelope.get(TIME), str) or (written := leading_time(text)) is None:
         return envelope
     with suppress(ValueError, OverflowError):  # an invalid date
         if (
             (collected := parse_date(envelope[TIME]))
-            and (own := parse_date(written) or parse_unix_time(written))
+            and (own := parse_date(written) or parse_unix_time(written) or parse_date(written.partition(" ")[2]))
             and not collected.period
         ):
             delay = collected.time - own.time
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
-                envelope = envelope | {UNKNOWN_OFFSET: True}
+                envelope = envelope | {ASSUMPTIONS: (_SHORT_DELAY,)}
             if delay >= own.resolution:
+                if own.resolution > collected.resolution:
+                    envelope = envelope | {ASSUMPTIONS: (*envelope.get(ASSUMPTIONS, ()), _END_OF_PERIOD)}
                 return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
     return envelope
 

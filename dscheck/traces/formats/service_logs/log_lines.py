@@ -8,7 +8,7 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 import ast
 import re
 import warnings
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from functools import cache
 from typing import Any
 
@@ -32,12 +32,16 @@ TEXT = "@text"
 SYSLOG_TAG = lazy_pattern(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\]:| (\d++) \S++ [-\[])")  # host app[12]:, or host app 12 - -
 _COMPOSE_PREFIX = lazy_pattern(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
 _KUBECTL_PREFIX = lazy_pattern(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
-# Written by `--timestamps`, and with the stream by CRI runtimes.
-_RUNTIME_TIME = lazy_pattern(r"(\d{4}-\d\d-\d\dT[\d:]{8}\.\d{7,9}(?:Z|[+-]\d\d:\d\d)) (?:std(?:out|err) [FP] )?")
+# Written by `--timestamps`, and with the stream by CRI runtimes, which may omit the zeros at the end.
+_RUNTIME_TIME = lazy_pattern(
+    r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}|[.\d]*+(?=\S++ std(?:out|err) [FP] ))(?:Z|[+-]\d\d:\d\d))"
+    r" (?:std(?:out|err) [FP] )?"
+)
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 _LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
 _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
+_FIELD_WITH_COLON = lazy_pattern(r"_?(?:role|state|hold|kind):\s*+\w++(?!=)", re.IGNORECASE)
 _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _TRACEBACK_START = "Traceback (most recent call last):"
@@ -56,10 +60,16 @@ class LogRecord(dict[str, Any]):
     Attributes:
         conflicts: two of the values of each key that has several.
         following: for each key of a `key=value` pair, the words that may be the rest of its value.
+        repeated: the keys of several pairs, even if their values are equal.
+        line: the text of the record, unless all of it is an object.
+        own_time: the timestamp at the start of that text, which a collector's may have replaced.
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
     following: Mapping[str, str] = NOTHING
+    repeated: Container[str] = ()
+    line = ""
+    own_time = ""
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
@@ -121,7 +131,7 @@ def _timestamp() -> re.Pattern[str]:
 
 def leading_time(line: str) -> str | None:
     """Return the timestamp among the first words of a line without its container prefix, if there is one."""
-    return _split_preamble(line.strip())[0].get(TIME)
+    return _split_syslog(line.strip())[0].get(TIME)
 
 
 def split_prefix(line: str) -> tuple[dict[str, Any], str]:
@@ -167,9 +177,14 @@ def parse_line(line: str) -> LogRecord:
             return record
         if _OBJECT_START.match(line):
             raise DamagedLine
-    preamble, text = _split_preamble(line)
-    if "]: " in text and (tag := SYSLOG_TAG.match(text)) and (own := leading_time(text[tag.end() :])):
-        preamble[TIME] = own  # syslog gives the time at which it received the line
+    preamble, text = _split_syslog(line)
+    record = _record(preamble, text)
+    record.line = line
+    record.own_time = preamble.get(TIME, "")
+    return record
+
+
+def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
     start = _OBJECT_START.search(text) if "{" in text else None
     if start and (record := _object(text[start.start() :])) is not None:
         before = _text_record(preamble, text[: start.start()].rstrip())
@@ -189,14 +204,14 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     if "=" not in text:
         return record
     record.following = following = {}
+    record.repeated = repeated = set[str]()
     spans = []
     for key, value, in_span, words in pairs_in(text):
         if in_span:
             spans.append((key, value))
         elif key in record:
             record.add(key, value)
-            if key == "kind" and value in ("send", "recv"):  # Equal values are two steps, if a line end was lost.
-                record.conflicts = {key: (value, value), **record.conflicts}
+            repeated.add(key)
         else:
             record[key] = value
             following[key] = words
@@ -206,6 +221,15 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     for key, value in reversed(spans):
         record.add_context(key, value)
     return record
+
+
+def _split_syslog(line: str) -> tuple[dict[str, Any], str]:
+    """Like `_split_preamble`, but prefer the message's timestamp to the time at which syslog received it."""
+    preamble, text = _split_preamble(line)
+    tag = SYSLOG_TAG.match(text) if "]: " in text else None
+    if tag and (own := _split_preamble(text[tag.end() :].strip())[0].get(TIME)):
+        preamble[TIME] = own
+    return preamble, text
 
 
 def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
@@ -221,6 +245,8 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
         elif not has_level and (match := _LEVEL.match(line, position)):
             has_level = True
         elif LOGGER not in fields and (match := _NAME.match(line, position)):
+            if (field := _FIELD_WITH_COLON.match(line, position)) and resembles_event(field[0]):
+                return fields, line[message_start:]
             fields[LOGGER] = match[1] or match[2]
             if match[0].strip() == fields[LOGGER]:  # a bare word may also be the first word of the message
                 position = match.end()

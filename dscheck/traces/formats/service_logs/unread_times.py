@@ -1,7 +1,7 @@
-"""Finds what looks like a time in the operations of a log whose timestamps were not read.
+"""Finds what looks like a time, or a part of one, and was not read. No list of date formats is complete.
 
-Such a history is checked in the order of its lines. The logs of clients are often concatenated, which only their times
-reveal, and no list of date formats is complete. So any clock counts here, whatever its layout and key.
+A history without timestamps is checked in the order of its lines. The logs of clients are often concatenated, which
+only their times reveal. So any clock counts here, whatever its layout and key.
 """
 
 import re
@@ -11,7 +11,9 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT, TIME, LogRecord
+from dscheck.traces.formats.time_zones import ZONE_PATTERN
+from dscheck.traces.formats.timestamps import with_plain_spaces
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _DATA_KEYS = frozenset({"key", "value", "result", "node", FILE, CONTAINER})
@@ -23,6 +25,31 @@ _TIME_KEY = lazy_pattern(
     r"time|clock|stamp|date|tick|elapsed|mono|nano|micro|milli|instant|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
     re.IGNORECASE,
 )
+_YEAR_OR_HALF_OF_DAY = r"(?:(?:19|20)\d\d|(?i:[ap]\.? ?m|vorm|nachm))\b|[上下]午|午[前後]|오[전후]"
+_OFFSET = r"(?:[+\u2212\u2013]\s?|-)\d[\d:]*+"
+_UNIT = r"(?:(?:[nµum]?s|milli|micro|nano)(?:ec|sec)?(?:ond)?s?)"
+_ZONE = rf"DST|Daylight|S[ou]mmer\w*|{ZONE_PATTERN}"
+_CLOCK = r"(?<![^\WT])(?<![.:+-])(?:[+-]?\d\d?:\d\d[\d:.]*+|1\d{9}(?:\d{3})*+\b)"
+_BEFORE_TIME = lazy_pattern(rf"(?<![\w.\[-])({_YEAR_OR_HALF_OF_DAY})\W*+\Z")
+# Any part of a time as the next word, or another clock among the next six.
+_AFTER_TIME = lazy_pattern(
+    rf"""[\s"'()\[\]|,;]*+({_OFFSET}|{_YEAR_OR_HALF_OF_DAY}|(?:{_UNIT}|{_ZONE})\b(?![=.-]))"""
+    rf"|(?:[^\s={{]*+\s++){{0,5}}?[^\s={{]*?({_CLOCK})"
+)
+_DIGIT_GROUP = lazy_pattern(r" (\d{3})\b")
+_NEAR = 120  # characters
+
+
+def beside_time(logged: LogRecord, key: str) -> str:
+    """Return unread text next to the time under a key that may change or replace it, or an empty string."""
+    line = with_plain_spaces(logged.line)
+    if key != TIME:
+        pair = re.search(rf"(?i)(?<![\w.-]){re.escape(key)} ?=(.*)", line)
+        before, after = "", pair[1].partition(str(logged[key]))[2] if pair else ""
+    else:
+        before, _, after = line.partition(logged.own_time) if logged.own_time else ("", "", line)
+    match = _AFTER_TIME.match(after, 0, _NEAR) or _DIGIT_GROUP.match(after) or _BEFORE_TIME.search(before[-_NEAR:])
+    return match[1] or match[2] if match else ""
 
 
 class UnreadTimes:
