@@ -3,6 +3,7 @@
 import pytest
 
 from dscheck.traces.checks.linearizability import check
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import read_source
@@ -61,6 +62,13 @@ def test_long_preamble_before_the_first_operation_is_skipped() -> None:
 def test_error_field_is_kept_verbatim(written: str, error: object) -> None:
     trace = read(f"0\t:invoke\t:write\t[1 2]\n0\t:info\t:write\t[1 2]\t{written}\n\tat more.of.it(X.java:3)\n")
     assert (trace.events[1].value, trace.events[1].other) == ([1, 2], {"error": error})
+
+
+@pytest.mark.parametrize("value", ["1 2", "1,000", "[1]] 2", "1 2\tslow"])
+@pytest.mark.parametrize("repeats", [1, 500])
+def test_a_value_is_read_whole(value: str, repeats: int) -> None:
+    with pytest.raises(TraceError, match="and one value"):
+        read("\n".join([*WRITTEN * repeats, WRITTEN[2], f"1\t:ok\t:read\t{value}", ""]))
 
 
 def test_a_nemesis_may_have_any_function() -> None:

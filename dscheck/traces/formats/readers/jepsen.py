@@ -12,6 +12,7 @@ without the logger's prefix.
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
 from itertools import chain
@@ -163,7 +164,10 @@ def _log_line(line: str, file: str, number: int) -> dict[str, Any] | None:
     if match is not None:
         rest = match["rest"]
         columns = _short_columns(rest) if len(rest) <= _MAX_CACHED_LENGTH else None
-        return {"process": match["process"], "type": match["type"], **(columns or _parse_columns(rest, file, number))}
+        columns = columns or _parse_columns(rest, file, number)
+        if "error" in columns and match["type"] in ("invoke", "ok") and match["process"].lstrip(":") != _NEMESIS:
+            _require_one_value(rest, Place(file, number))
+        return {"process": match["process"], "type": match["type"], **columns}
     if _FROM_HERE.search(line):
         raise TraceError(
             Place(file, number),
@@ -171,6 +175,15 @@ def _log_line(line: str, file: str, number: int) -> dict[str, Any] | None:
             "expected: process, :invoke, :ok, :fail or :info, function, value",
         )
     return None
+
+
+def _require_one_value(rest: str, place: Place) -> None:
+    """Raise `TraceError` if the columns of the function and the value have more text, which would pass for an error."""
+    text = " ".join(rest.split("\t")[:2])
+    with suppress(TraceError):
+        if "\t" not in rest or len(list(values(text, place.file, place.line))) <= len(("f", "value")):
+            return
+    raise TraceError(place, f"{shortened(text)} is not one function and one value", "put an error after another tab")
 
 
 @lru_cache(maxsize=1024)
