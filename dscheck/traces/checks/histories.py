@@ -225,7 +225,7 @@ def prepare(
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
     sentences = [chosen.ignored_fields(groups.representatives)]
-    sentences += header_caveats(trace, has_initial=assumed.given or chosen.has_variables)
+    sentences += header_caveats(trace, has_initial=assumed.given, has_variables=chosen.has_variables)
     if isinstance(chosen, Lock) and frozen(assumed.value) == 0:
         sentences.append("The initial value 0 is taken for a free lock, not for the name of its holder.")
     if chosen.is_opaque:
@@ -270,14 +270,17 @@ def _needs_saved_form(trace: Trace, initial: Any) -> bool:
     return may_be_saved_as_text(initial) and any(may_be_saved_as_text([one.key, one.value]) for one in trace.events)
 
 
-def header_caveats(trace: Trace, *, has_initial: bool) -> Iterator[str]:
-    """Yield a sentence on missing events, and one on an `init` that does not give the initial value."""
+def header_caveats(trace: Trace, *, has_initial: bool, has_variables: bool = False) -> Iterator[str]:
+    """Yield a sentence on missing events, and one on an `init` whose variables a model cannot take."""
     if trace.header.gaps:
         yield "The header declares `gaps`, so only the recorded operations are checked."
     elif (event := after_skipped_number(trace)) is not None:
         yield f"`seq` skips a number before {event.place}, so operations may be missing."
-    if trace.header.initial and not has_initial:
-        yield "The header's `init` has no `value`, so the default initial value applies."
+    if trace.header.initial.keys() - {"value"} and not has_variables:
+        if not has_initial:
+            yield "The header's `init` has no `value`, so the default initial value applies."
+        elif "value" in trace.header.initial:
+            yield "Of the header's `init`, only `value` can give an initial value."
 
 
 def _is_jepsen(trace: Trace) -> bool:

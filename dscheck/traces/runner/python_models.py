@@ -42,7 +42,8 @@ def _classes_in(path: str) -> dict[str, type]:
     try:
         with _importing_from(Path(path).parent.resolve()):
             # Cached bytecode would hide an edit that keeps the file's size and is made within the same second.
-            exec(compile(Path(path).read_bytes(), path, "exec", dont_inherit=True), vars(module))  # noqa: S102
+            code = compile(Path(path).read_bytes(), path, "exec", dont_inherit=True, optimize=0)
+            exec(code, vars(module))  # noqa: S102
     except (Exception, SystemExit) as error:
         message = f"the model {path} cannot be loaded: {type(error).__name__}: {error}"
         raise WrongQuestion(message, f"check that `{shell_command(['python', path])}` runs") from error

@@ -1,6 +1,7 @@
 """A plain Python class serves as the sequential specification of a history."""
 
 import random
+import sys
 import threading
 from collections import Counter
 from types import SimpleNamespace
@@ -315,3 +316,39 @@ def test_a_word_takes_any_spelling_of_a_method_and_is_reported_if_there_is_none(
     trace = sequential_trace(("a", "deposit", 1, True))
     assert finding_of(trace, Account, words={"deposit": "try-withdraw"}).outcome == "rejected"
     assert "`deposit` is not renamed" in finding_of(trace, Account, words={"deposit": "withdraw"}).reason
+
+
+class Exiting:
+    def __init__(self, exits=False):
+        if exits:
+            sys.exit()
+
+    def look(self):
+        sys.exit()
+
+
+@pytest.mark.parametrize("initial", [False, True])
+def test_a_class_cannot_end_the_program(initial):
+    finding = finding_of(sequential_trace(("a", "look", None, 1)), Exiting, initial=initial)
+    assert (finding.outcome, "SystemExit" in finding.reason) == ("unknown", True)
+
+
+def test_an_acceptance_says_that_python_skips_assertions(monkeypatch):
+    optimized = SimpleNamespace(flags=SimpleNamespace(optimize=1))
+    monkeypatch.setattr("dscheck.traces.histories.models.python_object.sys", optimized, raising=False)
+    assert "`assert`" in finding_of(sequential_trace(PAID), Account).reason
+
+
+def test_an_acceptance_says_that_the_header_has_other_initial_values(tmp_path):
+    header = '{"format": "dscheck-trace/1", "init": {"value": 0, "balance": 5}}\n'
+    events = "".join(f'{{"node": "a", "kind": "{kind}", "f": "look"}}\n' for kind in ("invoke", "ok"))
+    (tmp_path / "a.jsonl").write_text(header + events)
+    assert "only `value`" in finding_of(tmp_path / "a.jsonl", Account).reason
+
+
+def test_an_acceptance_says_that_a_method_does_not_receive_the_key():
+    class Keyed(Account):
+        def close(self, key): ...
+
+    trace = sequential_trace((*PAID, "x"), ("b", "look", None, 3, "y"))
+    assert "`deposit` does not receive its `key`" in finding_of(trace, Keyed).reason

@@ -353,3 +353,63 @@ def test_the_initial_value_may_be_none() -> None:
 def test_a_word_takes_any_spelling_of_an_action() -> None:
     trace = sequential_trace(("a", "holds", None, 0))
     assert check(trace, object_name=made(SHAPES).object({"holds": "Pair"})).outcome is not ACCEPTED
+
+
+ORACLE = """protocol Oracle
+process Source:
+    clock lamport
+    var last: stamp? = none
+    action take:
+        last = now
+    action look(result in {last}):
+        pass
+"""
+
+
+@pytest.mark.parametrize(("stamps", "outcome"), [((0, 0), REJECTED), ((1, 1), REJECTED), ((1, 2), ACCEPTED)])
+def test_timestamps_keep_their_values(stamps: tuple[int, ...], outcome: TraceOutcome) -> None:
+    calls = (call for stamp in stamps for call in [("a", "take", None, None), ("a", "look", None, stamp)])
+    assert check(sequential_trace(*calls), object_name=made(ORACLE).object({})).outcome is outcome
+
+
+HOLDER = """protocol Holder
+process Client[3]:
+    var idle: bool = true
+process Lock:
+    var owner: Client? = none
+    action acquire(caller in Client):
+        owner = caller
+    action holder(result in {owner}):
+        pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("result", "outcome"),
+    [("c1", ACCEPTED), ("1", ACCEPTED), ("Client[1]", ACCEPTED), ("Client", REJECTED), ("-1", REJECTED)],
+)
+def test_a_result_names_a_process(result: str, outcome: TraceOutcome) -> None:
+    trace = sequential_trace(("c1", "acquire", None, None), ("c2", "holder", None, result))
+    finding = check(trace, object_name=made(HOLDER).object({}))
+    assert (finding.outcome, "by its number" in finding.reason) == (outcome, False)
+
+
+def test_a_name_that_matches_only_by_its_number_is_reported() -> None:
+    trace = sequential_trace(("client-1", "acquire", None, None), ("client-2", "holder", None, "server-1"))
+    assert "`server-1` is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason
+
+
+@pytest.mark.parametrize(
+    ("variable", "initial", "outcome", "is_noted"),
+    [
+        ("set[0..3] = {1}", {}, REJECTED, False),
+        ("map[0..3, 0..3] = {1: 1}", {}, REJECTED, False),
+        ("map[0..3, 0..3] = {}", {"1": 2}, ACCEPTED, False),
+        ("set[0..3] = {}", {"held": [1]}, ACCEPTED, False),
+        ("set[0..3] = {1}", None, ACCEPTED, True),
+    ],
+)
+def test_the_initial_value_applies_or_is_reported(variable: str, initial: Any, outcome: Any, is_noted: bool) -> None:
+    text = f"protocol P\nprocess S:\n    var held: {variable}\n    action has(result in {{1 in held}}):\n        pass\n"
+    finding = check(sequential_trace(("a", "has", None, True)), object_name=made(text).object({}), initial=initial)
+    assert (finding.outcome, "sets no variable" in finding.reason) == (outcome, is_noted)

@@ -9,9 +9,20 @@ import io
 import json
 import pickle
 import re
+import sys
 import traceback
 from collections import deque
-from collections.abc import Callable, Hashable, Iterable, Mapping, MutableMapping, MutableSequence, MutableSet, Sequence
+from collections.abc import (
+    Callable,
+    Hashable,
+    Iterable,
+    Iterator,
+    Mapping,
+    MutableMapping,
+    MutableSequence,
+    MutableSet,
+    Sequence,
+)
 from decimal import Decimal
 from types import FunctionType
 from typing import Any, NoReturn
@@ -243,7 +254,7 @@ class PythonObject(ObjectType):
         arguments = [_thawed(frozen(assumed.value))] if assumed.given else []
         try:
             instance = self._model(*arguments)
-        except Exception as error:
+        except (Exception, SystemExit) as error:
             remedy = "Its constructor must take the initial value if one is given, and otherwise no argument."
             raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
         self._shared = list(filter(self._is_watched, self._class_attributes()))
@@ -261,7 +272,7 @@ class PythonObject(ObjectType):
             return False
         except (MemoryError, ModelError):
             raise
-        except Exception as error:
+        except (Exception, SystemExit) as error:
             remedy = "Correct the class. To refuse an operation, raise ValueError, LookupError or AssertionError."
             raise ModelError(f"{name} raised {_described(error)}. {remedy}") from error
         if inspect.iscoroutine(returned) or inspect.isgenerator(returned):
@@ -302,12 +313,21 @@ class PythonObject(ObjectType):
         return not self._named[operation.function.lower()].is_void or is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
+        return " ".join(dict.fromkeys(self._caveats(operations)))
+
+    def _caveats(self, operations: Sequence[Operation]) -> Iterator[str]:
+        if sys.flags.optimize:
+            yield "Python runs with -O, so the `assert` statements of imported code are skipped."
+        examples: dict[str, str] = {}
         for operation in operations:
+            method = self._named[operation.function.lower()]
+            if self._is_keyed and operation.key is not None and "key" not in method.signature.parameters:
+                yield f"`{method.name}` does not receive its `key`, and all keys share one object."
             if isinstance(recorded := operation.argument, Map) and len(recorded) == 1:
-                given: Any = _call(method := self._named[operation.function.lower()], operation).argument
+                given: Any = _call(method, operation).argument
                 if any(name in recorded and value is recorded for name, value, _ in given):
-                    return f"`{method.name}` has one parameter, so it receives the whole object {text_of(recorded)}."
-        return ""
+                    example = examples.setdefault(method.name, text_of(recorded))
+                    yield f"`{method.name}` has one parameter, so it receives the whole object {example}."
 
     def describe(self, state: State, call: Call) -> str:
         instance = self._unpickled(state)
@@ -369,7 +389,7 @@ class _Unpickler(pickle.Unpickler):
         return self._definitions[identity]
 
 
-def _described(error: Exception) -> str:
+def _described(error: BaseException) -> str:
     frame = traceback.extract_tb(error.__traceback__)[-1]
     location = "" if frame.filename == __file__ else f" at {frame.filename}:{frame.lineno}"
     return f"{type(error).__name__}{location}: {error}"

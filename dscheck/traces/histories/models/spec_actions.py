@@ -70,7 +70,7 @@ class SpecAction:
             outside: list[Failed] = []
             for _, successor, _, failed in stepper.edges((*state, *(frozenset((value,)) for value in given))):
                 if successor is not None:
-                    states[stepper.normalise(successor)[:width]] = None
+                    states[successor[:width]] = None  # Normalising would shift the timestamps that results show.
                 elif failed is not None and failed.failure.property in _BOUNDS:
                     outside.append(failed)
             outcome = self._known[key] = After(tuple(states), tuple(outside))

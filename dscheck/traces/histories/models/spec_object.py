@@ -9,7 +9,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Optional, Value
+from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Set, Value
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Parameter, System
 from dscheck.model.values import show
@@ -33,13 +33,15 @@ from dscheck.traces.histories.models.spec_actions import SpecAction, actions_of,
 
 KEY = "key"
 CALLER = "caller"
-_NUMBER_AT_END = re.compile(r"\D*(\d+)\W*")
+_NUMBER_AT_END = re.compile(r"(?!-\d)\D*(\d+)\W*")
 
 
 class _Numbered:
     """Matches the clients of one history to processes by the number at the end of their names."""
 
-    def __init__(self) -> None:
+    def __init__(self, system: System) -> None:
+        self._sizes = system.processes
+        self._by_number: dict[str, str] = {}  # the process of each name that resembles it only in its number
         self.unread: list[str] = []  # the parts of matching values that the spec lacks
         self.partial: set[str] = set()  # the ways in which values are recorded only in part
         self.typed = TypedValues(self, report_unread=self.unread.append, report_partial=self.partial.add)
@@ -53,15 +55,21 @@ class _Numbered:
             ValueError: another client has the same number.
         """
         if recorded == process:
-            return True
+            return self._sizes[process] == 1
         if _number_of(recorded) != index:
             return False
         stem = "".join(filter(str.isalpha, str(recorded))).casefold()
         if stem and stem != process.casefold():
+            self._by_number.setdefault(recorded, f"{process}[{index}]")
             first, its_stem = self._names.setdefault(index, (recorded, stem))
             if its_stem != stem:
                 raise ValueError(_same_number(first, recorded, index))
         return True
+
+    def guess(self) -> str:
+        """Return a sentence on a value that was taken for a process although no caller has that name, if any."""
+        name = min(self._by_number.keys() - self._callers.values(), default=None)
+        return "" if name is None else f"`{name}` is taken for {self._by_number[name]} by its number."
 
     def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
         """Raise `ValueError` if another client has become the same `caller`."""
@@ -144,7 +152,8 @@ class _SpecObject(ObjectType):
         self._domains = [variable.domain for variable in variables]
         self._named = spellings(actions, words)
         self._is_keyed = any(parameter.name == KEY for action in actions.values() for parameter in action.parameters)
-        self._clients = _Numbered()
+        self._clients = _Numbered(system)
+        self._initial_note = ""
         self._outside: list[Failed] = []
         self.name = system.protocol
         self.functions = frozenset(self._named)
@@ -191,7 +200,8 @@ class _SpecObject(ObjectType):
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
         ways = " and ".join(sorted(self._clients.partial))
-        return ways and f"The history gives {ways}, so the rest of that value is not checked."
+        partial = ways and f"The history gives {ways}, so the rest of that value is not checked."
+        return " ".join(filter(None, (partial, self._clients.guess(), self._initial_note)))
 
     def keeps_state(self, call: Call) -> bool:
         if len(self._first) > 1:
@@ -201,7 +211,13 @@ class _SpecObject(ObjectType):
 
     def initial(self, assumed: Assumptions) -> State:
         if assumed.value is None and assumed.given and [type(domain) for domain in self._domains] == [Optional]:
+            self._initial_note = "The initial value null replaces the header's `init`." if self._initial else ""
             return (None,)
+        is_collection = len(self._slots) == 1 and isinstance(self._domains[0], Set | Bag | List | Map)
+        if is_collection and isinstance(assumed.value, Mapping) and self._slots[0] not in assumed.value:
+            assumed = replace(assumed, value={self._slots[0]: assumed.value or []})  # Its keys are not variables.
+        if assumed.given and frozen(assumed.value) in (None, {}):
+            self._initial_note = f"The initial value {text_of(assumed.value)} sets no variable."
         if assumed.value is None and self._initial:
             assumed = replace(assumed, value=self._initial)
         if assumed.value is None:
@@ -221,7 +237,7 @@ class _SpecObject(ObjectType):
         name = self._slots[slot]
         if name not in given:
             return value
-        matches = _Numbered().typed.values(given[name], self._domains[slot])
+        matches = _Numbered(self._system).typed.values(given[name], self._domains[slot])
         if matches is None or len(matches) != 1:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value of the type of `{name}`")
         return matches[0]

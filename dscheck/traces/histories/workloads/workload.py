@@ -120,7 +120,7 @@ def is_number(value: object) -> TypeGuard[float]:
 
 def exact(number: float) -> int | Decimal:
     """Return a recorded number in a form whose sums have no binary rounding errors."""
-    return number if isinstance(number, int) else Decimal(repr(number))
+    return number if isinstance(number, int) else Decimal(repr(float(number)))
 
 
 def initial_elements(initial: Any) -> Sequence[Hashable]:
