@@ -6,9 +6,10 @@ import sys
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from datetime import UTC, date, datetime, tzinfo
 from functools import partial
+from importlib import import_module
 from types import BuiltinFunctionType
 from typing import Any
 
@@ -55,7 +56,8 @@ def clock_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
         lambda _, text, /, *given: NotImplemented if given else time.strftime(text, time.localtime()),
     )
     yield os, "times", partial(_real_clock, "os.times")
-    yield sys.modules.get("resource"), "getrusage", partial(_real_clock, "resource.getrusage")
+    with suppress(ImportError):
+        yield import_module("resource"), "getrusage", partial(_real_clock, "resource.getrusage")
     yield uuid, "_generate_time_safe", partial(_real_clock, "uuid.uuid1")
 
 

@@ -8,9 +8,10 @@ import operator
 import os
 import select
 import socket
-import sys
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from functools import partial
+from importlib import import_module
 from typing import Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
@@ -37,8 +38,9 @@ def descriptor_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
         yield os, name, partial(_refuse_simulated, f"os.{name}")
     for name in ("close", "dup"):
         yield socket, name, partial(_refuse_simulated, f"socket.{name}")
-    for name in ("fcntl", "ioctl"):
-        yield sys.modules.get("fcntl"), name, partial(_refuse_simulated, f"fcntl.{name}")
+    with suppress(ImportError):
+        for name in ("fcntl", "ioctl"):
+            yield import_module("fcntl"), name, partial(_refuse_simulated, f"fcntl.{name}")
 
 
 def _refuse_simulated(name: str, _run: Cluster, file: Any = None, /, *_: object, **named: object) -> Any:

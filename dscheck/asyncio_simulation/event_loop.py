@@ -125,7 +125,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._early_timers = early_timers
         self._thread_calls = thread_calls
         self._tasks: dict[asyncio.Task[Any], None] = {}
-        self._watched: list[asyncio.Future[Any]] = []
+        self._watched: dict[asyncio.Future[Any], None] = {}
         self._unannounced = 0  # ready callbacks that a job has added without waking the loop
         self._unannounced_timers: list[asyncio.TimerHandle] = []
         self._deadlines: dict[float, float] = {}
@@ -147,8 +147,19 @@ class SteppedLoop(BaseSelectorEventLoop):
         asyncio._set_running_loop(self)
         try:
             self._run_once()
+            if not self._early_timers:
+                self._drop_finished()
         finally:
             asyncio._set_running_loop(None)
+
+    def _drop_finished(self) -> None:
+        """Release the futures that ended without an exception. A kept result would keep its file or stream open."""
+        kept: dict[Any, None]
+        for kept in (self._tasks, self._watched):
+            for future in [future for future in kept if future.done() and future._exception is None]:
+                with suppress(AttributeError):
+                    del future.cancel  # That of `guard_exception` forms a reference cycle.
+                kept.pop(future, None)
 
     def _reach_due_timers(self) -> None:
         """Advance the clock to the timers that are due but for rounding, and keep any later one from firing.
@@ -179,6 +190,11 @@ class SteppedLoop(BaseSelectorEventLoop):
             self._unread_signals.append(number)
             self.has_new_work = True
 
+    @property
+    def has_signal_callbacks(self) -> bool:
+        """Whether a real loop would need the wake-up descriptor of the process."""
+        return bool(self._signal_callbacks)
+
     def _read_signals(self) -> None:
         self._ready.extend(filter(None, map(self._signal_callbacks.get, self._unread_signals)))
         self._unread_signals.clear()
@@ -191,7 +207,7 @@ class SteppedLoop(BaseSelectorEventLoop):
     def watch_future(self, future: asyncio.Future[Any]) -> None:
         """Treat the exception of a future like that of a task."""
         guard_exception(future)
-        self._watched.append(future)
+        self._watched[future] = None
 
     def _keep(self, task: asyncio.Task[Any]) -> None:
         if task not in self._tasks:

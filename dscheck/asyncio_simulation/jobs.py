@@ -74,6 +74,7 @@ class _Worker:
             _acquire(self._proceed)
             while self.task is not None and not self._is_ending:
                 self.task()
+                self.task = None  # An idle thread keeps neither the arguments nor the result alive.
                 if not self._is_ending:
                     self._yield()
         self._yielded.release()
@@ -121,7 +122,8 @@ class _Worker:
 
     def wake_if_unlocked(self) -> None:
         """Let the job try again if the lock that it waits for is free."""
-        if self.packet is not None and self.lock is not None and self.lock.acquire(blocking=False):
+        is_held_by_loop = getattr(self.lock, "_is_owned", bool)()  # This thread could take such an `RLock` again.
+        if self.packet is not None and self.lock is not None and not is_held_by_loop and self.lock.acquire(False):
             self.lock.release()
             self.lock = None
             self.table.network.hasten(self.packet)
@@ -248,12 +250,15 @@ class Jobs:
             self._execute(pool, job, None)
             return
         caveats.add("thread switches inside an executor job, except while it sleeps or finds a lock taken")
-        if not pool.idle:
-            suffix = "" if pool is self._unlimited else f"_{pool.running - 1}"
+        # anyio reuses its latest thread. Those of a `ThreadPoolExecutor` queue up for work, but it promises no order,
+        # and starts another if the last one has not yet reported that it is idle.
+        has_rival = pool is not self._unlimited and bool(pool.idle) and pool.running < pool.size
+        index = int(has_rival and self._choose(job, "the thread for", "reuse", "change") == "change")
+        if index == len(pool.idle):
+            suffix = "" if pool is self._unlimited else f"_{pool.running - 1 + index}"
             self._workers.append(_Worker(self._table, pool.thread_name_prefix + suffix))
             pool.idle.append(self._workers[-1])
-        # anyio reuses its latest thread, whereas those of a `ThreadPoolExecutor` queue up for work.
-        worker = pool.idle.pop(-1 if pool is self._unlimited else 0)
+        worker = pool.idle.pop(-1 if pool is self._unlimited else index)
         if pool is self._unlimited:
             pool.idle = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
         worker.task = partial(self._execute, pool, job, worker)
@@ -330,9 +335,9 @@ def sleep(_run: object, seconds: float, /) -> None:
 def job_replacements() -> Iterator[tuple[Any, str, Any]]:
     """Yield the methods through which code waits for a job, each with its replacement."""
     for kind in (LockType, type(threading.RLock())):
-        acquire = _cooperative(kind.acquire)
-        yield kind, "acquire", acquire
-        yield kind, "__enter__", acquire
+        for name in ("acquire", "acquire_lock", "__enter__"):
+            if hasattr(kind, name):
+                yield kind, name, _cooperative(kind.acquire)
     with suppress(ImportError, AttributeError):  # Some platforms have no semaphores.
         semaphore = import_module("_multiprocessing").SemLock
         take = _without_waiting(semaphore.acquire)

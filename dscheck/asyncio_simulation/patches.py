@@ -132,6 +132,7 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
         *((_REAL_SOCKET, name, _SOCKET) for name in ("recv", "recv_into", "recvfrom", "recvfrom_into")),
         *((_REAL_SOCKET, name, _SOCKET) for name in ("recvmsg", "recvmsg_into") if hasattr(_REAL_SOCKET, name)),
         *((ssl.SSLSocket, name, _SOCKET) for name in ("send", "write", "read", "do_handshake")),
+        (ssl.SSLObject, "do_handshake", "TLS"),
     ]
     for name, method in (("epoll", "register"), ("devpoll", "register"), ("kqueue", "control")):
         if isinstance(poller := getattr(select, name, None), type):

@@ -24,7 +24,7 @@ Point = tuple[Choice, int]  # a default choice, and how often it has been the de
 
 _CAUSES_OF_DIVERGENCE = (
     "look for state that outlives a run (globals, files), "
-    "an import during the run, TLS, an unseeded random.Random(), or a set of objects that are hashed by address"
+    "an import during the run, an unseeded random.Random(), or a set of objects that are hashed by address"
 )
 
 

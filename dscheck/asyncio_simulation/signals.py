@@ -28,13 +28,13 @@ def signal_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield os, "kill", _kill
     yield os, "killpg", lambda run, group, number, /: _kill(run, -group, number)
     yield _builtin, "pthread_sigmask", _change_mask
-    yield signal, "set_wakeup_fd", lambda _, fd, /, **__: -1 if fd == -1 else escape("signal.set_wakeup_fd()")
+    yield signal, "set_wakeup_fd", _set_wakeup_fd
     for name in ("pause", "pidfd_send_signal", "sigtimedwait", "sigwait", "sigwaitinfo"):
         yield _builtin, name, partial(lambda name, *_: escape(f"signal.{name}()"), name)
     yield os, "_exit", lambda *_, **__: escape("os._exit()")
     yield os, "abort", lambda _: escape("os.abort()")
-    yield signal, "alarm", _set_timer
-    yield signal, "setitimer", lambda run, _which, seconds, _interval=0: _set_timer(run, seconds)
+    yield signal, "alarm", partial(_set_timer, 0)
+    yield signal, "setitimer", lambda run, _which, seconds, _interval=0: _set_timer((0.0, 0.0), run, seconds)
 
 
 def _handler(run: Cluster, number: int, /) -> Any:
@@ -95,10 +95,16 @@ def _raise(run: Cluster, number: int, /) -> Any:
     return None
 
 
-def _set_timer(run: Cluster, seconds: float) -> Any:
-    """Leave an alarm to the process's own handler, which can still end the test."""
+def _set_wakeup_fd(run: Cluster, descriptor: int, /, **_: object) -> int:
+    if descriptor != -1 or (run.current is not None and run.current.loop.has_signal_callbacks):
+        escape("signal.set_wakeup_fd()")
+    return -1
+
+
+def _set_timer(no_timer: object, run: Cluster, seconds: float) -> Any:
+    """Leave an alarm to the process's own handler, which can still end the test. A passing run cancels none."""
     if run.signal_handlers().keys() & {signal.SIGALRM, signal.SIGVTALRM, signal.SIGPROF}:
         escape("an alarm signal")
     if seconds:
         run.log.add_doubt("an alarm signal, which follows the real clock, cannot be simulated")
-    return NotImplemented
+    return no_timer if run.log.doubt is None else NotImplemented

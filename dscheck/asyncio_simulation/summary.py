@@ -94,6 +94,7 @@ class Summary:
             f"runs stopped at {runner.limits.until:g} s of virtual time: {self._truncated:,}",
             f"event loop: the selector loop of Python {sys.version_info.major}.{sys.version_info.minor}",
             "shared by all nodes: module globals, files, the process ID and the hash seed",
+            "at the start: no context variables, and a monotonic time of 0 on at least one host",
             "not seen: clock reads and I/O inside C extensions, and times that were read before the test",
             "a pass says nothing about behaviour outside the model: see Limits in asyncio.md in the manual",
         ]

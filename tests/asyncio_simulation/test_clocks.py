@@ -4,6 +4,7 @@ import asyncio
 import math
 import os
 import random
+import sys
 import threading
 import time
 from contextlib import nullcontext
@@ -272,3 +273,15 @@ def test_a_pass_names_the_real_clock_that_it_allowed():
 
     result = assert_explored(lambda world: world.node("a", main), samples=0, allow_real_clock=True)
     assert "not simulated: time.process_time()" in str(result)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="needs the module `resource`")
+def test_a_real_clock_is_detected_in_a_module_that_a_node_imports(monkeypatch):
+    async def main(node):
+        import resource
+
+        resource.getrusage(resource.RUSAGE_SELF)
+
+    monkeypatch.delitem(sys.modules, "resource", raising=False)
+    with pytest.raises(SimulationUnknown, match="getrusage"):
+        explore_node(main)

@@ -1,6 +1,7 @@
 """Each program runs on real loopback sockets and in the simulation, and must behave in the same way."""
 
 import asyncio
+import contextvars
 import copy
 import errno
 import inspect
@@ -10,6 +11,7 @@ import platform
 import select
 import signal
 import socket
+import ssl
 import struct
 import sys
 import threading
@@ -712,3 +714,20 @@ def test_a_race_is_found_only_if_the_real_loop_has_it(kind, clients, races):
     simulated = set()
     dscheck.assert_explored(scenario, samples=60)
     assert max(simulated) == asyncio.run(real()) == (2 if races else 1)
+
+
+def test_tls_is_unknown_even_in_a_run_that_is_not_repeated():
+    async def main(node):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        with pytest.raises(ssl.SSLWantReadError):
+            context.wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO(), server_hostname="a").do_handshake()
+
+    with pytest.raises(dscheck.SimulationUnknown, match="TLS cannot be simulated"):
+        explore_node(main)
+
+
+def test_a_pass_states_how_a_node_starts():
+    async def main(node):
+        assert (time.monotonic(), len(contextvars.copy_context())) == (0, 0)
+
+    assert "at the start: no context variables, and a monotonic time of 0" in str(explore_node(main))

@@ -6,6 +6,7 @@ import multiprocessing
 import queue
 import threading
 import time
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from functools import partial
@@ -65,8 +66,44 @@ async def lock_with_timeout():
     return results
 
 
+async def lock_of_the_loop():
+    lock = threading.RLock()
+    loop = asyncio.get_running_loop()
+    with lock:
+        jobs = [loop.run_in_executor(None, time.sleep, 0.05)]
+        await asyncio.sleep(0.001)
+        jobs.append(loop.run_in_executor(None, lambda: (lock.acquire(), lock.release())))
+        await asyncio.sleep(0.001)
+    return await asyncio.gather(*jobs)
+
+
+async def lock_by_its_old_name():
+    lock = threading.Lock()
+    lock.acquire()
+    holder = asyncio.get_running_loop().run_in_executor(None, lambda: time.sleep(0.02) or lock.release())
+    await asyncio.sleep(0.001)
+    return await asyncio.to_thread(lock.acquire_lock, True, 1), await holder
+
+
+async def dropped_results():
+    with ThreadPoolExecutor(1) as pool:
+        job = weakref.ref(await asyncio.get_running_loop().run_in_executor(pool, set))
+        task = weakref.ref(await asyncio.create_task(asyncio.sleep(0, set())))
+    await asyncio.sleep(0.001)
+    return job(), task()
+
+
 @pytest.mark.parametrize(
-    "program", [initializer_and_thread_state, queueing_and_cancellation, job_after_shutdown, lock_with_timeout]
+    "program",
+    [
+        initializer_and_thread_state,
+        queueing_and_cancellation,
+        job_after_shutdown,
+        lock_with_timeout,
+        lock_of_the_loop,
+        lock_by_its_old_name,
+        dropped_results,
+    ],
 )
 def test_every_schedule_gives_the_real_result(program):
     expected = asyncio.run(program())
@@ -100,6 +137,18 @@ def test_the_idle_threads_of_an_executor_take_turns():
         assert await asyncio.to_thread(threading.get_ident) != await asyncio.to_thread(threading.get_ident)
 
     explore_node(main, bound=0, samples=0)
+
+
+@pytest.mark.parametrize(("workers", "started"), [(1, 1), (2, 0), (2, 2)])
+def test_only_an_executor_with_one_thread_keeps_jobs_on_the_same_one(workers, started):
+    async def main(node):
+        run = partial(asyncio.get_running_loop().run_in_executor, ThreadPoolExecutor(workers))
+        await asyncio.gather(*(run(time.sleep, 1) for _ in range(started)))
+        threads = [await run(threading.get_ident) for _ in range(3)]
+        assert threads[0] == threads[2], "another thread"
+
+    with pytest.raises(SimulationFailure, match="another thread") if workers > 1 else nullcontext():
+        explore_node(main, bound=1, samples=0)
 
 
 def test_a_crash_ends_a_sleeping_job_and_no_thread_is_left():

@@ -172,7 +172,7 @@ def test_an_outer_handler_of_a_signal_from_a_node_runs_in_the_simulation():
 
 
 ALONE = """
-import os, socket, dscheck
+import asyncio, os, socket, dscheck
 from signal import *
 
 async def main(node):
@@ -183,12 +183,14 @@ async def main(node):
         pass
 
 assert os.getpgrp() == os.getpid()
+alarm(1000)
 for code in {!r}:
     try:
         dscheck.assert_explored(lambda world: world.node("a", main), samples=0)
         print("pass", pthread_sigmask(SIG_BLOCK, []))
     except dscheck.SimulationUnknown:
         print("unknown")
+assert alarm(0)
 """
 
 
@@ -206,6 +208,8 @@ def test_a_signal_that_would_bypass_the_handlers_is_unknown():
         "signal(SIGPIPE, SIG_DFL); socket.socket().send(b'x')": "unknown",
         "raise_signal(SIGTERM)": "unknown",
         "sigwait([SIGWINCH])": "unknown",
+        "assert (set_wakeup_fd(-1), alarm(0), setitimer(ITIMER_REAL, 0)) == (-1, 0, (0, 0))": "pass set()",
+        "asyncio.get_running_loop().add_signal_handler(SIGWINCH, int); set_wakeup_fd(-1)": "unknown",
     }
     command = [sys.executable, "-c", ALONE.format(list(expected))]
     child = subprocess.run(command, start_new_session=True, capture_output=True, text=True, check=True, timeout=120)
