@@ -154,8 +154,8 @@ class SteppedLoop(BaseSelectorEventLoop):
 
     def _drop_finished(self) -> None:
         """Release the futures that ended without an exception. A kept result would keep its file or stream open."""
-        kept: dict[Any, None]
-        for kept in (self._tasks, self._watched):
+        collections: list[dict[Any, None]] = [self._tasks, self._watched]
+        for kept in collections:
             for future in [future for future in kept if future.done() and future._exception is None]:
                 with suppress(AttributeError):
                     del future.cancel  # That of `guard_exception` forms a reference cycle.
