@@ -27,9 +27,9 @@ from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_L
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.role_names import ARROW
-from dscheck.traces.exclusion.sections import Section, acquires_and_releases, lock_uses
+from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock, lock_uses
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.real_time.lease_overlap import event_beyond_lease
+from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
 CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
 _Unchecked = tuple[bool, str, str]  # whether a claim prevents an acceptance, its name, and a sentence about it
@@ -167,8 +167,11 @@ class _Coverage:
             yield from filter(None, [self._judge(at, event, claim) for claim in claims if not claim.is_before])
             if event.term is not None:
                 self._terms[self._member(event, NOTHING)] = event.term
-        if self._leased and (late := event_beyond_lease(trace, self._leased)) is not None:
-            yield self._beyond_lease(events[late])
+        if self._leased:  # The releases are tried last, since a late one would hide a late claim.
+            claimed = {section.end for section in self._leased}
+            for released in ([], released_sections(trace, leases_by_lock(trace))):
+                late = events_beyond_lease(trace, [*self._leased, *released])
+                yield from (self._beyond_lease(events[at]) for at in late if at in claimed)
 
     def _has_locks_or_roles(self) -> bool:
         return bool((marks_of(self._trace.events, "holds") | marks_of(self._trace.events, "role")).any())
@@ -202,8 +205,8 @@ class _Coverage:
         return is_doubt, claim.name, text + (" Record it in the fields of an event of that node." if is_doubt else "")
 
     def _judge_holder(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
-        recorded = plain(claim.state.get("lock"))
-        lock = event.lock if recorded in (None, "") else field_value("lock", recorded) or str(recorded)
+        names = (claim.state.get("lock"), event.lock, event.variables.get("lock") if self._reads_variables else None)
+        lock = next((field_value("lock", one) or str(one) for one in map(plain, names) if one not in (None, "")), None)
         since = [start for name, start in self._held[event.node].items() if lock in (None, name)]
         lease = header_value(self._trace.header, "lease")
         subject = f"{event.node} is observed with a lock"
@@ -216,7 +219,10 @@ class _Coverage:
             return None
         if not (since := [one for one in since if not self._has_expired(one, at, lease)]):
             return self._beyond_lease(event)
-        self._leased.append(Section(event.node, max(since, key=columns_of(self._trace).row.__getitem__), at))
+        start = max(since, key=columns_of(self._trace).row.__getitem__)
+        self._leased.append(Section(event.node, start, at))
+        if None in (self._trace.events[start].time, event.time):
+            return False, "lease", f"{subject} ({event.place}), and assumed to be within its lease: a `ts` is missing."
         return None
 
     @staticmethod

@@ -154,7 +154,7 @@ def group_labels(event: Event) -> Iterator[tuple[str, str]]:
     for prefix, values in (("", {**event.other, "group": event.group}), ("vars.", event.variables)):
         for name in ("group",) if has_group else GROUP_NAMES:
             value = values.get(name)
-            if isinstance(value, str | int | float) and value != "":
+            if value not in (None, ""):
                 yield prefix + name, _group_name(value)
 
 
@@ -196,7 +196,8 @@ class _Node:
         self._roles = roles
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
-        self._has_resigned = False
+        self._resignation: Status | None = None  # the last role, if it ended all leaderships
+        self._shared_terms: dict[str | None, Status | None] = {}  # the last one with which it led each group
 
     def record(self, status: Status, election: Election) -> None:
         """Add the node's next event to the election that it belongs to."""
@@ -204,10 +205,11 @@ class _Node:
         leads = status.role in self._roles.leading
         resigns = status.role in self._roles.resigning
         election.nodes.add(self.name)
-        if resigns and not (self._has_resigned or (self._leaderships if group is None else group in self._leaderships)):
+        is_repeated = self._resignation is not None and status.term in (None, self._resignation.term)
+        if resigns and not (is_repeated or (self._leaderships if group is None else group in self._leaderships)):
             election.resigning.add(self.name)
         if status.role is not None:
-            self._has_resigned = resigns and group is None
+            self._resignation = status if resigns and group is None else None
         if status.reported is not None:
             election.reports.setdefault((status.reported, status.term), status)
         if status.term is not None:
@@ -232,11 +234,12 @@ class _Node:
                 ended.resigns = resigns
                 ended.steps_down = not leads
             if leads:
+                self._shared_terms[group] = last
                 self._leaderships[group] = Leadership(self.name, term, status.term is not None, status.at, status.at)
                 election.leaderships.append(self._leaderships[group])
 
     def _record_term(self, status: Status, term: int, election: Election) -> None:
-        last = self._terms.get(election.group)
+        last = self._terms.get(election.group) or self._shared_terms.get(election.group)
         if last is not None and last.term is not None:
             election.compared_terms += 1
             if term < last.term:

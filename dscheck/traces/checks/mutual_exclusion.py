@@ -31,7 +31,7 @@ from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, tim
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.lease_overlap import (
     describe_limits,
-    event_beyond_lease,
+    events_beyond_lease,
     find_lease_overlap,
     late_release,
     released_sections,
@@ -63,7 +63,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
 def _outlasts_lease(trace: Trace) -> bool:
     """Whether a release is late. The timestamps of other events can show that even if it has none."""
     released = released_sections(trace, leases_by_lock(trace)) if marks_of(trace.events, "time").any() else []
-    return bool(released) and event_beyond_lease(trace, released) is not None
+    return bool(released and events_beyond_lease(trace, released))
 
 
 def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, str]) -> Iterator[Omission]:
@@ -73,6 +73,8 @@ def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, 
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))
         yield Omission("no holder", f"No node ever acquires a lock: `hold` is always false (seen: {locks}).", remedy)
+    if any(event.lock for event in used) and (unnamed := next((one for one in used if not one.lock), None)):
+        yield Omission("missing field", f"The `lock` of {unnamed.node} is empty ({unnamed.place}).", "Name the lock.")
     # A node may also log that it waits for a lock. That is suspicious only if it never logs an acquire or a release.
     users = {(event.node, event.lock) for event in mentions if event.holds is not None}
     stray = next((event for event in mentions if (event.node, event.lock) not in users), None)
@@ -94,22 +96,25 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
         return
     events = trace.events
     steps: dict[int, tuple[str | None, int | None]] = {}
-    for operation in operations:
-        function = operation.function.lower()
-        if function in ACQUIRE | RELEASE and operation.returned is not None and not was_refused(operation):
-            lock = events[operation.returned].lock or events[operation.call].lock
-            if not lock and operation.key is not None:
-                lock = str(field_value("lock", operation.key) or operation.key)
-            if lock is None or lock in locks:
-                is_acquire = function in ACQUIRE
-                steps[operation.returned if is_acquire else operation.call] = (
-                    lock,
-                    operation.call if is_acquire else None,
-                )
+    uses = [
+        (one, one.returned, _key_name(one.key), events[one.returned].lock or events[one.call].lock)
+        for one in operations
+        if one.function.lower() in ACQUIRE | RELEASE and one.returned is not None and not was_refused(one)
+    ]
+    by_key = {key: lock for _, _, key, lock in uses if lock in locks and key is not None and key not in locks}
+    for operation, returned, key, named in uses:
+        lock = named or (None if key is None else by_key.get(key, key))
+        if lock is None or lock in locks:
+            is_acquire = operation.function.lower() in ACQUIRE
+            steps[returned if is_acquire else operation.call] = lock, operation.call if is_acquire else None
     if (at := _unmatched_return(trace, steps)) is not None:
         end = events[at]
         reason = f"{end.node} acquires {steps[at][0] or 'a lock'} in an operation ({end.place}), but without `hold`."
         yield Omission("missing field", reason, remedy)
+
+
+def _key_name(key: object) -> str | None:
+    return None if key is None else str(field_value("lock", key) or key)
 
 
 def _unmatched_return(trace: Trace, steps: Mapping[int, tuple[str | None, int | None]]) -> int | None:

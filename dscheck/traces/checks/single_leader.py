@@ -146,8 +146,8 @@ class _Checker:
         return {node: int(columns.index[end - 1]) for node, (start, end) in rows if start < end}
 
     @cached_property
-    def _has_before(self) -> Marks:
-        return marks_of(self._trace.events, "before")
+    def _has_state(self) -> Marks:
+        return marks_of(self._trace.events, "before") | marks_of(self._trace.events, "variables")
 
     @cached_property
     def _positions(self) -> Numbers:
@@ -322,10 +322,12 @@ class _Checker:
         """Return the last event of a leadership that shows the leader's role, be it as an earlier one."""
         columns = columns_of(self._trace)
         later = columns.index[columns.row[leadership.confirmed] + 1 : columns.row[end] + 1]
-        for at in later[self._has_before[later] | (later == end)][::-1].tolist():
+        for at in later[self._has_state[later] | (later == end)][::-1].tolist():
             event = self._trace.events[at]
             for owner, name, value, is_before, state in claims_of(event):
-                is_own_role = (owner, name, is_before) == (None, "role", True)
+                is_own_role = (owner, name) == (None, "role") and (
+                    is_before or (at != end and state is event.variables)
+                )
                 if is_own_role and may_conflict(name, value, self._words) and group in (None, group_in(state, event)):
                     return int(at)
         return leadership.confirmed

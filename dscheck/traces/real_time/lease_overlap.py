@@ -14,7 +14,7 @@ from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.checker import (
     NOT_ORDERED,
     RECORD_CAUSES,
@@ -67,8 +67,8 @@ def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[ProofStep]) -
     return Exclusion(TraceOutcome.REJECTED, OUTLASTS_LEASE, fault.reason, fault.core)
 
 
-def event_beyond_lease(trace: Trace, sections: Sequence[Section]) -> int | None:
-    """Return the end of a section that cannot lie within its lease.
+def events_beyond_lease(trace: Trace, sections: Sequence[Section]) -> list[int]:
+    """Return the ends of some sections that cannot all lie within their leases, if there are any.
 
     Clocks without bounds are assumed to agree or, if the trace refutes that, to run at the right rate.
     """
@@ -77,11 +77,10 @@ def event_beyond_lease(trace: Trace, sections: Sequence[Section]) -> int | None:
     for clocks in (replace(model, skew=0), replace(model, drift_ppm=0), model) if is_unbounded else (model,):
         system = time_system(trace, clocks, sections)
         if not isinstance(solved := system.solved(), NegativeCycle):
-            return None
-        for at in solved.bounds:
-            if system.why[at] is BoundKind.LEASE:
-                return system.bounds.target[at]
-    return None
+            break
+        if ends := [system.bounds.target[at] for at in solved.bounds if system.why[at] is BoundKind.LEASE]:
+            return ends
+    return []
 
 
 def describe_limits(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> str:
@@ -94,6 +93,8 @@ def describe_limits(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> str
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
         clauses += f"; the length of {counted(untimed, 'section')} is not checked in full, for lack of timestamps"
+    if (kinds_of(trace.events, ("fail",))[[one.end for one in sections if one.end is not None]]).any():
+        clauses += "; it is assumed that a `fail` event with `hold: true` renews a lease"
     return clauses + ("; it is assumed that the gaps hide no renewal" if trace.header.gaps else "")
 
 
@@ -150,6 +151,16 @@ class _Leases:
         system = time_system(self._trace, self.model, released_sections(self._trace, self._locks), exact=True)
         solved = system.solved()
         return RealTime(system, solved) if isinstance(solved, Times) else None
+
+    @cached_property
+    def _releases(self) -> dict[int | None, int | None]:
+        """The next release after each acquire, or None if there is none."""
+        releases: dict[int | None, int | None] = {}
+        for sections in self._locks.values():
+            for section in reversed(sections):
+                if section.start is not None:
+                    releases[section.start] = releases.get(section.end, section.end)
+        return releases
 
     def unordered_pairs(self, sections: Sequence[Section]) -> Iterator[tuple[Section, Section]]:
         """Yield sections of different nodes of which neither is certainly over before the other begins."""
@@ -209,8 +220,12 @@ class _Leases:
         )
 
     def _seen_from(self, later: Section, section: Section) -> Section:
-        """Drop the end of a section if `later` is known to begin before it, even at the same time. Expiry remains."""
-        return replace(section, end=None) if self._precedes(later.start, section.end) else section
+        """Drop the end of a section if `later` is known to begin before it, even at the same time. Expiry remains.
+
+        A renewal frees the lock not even for an instant, so the release after it takes its place.
+        """
+        end = self._releases.get(section.end, section.end)
+        return Section(section.node, section.start, None if self._precedes(later.start, end) else end)
 
     def _touch_unclearly(self, first: Section, second: Section) -> bool:
         """Whether `second` begins with the timestamp at which `first` ends, but on an earlier line."""
@@ -263,7 +278,8 @@ class _Leases:
             return "overlap possible", f"Some causes of the acquires are unknown. {RECORD_CAUSES}."
         real = self._real_if_exact
         pair = self._seen_from(second, first), self._seen_from(first, second)
-        if real is None or not real.could_both_hold(*pair, model.lease):
+        is_timed = all(one.end is None or trace.events[one.end].time is not None for one in pair)
+        if real is None or not real.could_both_hold(*(pair if is_timed else (first, second)), model.lease):
             return "overlap possible", f"{TOO_CLOSE}."
         return "", ""
 

@@ -193,6 +193,32 @@ VERDICTS = {
     "second synonym": (TOTAL, following_elsewhere(lambda name: {"region_id": 1, "tablet": name}), 3),
     "partition with a name": (TOTAL, following_elsewhere(lambda name: {"partition": name}), 3),
     "group against its variable": (TOTAL, following_elsewhere(lambda name: {"group": 1, "vars": {"group": name}}), 3),
+    "groups that list their members": (TOTAL, following_elsewhere(lambda name: {"group": ["a", "b", name]}), 3),
+    "second synonym as a list": (TOTAL, following_elsewhere(lambda name: {"shard": 1, "range": [name]}), 3),
+    "term that falls below a shared one": (
+        {},
+        [
+            event("a", term=7),
+            event("a", role="leader", group=2),
+            *(one | {"group": g} for one in ELECTED for g in (1, 2)),
+        ],
+        1,
+    ),
+    "leader that speaks in another group": (
+        CRASHES,
+        [
+            *(one | {"group": 1} for one in SUCCESSION),
+            event("a", role="follower", group=2, vars=WAS_LEADER | {"group": 1}),
+            event("a", role="follower", group=1),
+        ],
+        1,
+    ),
+    "observation that names its lock afterwards": (
+        TOTAL,
+        [*TWO_LOCKS, event("b", observes=True, vars={"lock": "L"}, vars_before={"hold": True})],
+        3,
+    ),
+    "lock without a name": (TOTAL, [*TWO_LOCKS[:-1], TURNS[2] | {"lock": ""}], 3),
     "group as a float": (
         {},
         [ELECTED[0] | {"group": 1}, ELECTED[1] | {"group": 1}, ELECTED[1] | WAS_LEADER | {"group": 1.0}],
@@ -255,6 +281,13 @@ SINGLE_CHECKS = {
         3,
     ),
     "operation within a lease": ("clock-bounds", LEASE | TOTAL, [*TIMED_TURNS[:3], *CALLS, TIMED_TURNS[3]], 3),
+    "operation on the key of a lock": (
+        "mutual-exclusion",
+        TOTAL,
+        [*TURNS[2:], lock_operations("k")[0], lock_operations("k")[1] | HAD_LOCK]
+        + [call | {"node": "b"} for call in lock_operations("k")],
+        3,
+    ),
     "holder of no lock": ("clock-bounds", LEASE, [event("b", hold=True, ts=5), *TIMED_TURNS], 3),
 }
 
@@ -271,6 +304,19 @@ ASSUMPTIONS = {
         for check in ("mutual-exclusion", "clock-bounds")
     },
     "lease from before the trace": (LEASE, TIMED_TURNS[1:], {"checks": "clock-bounds"}, "begun before the trace"),
+    "observation without a time": (LEASE, [TIMED_TURNS[0], OBSERVED, *TIMED_TURNS[2:]], {}, "within its lease"),
+    "renewal that fails": (
+        LEASE,
+        [TIMED_TURNS[0], TURNS[0] | {"kind": "fail", "ts": 5}, *TIMED_TURNS[1:]],
+        {"checks": "mutual-exclusion"},
+        "a `fail` event with `hold: true` renews",
+    ),
+    "second resignation": (
+        {},
+        [ELECTED[0], *(event("a", role="resigned", term=term) for term in (1, 2)), event("b", role="leader", term=2)],
+        {},
+        "resigns without a recorded leadership",
+    ),
     "list of holds": (TOTAL, [TURNS[0] | {"vars": {"hold": ["L", "M"]}}, *TURNS[1:]], {}, "`hold` of a at"),
     "list of roles": ({}, [ELECTED[0] | {"vars": {"role": ["leader"] * 2}}, ELECTED[1]], {}, "`role` of a at"),
     "empty role": (TOTAL, [SUCCESSION[0], event("a", role=""), SUCCESSION[2]], {}, "other roles: (empty)"),
@@ -439,6 +485,18 @@ LEASES = {
     "overlap behind a doubt": (LEASE, [*BOTH_ACQUIRE, *TOLD, release("a", 10), *INSTANT], 1),
     "lines across an instant": (LEASE, [*BOTH_ACQUIRE, *BOTH_RELEASE, *INSTANT], 3),
     "turns around an instant": (LEASE, [acquire("a", 0), release("a", 10), *INSTANT, acquire("b", 10)], 0),
+    "instant at a renewal": (LEASE, [acquire("a", 0), acquire("a", 10), release("a", 20), *INSTANT], 1),
+    "instant at a late renewal": (LEASE | {"lease": 10}, [acquire("a", 0), *INSTANT, acquire("a", 10)], 0),
+    "release at a renewal": (LEASE, [acquire("a", 0), acquire("a", 10), release("a", 10), acquire("b", 10)], 0),
+    "untimed release after a renewal": (LEASE, [acquire("a", 0), acquire("a", 10), release("a"), acquire("b", 10)], 3),
+    "held after another lease began": (
+        LEASE,
+        [
+            *(acquire("a", 0), acquire("b", 100, ts_err=100) | {"lock": "M"}, *TOLD, HOLDING),
+            *(release("b", 250) | {"lock": "M"}, acquire("b", 300)),
+        ],
+        3,
+    ),
     "held on a later line": (LEASE | TOTAL, [acquire("a", 0), event("b", ts=200), HOLDING, acquire("b", 300)], 3),
     "held on an early line": (LEASE | TOTAL, [acquire("a", 0), event("b", ts=50), HOLDING, acquire("b", 300)], 0),
     "held by a slow clock": (
