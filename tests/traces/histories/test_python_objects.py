@@ -352,3 +352,9 @@ def test_an_acceptance_says_that_a_method_does_not_receive_the_key():
 
     trace = sequential_trace((*PAID, "x"), ("b", "look", None, 3, "y"))
     assert "`deposit` does not receive its `key`" in finding_of(trace, Keyed).reason
+
+
+@pytest.mark.parametrize("method", [lambda self, *items, **options: None, lambda self, item=0, /, **options: None])
+def test_an_argument_for_a_positional_parameter_does_not_become_a_keyword(method):
+    finding = finding_of(sequential_trace(("a", "add", 1, None)), type("Items", (), {"add": method}))
+    assert (finding.outcome, "does not fit" in finding.reason) == ("unknown", True)

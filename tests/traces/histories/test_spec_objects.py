@@ -413,3 +413,37 @@ def test_the_initial_value_applies_or_is_reported(variable: str, initial: Any, o
     text = f"protocol P\nprocess S:\n    var held: {variable}\n    action has(result in {{1 in held}}):\n        pass\n"
     finding = check(sequential_trace(("a", "has", None, True)), object_name=made(text).object({}), initial=initial)
     assert (finding.outcome, "sets no variable" in finding.reason) == (outcome, is_noted)
+
+
+def test_a_caller_of_another_process_set_is_reported() -> None:
+    text = f"{HOLDER}    action ping(caller in Server):\n        pass\nprocess Server[2]:\n    var up: bool = true\n"
+    calls = [("client-1", "acquire", None, None), ("server-1", "ping", None, None), ("c2", "holder", None, "server-1")]
+    finding = check(sequential_trace(*calls), object_name=made(text).object({}))
+    assert "`server-1` is taken for Client[1]" in finding.reason
+
+
+MODES = """protocol Modes
+enum Mode = idle | busy
+process Client[2]:
+    var up: bool = true
+process Store:
+    var owner: Client? = none
+    var items: set[1..1] = {}
+    var mode: Mode = idle
+    action change(before in Mode, after in Mode):
+        mode = after
+"""
+
+
+@pytest.mark.parametrize(
+    ("initial", "argument", "text"),
+    [
+        ({"owner": "server-1"}, ["idle", "busy"], "`server-1` is taken for Client[1]"),
+        ({"items": 1}, ["idle", "busy"], "by its length"),
+        ({"mode": {"busy": 3}}, ["idle", "busy"], "not a valid initial value"),
+        ({"mode": "busy"}, {"busy": None}, "takes before, after"),
+    ],
+)
+def test_initial_values_and_arguments_are_not_guessed_silently(initial: Any, argument: Any, text: str) -> None:
+    trace = sequential_trace(("a", "change", argument, None))
+    assert text in check(trace, object_name=made(MODES).object({}), initial=initial).reason

@@ -141,6 +141,9 @@ def _call(method: _Method, operation: Operation) -> Call:
         arguments[others[0]] = recorded
     elif recorded is not None:
         raise _wrong_arguments(method, operation)
+    unnamed = {name for name, one in parameters.items() if one.kind in (one.POSITIONAL_ONLY, one.VAR_POSITIONAL)}
+    if not unnamed.isdisjoint(arguments):  # A `**` parameter would take them.
+        raise _wrong_arguments(method, operation)
     try:
         method.signature.bind(**arguments)
     except TypeError:

@@ -41,7 +41,7 @@ class _Numbered:
 
     def __init__(self, system: System) -> None:
         self._sizes = system.processes
-        self._by_number: dict[str, str] = {}  # the process of each name that resembles it only in its number
+        self._by_number: set[tuple[str, str, int]] = set()  # each name with a process of which it has only the number
         self.unread: list[str] = []  # the parts of matching values that the spec lacks
         self.partial: set[str] = set()  # the ways in which values are recorded only in part
         self.typed = TypedValues(self, report_unread=self.unread.append, report_partial=self.partial.add)
@@ -60,16 +60,17 @@ class _Numbered:
             return False
         stem = "".join(filter(str.isalpha, str(recorded))).casefold()
         if stem and stem != process.casefold():
-            self._by_number.setdefault(recorded, f"{process}[{index}]")
+            self._by_number.add((recorded, process, index))
             first, its_stem = self._names.setdefault(index, (recorded, stem))
             if its_stem != stem:
                 raise ValueError(_same_number(first, recorded, index))
         return True
 
     def guess(self) -> str:
-        """Return a sentence on a value that was taken for a process although no caller has that name, if any."""
-        name = min(self._by_number.keys() - self._callers.values(), default=None)
-        return "" if name is None else f"`{name}` is taken for {self._by_number[name]} by its number."
+        """Return a sentence on a value that was taken for a process and is not its name as a caller, if any."""
+        callers = {(name, of.process, index) for (of, index), name in self._callers.items() if isinstance(of, Id)}
+        guess = min(self._by_number - callers, default=None)
+        return "" if guess is None else "`{}` is taken for {}[{}] by its number.".format(*guess)
 
     def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
         """Raise `ValueError` if another client has become the same `caller`."""
@@ -237,8 +238,8 @@ class _SpecObject(ObjectType):
         name = self._slots[slot]
         if name not in given:
             return value
-        matches = _Numbered(self._system).typed.values(given[name], self._domains[slot])
-        if matches is None or len(matches) != 1:
+        matches = self._clients.typed.values(given[name], self._domains[slot])
+        if matches is None or len(matches) != 1 or self._clients.unread:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value of the type of `{name}`")
         return matches[0]
 
@@ -281,8 +282,8 @@ def _argument(action: SpecAction, parameter: Parameter, operation: Operation, cl
     elif parameter.name == CALLER:
         number = _number_of(operation.process) if isinstance(_inner(parameter.domain), Int) else None
         recorded = operation.process if number is None else number
-    elif isinstance(recorded, Mapping):
-        recorded = recorded.get(parameter.name, recorded)
+    elif isinstance(recorded, Mapping) and parameter.name in recorded:
+        recorded = recorded[parameter.name]
     elif len(positional) > 1:
         if not isinstance(recorded, tuple) or len(recorded) != len(positional):
             names = ", ".join(other.name for other in positional)
