@@ -356,11 +356,12 @@ class _Verification:
             return None
         if options.model is not None:
             return options.model if names_a_spec(options.model) else None
-        if declared is not None and options.spec is None:
-            return resolve_spec_path(file, declared) if names_a_spec(declared) else None
-        if spec is None or not any("model" in check.options for check in self._checks):
-            return None
-        return spec if self._loaded_specs().is_object(spec, trace, file) else None
+        may_replace = (declared is None or options.spec is not None) and any(
+            "model" in check.options for check in self._checks
+        )
+        if may_replace and spec is not None and self._loaded_specs().is_object(spec, trace, file):
+            return spec
+        return resolve_spec_path(file, declared) if declared is not None and names_a_spec(declared) else None
 
     def _findings(
         self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None

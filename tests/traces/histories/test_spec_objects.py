@@ -447,3 +447,12 @@ process Store:
 def test_initial_values_and_arguments_are_not_guessed_silently(initial: Any, argument: Any, text: str) -> None:
     trace = sequential_trace(("a", "change", argument, None))
     assert text in check(trace, object_name=made(MODES).object({}), initial=initial).reason
+
+
+def test_a_spec_that_is_no_object_leaves_the_model_of_the_header_in_force(tmp_path: Path) -> None:
+    once = "protocol Once\nprocess P:\n    var x: 0..1 = 0\n    action write(v in 0..1) when x == 0:\n        x = v\n"
+    (tmp_path / "once.dsc").write_text(once)
+    (tmp_path / "nodes.dsc").write_text("protocol Nodes\nprocess N[2]:\n    action tick:\n        pass\n")
+    write = "".join(f'{{"node": "N[0]", "kind": "{kind}", "f": "write", "value": 1}}\n' for kind in ("invoke", "ok"))
+    (tmp_path / "a.jsonl").write_text('{"format": "dscheck-trace/1", "model": "once.dsc"}\n' + write * 2)
+    assert dscheck.verify(tmp_path / "a.jsonl", spec=tmp_path / "nodes.dsc").outcome == "rejected"
