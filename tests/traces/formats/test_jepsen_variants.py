@@ -124,3 +124,11 @@ def test_ambiguous_key_value_pairs_are_reported(calls: list[tuple[str, str, str]
 def test_other_tools_write_seconds_and_dates(written: str, nanoseconds: int) -> None:
     (event,) = read(f'{{"process": 0, "type": "invoke", "f": "read", "value": null, "time": {written}}}').events
     assert event.time == nanoseconds
+
+
+@pytest.mark.parametrize("value", ["1 2", "1,000"])
+@pytest.mark.parametrize("repeats", [1, 500])
+def test_a_number_is_read_whole_without_tabs(value: str, repeats: int) -> None:
+    lines = [*["0 :invoke :read nil", "0 :ok :read 1"] * repeats, "0 :invoke :read nil", f"0 :ok :read {value}"]
+    with pytest.raises(TraceError, match="and one value"):
+        read("".join(f"INFO jepsen.util - {line}\n" for line in lines))

@@ -456,3 +456,11 @@ def test_a_spec_that_is_no_object_leaves_the_model_of_the_header_in_force(tmp_pa
     write = "".join(f'{{"node": "N[0]", "kind": "{kind}", "f": "write", "value": 1}}\n' for kind in ("invoke", "ok"))
     (tmp_path / "a.jsonl").write_text('{"format": "dscheck-trace/1", "model": "once.dsc"}\n' + write * 2)
     assert dscheck.verify(tmp_path / "a.jsonl", spec=tmp_path / "nodes.dsc").outcome == "rejected"
+
+
+@pytest.mark.parametrize(("name", "outcome"), [("C.x", REJECTED), ("P.x", ACCEPTED), ("x", ACCEPTED)])
+def test_an_initial_value_is_for_the_process_that_it_names(name: str, outcome: TraceOutcome) -> None:
+    variable = "    var x: 0..3 = 0\n"
+    text = f"protocol D\nprocess C:\n{variable}process P:\n{variable}    action read(result in {{x}}):\n        pass\n"
+    model = made(text).object({}, {name: 2})
+    assert check(sequential_trace(("a", "read", None, 2)), object_name=model).outcome is outcome

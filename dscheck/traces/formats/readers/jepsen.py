@@ -126,6 +126,7 @@ _OPERATION = lazy_pattern(
 )
 _FROM_HERE = lazy_pattern(rf"{_LOGGED}:?[\w-]+\s+:[a-z]+\s")
 _WITHOUT_TABS = lazy_pattern(r"\s*\d+\s+:(?:invoke|ok|fail|info)\b")
+_SPLIT_NUMBER = lazy_pattern(r"\S+\s+-?[\d.]+[,\s]+-?\d")  # Without tabs, other text after a value may be an error.
 _MAX_CACHED_LENGTH = 40
 _ANY_LOGGER = r"\t[A-Z]+\t\[[^]\n]*\] jepsen\.[\w.-]+: "  # the first operation may come much later
 _LOG_SIGNATURE = lazy_pattern(
@@ -180,8 +181,10 @@ def _log_line(line: str, file: str, number: int) -> dict[str, Any] | None:
 def _require_one_value(rest: str, place: Place) -> None:
     """Raise `TraceError` if the columns of the function and the value have more text, which would pass for an error."""
     text = " ".join(rest.split("\t")[:2])
+    if "\t" not in rest and not _SPLIT_NUMBER.match(rest):
+        return
     with suppress(TraceError):
-        if "\t" not in rest or len(list(values(text, place.file, place.line))) <= len(("f", "value")):
+        if len(list(values(text, place.file, place.line))) <= len(("f", "value")):
             return
     raise TraceError(place, f"{shortened(text)} is not one function and one value", "put an error after another tab")
 

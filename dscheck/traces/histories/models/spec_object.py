@@ -112,10 +112,9 @@ class SpecObjects:
         return tuple(self._actions)
 
     @property
-    def variables(self) -> Mapping[str, str]:
-        """The short name of each variable, by that name and by its name with the process."""
-        short = {variable.name: variable.name.rpartition(".")[2] for variable in self.system.variables}
-        return {name: name for name in short.values()} | short
+    def variables(self) -> set[str]:
+        """The name of each variable, with and without its process."""
+        return {name for variable in self.system.variables for name in (variable.name, variable.name.split(".")[-1])}
 
     def object(self, words: Mapping[str, str], initial: Mapping[str, Any] | None = None) -> ObjectType:
         """Build the specification for one history.
@@ -125,7 +124,7 @@ class SpecObjects:
             initial: the header's `init`. Its variables apply unless the history has an initial value.
         """
         names = self.variables
-        given = {names[name]: value for name, value in (initial or {}).items() if name in names}
+        given = {name: value for name, value in (initial or {}).items() if name in names}
         return _SpecObject(self.system, self._actions, self._first, words, given)
 
 
@@ -149,6 +148,7 @@ class _SpecObject(ObjectType):
         self._initial = initial
         variables = [variable for variable, _ in layout_of(system).slots]
         self._slots = [variable.name.rpartition(".")[2] for variable in variables]
+        self._full_names = [variable.name for variable in variables]
         self._is_ghost = [variable.ghost for variable in variables]
         self._domains = [variable.domain for variable in variables]
         self._named = spellings(actions, words)
@@ -226,7 +226,7 @@ class _SpecObject(ObjectType):
         given = assumed.value if isinstance(assumed.value, Mapping) else None
         if given is None and len(self._slots) == 1:
             given = {self._slots[0]: assumed.value}
-        if given is None or not set(given) <= set(self._slots):
+        if given is None or not set(given) <= {*self._slots, *self._full_names}:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
         states: dict[State, None] = {}
         for first in self._first:
@@ -235,7 +235,7 @@ class _SpecObject(ObjectType):
         return next(iter(states)) if len(states) == 1 else _AnyOf(tuple(states))
 
     def _given(self, assumed: Assumptions, given: Mapping[str, Any], slot: int, value: Value) -> Value:
-        name = self._slots[slot]
+        name = self._full_names[slot] if self._full_names[slot] in given else self._slots[slot]
         if name not in given:
             return value
         matches = self._clients.typed.values(given[name], self._domains[slot])
