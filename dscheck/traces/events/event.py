@@ -27,6 +27,7 @@ GROUP_SYNONYMS = (
     "group_id", "groupId", "raft_group", "shard", "shard_id", "shardId", "shardID", "partition", "partition_id",
     "partitionId", "range", "range_id", "rangeId", "rangeID", "region_id", "tablet", "tablet_id",
 )  # fmt: skip
+GROUP_NAMES = ("group", *GROUP_SYNONYMS)
 
 
 @record

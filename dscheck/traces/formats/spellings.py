@@ -26,11 +26,12 @@ def _fractions_in(value: Any) -> list[float]:
     return [value] if isinstance(value, float) else []
 
 
-def _texts_of(number: float, cells: Iterable[Any]) -> list[str]:
-    """Return each text in the cells from which a fraction may have been read."""
-    if isinstance(number, int):
-        return []
-    return [text for cell in cells for text in _FRACTION.findall(str(cell)) if float(text) == number]
+def _texts_by_number(cells: Iterable[Any]) -> dict[float, list[str]]:
+    """Return the texts in some cells from which each fraction may have been read."""
+    texts: dict[float, list[str]] = {}
+    for text in dict.fromkeys(text for cell in cells for text in _FRACTION.findall(str(cell))):
+        texts.setdefault(float(text), []).append(text)
+    return texts
 
 
 class Spellings:
@@ -41,7 +42,10 @@ class Spellings:
         notes: a note on the first difference that is assumed to be harmless.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, sources: Iterable[tuple[str, str]] = ()) -> None:
+        """Take pairs of a record's key and the native field that is read from it."""
+        renamed = ((key, _TYPED_FIELDS[field]) for key, field in sources if field in _TYPED_FIELDS)
+        self._sources = [*_TYPED_FIELDS.items(), *renamed]
         self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
         self.notes: tuple[str, ...] = ()
 
@@ -64,12 +68,21 @@ class Spellings:
                 self.problem(_ANY_TEXT, frozen(native.get("value")), str(whole[0]), place)
         for field, noun in _TYPED_FIELDS.items():
             value = native.get(field)
-            for number in (value,) if value.__class__ is int else _fractions_in(value):
-                texts = _texts_of(number, (cells.get(field),)) or _texts_of(number, cells.values())
-                for text in texts or (str(number),):
-                    if problem := self.problem(noun, number, text, place):
-                        return problem
+            if value.__class__ is int and (problem := self.problem(noun, value, str(value), place)):
+                return problem
+            for number, text in self._spelled(_fractions_in(value), cells, noun):
+                if problem := self.problem(noun, number, text, place):
+                    return problem
         return ""
+
+    def _spelled(self, fractions: list[float], cells: Mapping[str, Any], noun: str) -> Iterator[tuple[float, str]]:
+        """Yield each fraction with its texts in the cells of its field, or else in any cell."""
+        if not fractions:
+            return
+        texts = _texts_by_number(cells[key] for key, of in self._sources if of == noun and key in cells)
+        if not texts.keys() >= set(fractions):
+            texts = _texts_by_number(cells.values()) | texts
+        yield from ((number, text) for number in fractions for text in texts.get(number, (str(number),)))
 
     def problems_in(self, trace: Trace) -> Iterator[tuple[Place, str]]:
         """Add the texts of a whole file, and yield the location and the problem of each that differs."""

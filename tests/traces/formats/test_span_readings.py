@@ -1,10 +1,13 @@
 """Readings of spans and mapped values that must not hide a violation, or that an acceptance must state."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
 import dscheck
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats import spellings
 from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, LEADER, OTHER, RELEASE, span
 
 CANDIDATE = {"role": "candidate"}
@@ -154,6 +157,27 @@ def test_translation_may_confuse_two_versions(verify):
 @pytest.mark.parametrize("rows", ["1,2,1,write,[1.10],\n3,4,1,read,,[1.1]", "1.1,2,1,write,1.10,\n3,4,1,read,,1.1"])
 def test_table_may_confuse_two_versions(verify, rows):
     assert verify(f"start,end,client,op,arg,result\n{rows}\n").outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("text", "mapping"),
+    [
+        ("client,op,arg,result,start,end\n1,write,0.5,,0.25,0.50\n2,read,,0.5,1.00,1.25\n", None),
+        (
+            "n=a k=invoke f=write v=0.5\nn=a k=ok f=write v=0.5 took=0.50\nn=a k=invoke f=read\nn=a k=ok v=0.5",
+            OPERATIONS,
+        ),
+    ],
+)
+def test_time_that_equals_a_value_is_no_spelling_of_it(verify, text, mapping):
+    assert verify(text, mapping=mapping).outcome == "accepted"
+
+
+def test_list_of_fractions_is_searched_once(monkeypatch):
+    searched = []
+    monkeypatch.setattr(spellings, "_FRACTION", SimpleNamespace(findall=lambda text: searched.append(text) or []))
+    spellings.Spellings().record_problem({"v": "[0.5,1.5,2.5]"}, {"value": [0.5, 1.5, 2.5]}, Place("log", 1))
+    assert len(searched) == 1
 
 
 def test_null_that_a_rule_drops_is_stated(verify, tmp_path):

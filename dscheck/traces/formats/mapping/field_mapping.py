@@ -17,7 +17,7 @@ from typing import Any, Literal
 from dscheck.record import mutable, record
 from dscheck.spelling import closest, hint
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, TraceHeader
+from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER, Place, TraceHeader
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed
 from dscheck.traces.formats.header_fields import (
     HEADER_NAMES,
@@ -236,6 +236,12 @@ class FieldMapping:
         return frozenset(path for rule in (*self.rules, *self.keep) for path in rule.paths)
 
     @property
+    def sources(self) -> list[tuple[str, str]]:
+        """Pairs of a key that a rule may read and the field of that rule."""
+        paths = ((path, rule.name) for rule in self.rules for path in rule.paths)
+        return [(key, name) for path, name in paths for key in (path, path.partition(".")[0])]
+
+    @property
     def is_partial(self) -> bool:
         """Whether the rules cannot describe an event by themselves, and so only amend the default interpretation."""
         return "node" not in self.fields or self.fields <= {"node", "ts"}
@@ -347,7 +353,7 @@ class FieldMapping:
         parts = [rule for rule in self.rules if rule.name.startswith(("vars.", "vars_before.", "args."))]
         if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.lines[0].drops_null):
             notes = (*notes, f"In these lines of {self.file}, null is assumed to mean no value, not `none`: {lines}.")
-        for name, keys in (("term", ("term",)), ("group", ("group", *GROUP_SYNONYMS))):
+        for name, keys in (("term", ("term",)), ("group", GROUP_NAMES)):
             key = next((key for key in keys if key in names), None)
             if not self.is_partial and "role" in self.fields and key and name not in self.fields:
                 notes = (*notes, f"{self.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")

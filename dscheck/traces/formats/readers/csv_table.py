@@ -190,7 +190,9 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     table = table_in(source.head.split("\n"))
     options = replace(options, times=options.times.over(_times_of_columns(table, mapping_of(options))))
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
-    reader = MappedReader(source.name, options, table.native_record, point="." if table.separator == "," else None)
+    point = "." if table.separator == "," else None
+    columns = zip(table.names, table.fields, strict=True)
+    reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
     _skip_title(source.head, table, reader.skipped)
     notes: dict[str, str] = {}
     trace = reader.trace(_rows(source, table, reader.skipped, notes, named=not reader.mapping.rules), NAME, why)

@@ -55,6 +55,7 @@ class MappedReader:
         has_chatter: the file is a service log, most of whose records are not events.
         point: the decimal separator of timestamps, if it is known.
         groups: the named groups of a pattern.
+        columns: the name and the native field of each column of a table.
 
     Attributes:
         mapping: the parsed mapping file.
@@ -70,11 +71,12 @@ class MappedReader:
         has_chatter: bool = False,
         point: str | None = None,
         groups: Iterable[str] = (),
+        columns: Iterable[tuple[str, str]] = (),
     ) -> None:
         self.mapping = mapping_of(options).with_groups(groups)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self._times = TimestampParser(point, options.times)
-        self._spellings = Spellings()
+        self._spellings = Spellings((*self.mapping.sources, *columns))
         self._ambiguities = Ambiguities(self.mapping, self._spellings)
         self._reading = GuessedReading(self.mapping)
         self._file = file

@@ -200,7 +200,7 @@ class _Execution:
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
         self.unordered: dict[str, Place] = {}
-        self.spellings = Spellings()
+        self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:
