@@ -11,7 +11,7 @@ import os
 import re
 import time
 import warnings
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
@@ -99,8 +99,10 @@ class TraceRecorder:
             raise ValueError(f"order must be one of {', '.join(ORDERS)}, not {order!r}")
         self._name = name
         self._snapshots = Snapshots()
-        if header.get("nodes") is not None:
-            header["nodes"] = list(map(text_of_name, header["nodes"]))
+        if isinstance(nodes := header.pop("nodes", None), Iterable) and not isinstance(nodes, str):
+            header["nodes"] = list(map(text_of_name, nodes))
+        elif nodes is not None:
+            warnings.warn(f"nodes={nodes!r} is ignored; pass a list of names", stacklevel=2)
         parsed = _parsed_header({field: header.pop(field) for field in _PARSED_FIELDS if field in header})
         if initial and parsed.initial:
             raise ValueError("`init` and `initial` are the same header field; pass only one of the two")

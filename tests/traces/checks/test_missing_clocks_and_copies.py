@@ -126,6 +126,12 @@ def test_recorder_keeps_the_declared_nodes():
     assert dscheck.verify(recorder).exit_code() == 3
 
 
+@pytest.mark.parametrize("nodes", [3, "abc"])
+def test_recorder_warns_of_nodes_that_are_no_list(nodes):
+    with pytest.warns(UserWarning, match="list of names"):
+        assert dscheck.TraceRecorder(nodes=nodes).trace.header.nodes == ()
+
+
 def to(node, msg, peer, **fields):
     return send(node, msg, peer=peer, **fields)
 
