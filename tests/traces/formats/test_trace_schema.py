@@ -10,6 +10,7 @@ import jsonschema
 import pytest
 
 from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import GUESSED, GUESSED_TYPES, HEADER_FIELDS
 from dscheck.traces.formats.readers import read_source
@@ -31,6 +32,7 @@ def test_schema_is_valid_and_lists_every_field() -> None:
         *FIELDS,
         "other",
         "observes",
+        *(ALIKE, CONFUSED, LOSSY),
     }
 
 
