@@ -59,18 +59,18 @@ def _is_message(event: Record) -> bool:
     return event.get("kind") in ("send", "recv")
 
 
-def _clocked_messages(records: list[Record]) -> list[object]:
+def _clocked_messages(records: list[Record]) -> set[str]:
     """Return the ids of the messages that have a clock. The clocks of sends or deliveries alone would have gaps."""
     clocked = [event for event in records if not _CLOCK_FIELDS.isdisjoint(event)]
     if any(all(event.get("kind") == kind for event in clocked) for kind in ("send", "recv")):
-        return []
-    return [event.get("msg") for event in clocked if _is_message(event)]
+        return set()
+    return {str(event.get("msg")) for event in clocked if _is_message(event)}
 
 
-def _without_messages(records: list[Record], kept: list[object]) -> Iterator[Record]:
+def _without_messages(records: list[Record], kept: set[str]) -> Iterator[Record]:
     """Omit the messages whose ids are not `kept`, except for a role, a term or a lock that is recorded with one."""
     for event in records:
-        if not _is_message(event) or event.get("msg") in kept:
+        if not _is_message(event) or str(event.get("msg")) in kept:
             yield event
         elif event.keys() & _EXCLUSION_FIELDS:
             yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
@@ -141,13 +141,13 @@ class TraceChecks:
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
         return self._cached(self._built_in, [*others, *local])
 
-    def _note_omissions(self, records: list[Record], clocked: list[object]) -> None:
+    def _note_omissions(self, records: list[Record], clocked: set[str]) -> None:
         """Remember the recorded fields and the messages that no check sees."""
         for event in records:
             self._uncompared |= _uncompared_fields(event, has_spec=self.has_spec) - (
                 _CLOCK_FIELDS if clocked else set()
             )
-        omitted = [event.get("msg") for event in records if _is_message(event) and event.get("msg") not in clocked]
+        omitted = [event.get("msg") for event in filter(_is_message, records) if str(event.get("msg")) not in clocked]
         if omitted and not all(map(_CLOCK_FIELDS.isdisjoint, records)):
             self._assumptions[_UNCLOCKED_MESSAGES] = _UNCLOCKED_MESSAGES
         if not all(name is None or is_simulated_id(name) for name in omitted):
