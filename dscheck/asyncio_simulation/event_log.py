@@ -9,14 +9,13 @@ from typing import Any
 from dscheck.asyncio_simulation.isolation import escape, with_user_frames
 from dscheck.asyncio_simulation.journal import Journal
 from dscheck.asyncio_simulation.network import Host, Packet
-from dscheck.traces.events.event import GROUP_SYNONYMS
+from dscheck.traces.events.event import GROUP_NAMES
 from dscheck.traces.events.snapshots import Snapshots
 
 Record = dict[str, Any]
 Describe = Callable[[bytes], Mapping[str, Any] | None]
 Frame = Callable[[bytes], int]
 _MAX_LABEL_BYTES = 24
-_GROUP_FIELDS = ("group", *GROUP_SYNONYMS)
 
 
 class EventLog:
@@ -67,7 +66,7 @@ class EventLog:
         for event in uses.values():
             if event["hold"]:
                 self.add(host, lock=event["lock"], hold=False)
-        groups = [{name: event[name] for name in _GROUP_FIELDS if name in event} for event in own if "role" in event]
+        groups = [{name: event[name] for name in GROUP_NAMES if name in event} for event in own if "role" in event]
         for group in {repr(group): group for group in groups}.values():
             self.add(host, role="follower", **group)
         self.add(host, action="recover")

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.checks.elections import (
-    GROUP_NAMES,
     Leadership,
     elections_in,
     group_of,
@@ -23,7 +22,16 @@ from dscheck.traces.checks.elections import (
     statuses_in,
 )
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import EVERYWHERE, NETWORK, NOTHING, REPORTED_LEADER, Event, Trace, is_observation
+from dscheck.traces.events.event import (
+    EVERYWHERE,
+    GROUP_NAMES,
+    NETWORK,
+    NOTHING,
+    REPORTED_LEADER,
+    Event,
+    Trace,
+    is_observation,
+)
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, of_other_nodes, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.role_names import ARROW

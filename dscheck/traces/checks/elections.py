@@ -6,12 +6,10 @@ from typing import NamedTuple
 
 from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of, once_per_trace
-from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, RESIGNED, Event, Trace
+from dscheck.traces.events.event import GROUP_NAMES, GROUP_SYNONYMS, REPORTED_LEADER, RESIGNED, Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.role_names import ARROW, is_leader
 from dscheck.traces.formats.mapping.field_mapping import as_text
-
-GROUP_NAMES = ("group", *GROUP_SYNONYMS)
 
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:

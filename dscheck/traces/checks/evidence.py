@@ -28,12 +28,11 @@ from dscheck.traces.checks import (
     single_leader,
 )
 from dscheck.traces.checks.claims import CLAIMED_NAMES
-from dscheck.traces.checks.elections import GROUP_NAMES
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.event_descriptions import counted_with, listed_values, shortened
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.confused_values import ConfusedValues
-from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Trace
+from dscheck.traces.events.event import ALIKE, CONFUSED, GROUP_NAMES, LOSSY, REPORTED_LEADER, Event, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
     equals_no_copy,

@@ -24,6 +24,7 @@ from dscheck.traces.events.recorded_values import (
     plain,
 )
 
+NOT_FINITE = ("NaN", "Infinity", "-Infinity")  # A file has these numbers as strings.
 _INTACT_COLLECTIONS = frozenset({list, tuple, dict, set, frozenset, Tuple, Map, Record})
 _MAX_EXAMPLE_LENGTH = 80
 
@@ -63,7 +64,7 @@ def is_lossy_for_class(part: Any) -> bool:
     """Whether a model class may receive something else: it gets a tuple as a list, and some numbers as text."""
     if type(part) is str:
         is_fraction = re.fullmatch(r"-?\d{1,300}\.\d+", part) is not None
-        return part in ("NaN", "Infinity", "-Infinity") or (is_fraction and exact_number(part) == part)
+        return part in NOT_FINITE or (is_fraction and exact_number(part) == part)
     return isinstance(part, tuple) or is_lossy(part)
 
 

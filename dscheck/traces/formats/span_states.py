@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import RESIGNED
+from dscheck.traces.events.event import GROUP_NAMES, RESIGNED
 from dscheck.traces.formats.span_attributes import (
     STATE_FIELDS,
     attribute_sets,
@@ -49,7 +49,6 @@ from dscheck.traces.formats.span_names import (
 )
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_roles import (
-    GROUP_FIELDS,
     TimedRole,
     attempts_in,
     contested_leader_span,
@@ -128,7 +127,7 @@ class SpanStates:
 
     def _records(self, position: int, span: Span) -> Iterator[Mention]:
         own = self._fields(span.name, span.attributes)
-        shared = {name: value for name, value in own.items() if name in ("lock", *GROUP_FIELDS)}
+        shared = {name: value for name, value in own.items() if name in ("lock", *GROUP_NAMES)}
         if own:
             yield Mention(span, (position, "start"), (position, "end"), words_in(span.name), own)
         if "lock" not in own:
@@ -321,7 +320,7 @@ class SpanStates:
         elections: dict[str | None, list[TimedRole]] = {}
         first_terms: dict[tuple[str, str | None], int] = {}
         for record in records:
-            group = {name: value for name, value in record.fields.items() if name in GROUP_FIELDS}
+            group = {name: value for name, value in record.fields.items() if name in GROUP_NAMES}
             election = group_of(record) if has_groups else None
             state = {name: value for name, value in record.fields.items() if name in ("role", "term")}
             is_change = "role" in state and not record.words.isdisjoint(CHANGES_ROLE)

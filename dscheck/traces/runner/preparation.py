@@ -6,10 +6,10 @@ from typing import Any
 
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.checks.claims import field_value, with_unchecked_claims
-from dscheck.traces.checks.elections import GROUP_NAMES, group_of, has_falling_term
+from dscheck.traces.checks.elections import group_of, has_falling_term
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import EVERYWHERE, REPORTED_LEADER, Event, Trace, is_observation
+from dscheck.traces.events.event import EVERYWHERE, GROUP_NAMES, REPORTED_LEADER, Event, Trace, is_observation
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field

@@ -30,7 +30,7 @@ from typing import Any, NoReturn
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.lossy_values import equal_copy
+from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy
 from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
@@ -185,7 +185,7 @@ def _matches(returned: Any, recorded: Hashable) -> bool:
     if value == recorded or (isinstance(recorded, Unserializable) and repr(returned) == recorded):
         return True
     if isinstance(value, float) and isinstance(recorded, str):
-        return recorded in ("NaN", "Infinity", "-Infinity") and json.dumps(value) == recorded
+        return recorded in NOT_FINITE and json.dumps(value) == recorded
     if isinstance(value, frozenset) and isinstance(recorded, tuple):
         return len(recorded) == len(value) and frozenset(recorded) == value
     parts = plain(returned)  # A file lists a `bytearray`.
