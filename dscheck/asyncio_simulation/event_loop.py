@@ -124,7 +124,10 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._seed = seed
         self._early_timers = early_timers
         self._thread_calls = thread_calls
-        self._tasks: dict[asyncio.Task[Any], None] = {}
+        self._tasks: dict[Any, None] = {}
+        # A task can end only in the iteration that wakes it, or in the next one, in which it is due.
+        self._woken_tasks: list[asyncio.Task[Any]] = []
+        self._due_tasks: list[asyncio.Task[Any]] = []
         self._watched: dict[asyncio.Future[Any], None] = {}
         self._unannounced = 0  # ready callbacks that a job has added without waking the loop
         self._unannounced_timers: list[asyncio.TimerHandle] = []
@@ -154,12 +157,14 @@ class SteppedLoop(BaseSelectorEventLoop):
 
     def _drop_finished(self) -> None:
         """Release the futures that ended without an exception. A kept result would keep its file or stream open."""
-        collections: list[dict[Any, None]] = [self._tasks, self._watched]
-        for kept in collections:
-            for future in [future for future in kept if future.done() and future._exception is None]:
+        candidates = (*self._due_tasks, *self._woken_tasks, *self._watched)
+        self._due_tasks, self._woken_tasks = [task for task in self._woken_tasks if not task.done()], []
+        for future in candidates:
+            if future.done() and future._exception is None:
                 with suppress(AttributeError):
                     del future.cancel  # That of `guard_exception` forms a reference cycle.
-                kept.pop(future, None)
+                self._tasks.pop(future, None)
+                self._watched.pop(future, None)
 
     def _reach_due_timers(self) -> None:
         """Advance the clock to the timers that are due but for rounding, and keep any later one from firing.
@@ -210,6 +215,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._watched[future] = None
 
     def _keep(self, task: asyncio.Task[Any]) -> None:
+        self._woken_tasks.append(task)
         if task not in self._tasks:
             guard_exception(task)
             self._tasks[task] = None

@@ -11,6 +11,7 @@ from itertools import permutations
 import pytest
 
 from dscheck import SimulationFailure, assert_explored
+from dscheck.asyncio_simulation import event_loop
 
 
 def two_nodes(world, seen):
@@ -189,3 +190,19 @@ def test_enum_members_can_be_recorded(fields, check):
 
     with pytest.raises(SimulationFailure, match=check):
         assert_explored(lambda world: [world.node(name, main) for name in "ab"], samples=0)
+
+
+def test_an_iteration_does_not_visit_the_tasks_that_wait(monkeypatch):
+    visits = []
+    monkeypatch.setattr(event_loop._Task, "done", lambda task: visits.append(None) or asyncio.Task.done(task))
+
+    async def main(_):
+        event = asyncio.Event()
+        waiters = [asyncio.create_task(event.wait()) for _ in range(50)]
+        for _ in range(50):
+            await asyncio.sleep(0)
+        event.set()
+        await asyncio.wait(waiters)
+
+    assert_explored(lambda world: world.node("a", main), bound=0, samples=0)
+    assert len(visits) < 50 * 50
