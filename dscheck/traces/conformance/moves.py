@@ -140,6 +140,9 @@ class Moves:
             whole = step if arrival is None else replace(step, notes=(*_sends(arrival), *step.notes))
             if step.successor is None or not self.matcher.accepts(item, state, whole):
                 continue
+            if source.unrecorded and item.of_anyone:  # Only the transition says whose last step is over.
+                process = self.steps.system.rules[step.rule].process
+                others, tags = self._without_last_step(source, (process, step.bindings[0].value) if process else None)
             states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
             for after, votes in self.delivering(item, tags, source, arrival, step):
                 if self.deliveries.mismatch(state if arrival is None else states[0], step, votes) is None:

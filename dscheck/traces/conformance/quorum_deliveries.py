@@ -168,7 +168,8 @@ class RecordedDeliveries:
             if (rules[at].process, rules[at].about) in (certain if at in self._exact else possible)
         }
         crashes = {at for at, rule in enumerate(rules) if rule.kind == "crash" or rule.torn}
-        self._hides_crashes = {rules[at].process for at in crashes & hidden}
+        unattributed = hidden.union(*(item.rules for item in items if item.of_anyone))
+        self._hides_crashes = {rules[at].process for at in crashes & unattributed}
         self._crashing = {item.actor for item in items if not crashes.isdisjoint(item.rules)}
         self.assumed: set[str] = set()
 

@@ -376,6 +376,12 @@ CASES = {
         "accepted",
         "deliveries of Vote again after a crash",
     ),
+    "votes before a crash in a global state": (
+        "fragile poll",
+        [*TALLIED[:4], act("crash", "system"), act("recover", "system"), TALLIED[4], WON],
+        "accepted",
+        "deliveries of Vote again after a crash",
+    ),
     "observed vote": ("poll", [*VOTES, recv("v01", "Chair", message="Vote", observes=True), WON], "accepted", ""),
     "field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 1}}], "accepted", ""),
     "wrong field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 2}}], "rejected", ""),
@@ -421,6 +427,24 @@ CASES = {
     "message that repeats the action": ("pipe", [act("put", message="put")], "accepted", "repeats `action`"),
     "node with the name of another set": ("poll", [*UNSENT_VOTES, act("open", "voter")], "unknown", "not a process"),
     "set of a node by position": ("poll", [*UNSENT_VOTES, act("open", "ann")], "accepted", "`ann` is Chair"),
+    "send after a crash in a global state": (
+        "fragile pipe",
+        [TOTAL, act("twice"), act("crash", "system", vars={"Writer.up": False}), send("m")],
+        "rejected",
+        "",
+    ),
+    "send after a later step in a global state": (
+        "pipe",
+        [TOTAL, act("twice"), act("stop", "system"), send("m", message="Put")],
+        "rejected",
+        "",
+    ),
+    "send after a step of another process in a global state": (
+        "pipe",
+        [TOTAL, act("twice"), act("on Put", "system"), send("m", message="Put")],
+        "accepted",
+        "",
+    ),
     "node that stands for all": ("pipe", [act("put"), act("put", "system")], "accepted", "`system` is any process"),
     "undeclared argument of a global step": (
         "pipe",
