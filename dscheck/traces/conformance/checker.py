@@ -220,12 +220,15 @@ def _validate_steps(
     unstated = set(matcher.up_slots.values()) - {observed.slot for observed in pattern}
     torn_start = any(not state[slot] for state in initial for slot in unstated)
     finding = _with_coverage(finding, grouped, moves, properties, torn_start=torn_start)
-    notes = [*validation.notes, *_guessed_nodes(problem, matcher)]
+    acting = {event.node for event in problem.distinct}
+    notes = [*validation.notes, *_guessed_nodes(problem, matcher, acting)]
     notes += [f"assumed that {text}" for text in matcher.names.assumed]
     if finding.outcome is TraceOutcome.ACCEPTED:
         assert validation.execution is not None
-        is_fifo = moves.tags.is_fifo
-        notes += assumed_send_times(grouped, validation.execution, sends_only=problem.sends_only, is_fifo=is_fifo)
+        actors = {node: matcher.names.actors[node] for node in acting}
+        notes += assumed_send_times(
+            grouped, validation.execution, actors, sends_only=problem.sends_only, is_fifo=moves.tags.is_fifo
+        )
         if tallies:
             place = trace.events[min(tallies)].place
             notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")
@@ -248,9 +251,8 @@ def _validate_steps(
     return replace(finding, reason=reason, counts=counts)
 
 
-def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:
-    """Yield notes on the names whose process is a guess that may matter."""
-    acting = {event.node for event in problem.distinct}
+def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) -> Iterator[str]:
+    """Yield notes on the names whose process is a guess that may matter. The `acting` nodes have events."""
     silent = {event.peer for event in problem.distinct} - acting
     doubtful = silent | acting if len(matcher.system.processes) > 1 else silent
     guesses = {node: process for node, process in matcher.names.by_position.items() if node in doubtful}

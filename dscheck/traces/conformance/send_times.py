@@ -1,23 +1,36 @@
 """What an acceptance assumes because a step takes place at its first event, with all its sends."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import Explanation
-from dscheck.traces.events.event import Event
+from dscheck.traces.conformance.steps import Actor
+from dscheck.traces.events.event import EVERYWHERE, Event
 
 
 def assumed_send_times(
-    grouped: GroupedSteps, execution: Explanation, *, sends_only: bool, is_fifo: bool
+    grouped: GroupedSteps, execution: Explanation, actors: Mapping[str, Actor], *, sends_only: bool, is_fifo: bool
 ) -> Iterator[str]:
-    """Yield a note for each way in which the recorded position of a send may differ from the one that was checked."""
+    """Yield a note for each way in which the recorded position of a send may differ from the one that was checked.
+
+    Args:
+        actors: the process of each node that has events.
+    """
     if grouped.late:
         place = grouped.events[grouped.late[0]].place
         yield f"assumed that sends took place in their steps, though some follow a later step, as at {place}"
+    elif _may_share_a_process(actors) and any(step.sends for step in grouped.steps.values()):
+        yield "assumed that sends took place in their steps, though several nodes may record the steps of one process"
     if sends_only and is_fifo and any(step.is_lone_send for step in grouped.steps.values()):
         yield "assumed that messages enter a FIFO channel in the order of their steps, and not of their send events"
     if (delivery := _first_without_id(grouped)) is not None and _has_later_sends(grouped, execution):
         yield f"assumed that a delivery without the id of one send, as at {delivery.place}, follows its send event"
+
+
+def _may_share_a_process(actors: Mapping[str, Actor]) -> bool:
+    """Return whether a node stands for any process, or for the same one as another node."""
+    processes = [actor for actor in actors.values() if actor is not None]
+    return (EVERYWHERE in actors and actors[EVERYWHERE] is None) or len(set(processes)) < len(processes)
 
 
 def _has_later_sends(grouped: GroupedSteps, execution: Explanation) -> bool:

@@ -878,6 +878,12 @@ def test_nodes_that_the_user_assigns_may_share_a_process():
     assert verdict("free", records, nodes={"old": "Node[0]", "new": "Node[0]"}).outcome == "accepted"
 
 
+@pytest.mark.parametrize(("node", "nodes"), [("system", {}), ("new", {"new": "Writer", "Writer": "Writer"})])
+def test_acceptance_says_that_a_send_may_follow_a_step_that_another_node_records(node, nodes):
+    records = [TOTAL, TWICE[0], act("crash", node), TWICE[1]]
+    assert "assumed that sends took place in their steps" in verdict("torn pipe", records, nodes=nodes).reason
+
+
 def test_acceptance_says_what_was_compared_skipped_and_hidden():
     records = [*PUTS, recv("m1", vars={"last": 1}), act("debug")]
     assert verdict("pipe", records, ignored=["debug"], hidden=["stop"]).reason.splitlines()[1] == (
