@@ -70,6 +70,10 @@ class StepMatcher:
         self._messages = messages_between(system)
         self.kinds = {kind.name: kind for message in self._messages.values() for kind in message.kinds}
         self._slots = {(variable.name, indices): slot for slot, (variable, indices) in enumerate(self.layout.slots)}
+        self._owners: dict[str, list[str]] = {}  # the process sets that have a variable of each name
+        for process, _, name in (variable.name.partition(".") for variable in system.variables):
+            if name and process in system.processes:
+                self._owners.setdefault(name, []).append(process)
         self.up_slots = {
             (variable.indices[0].process, indices[0]): slot
             for slot, (variable, indices) in enumerate(self.layout.slots)
@@ -200,16 +204,22 @@ class StepMatcher:
                 self._ignore(f"the plain field `{name}` where it is null")
             elif is_argument:
                 arguments[name] = value
-                self.flat_fields[f"args.{name}"] = None
+                self._read_flat(name, "args", "vars" if slot is not None and name not in event.before else "")
             elif slot is None or name in event.before:
                 self._ignore(f"the plain field `{name}` of some events")
             else:
                 is_word = name == "role" and not self.recorded.values(value, self.layout.slots[slot][0].domain)
                 variables[name] = str(value).lower() if is_word else value  # Roles are not case-sensitive.
-                self.flat_fields[f"vars.{name}"] = None
+                self._read_flat(name, "vars", "args" if name in declared and name not in arguments else "")
         if len(arguments) + len(variables) == len(event.arguments) + len(event.variables):
             return event
         return replace(event, arguments=arguments, variables=variables)
+
+    def _read_flat(self, name: str, place: str, other: str) -> None:
+        """Record that a plain field is read as an entry of `place`, and report an `other` place that it may mean."""
+        self.flat_fields[f"{place}.{name}"] = None
+        if other:
+            self.names.assumed[f"the plain field `{name}` is `{place}.{name}`, not `{other}.{name}`"] = None
 
     def _may_be_none(self, slot: int) -> bool:
         return isinstance(self.layout.slots[slot][0].domain, Optional)
@@ -259,6 +269,8 @@ class StepMatcher:
                 yield from self._values(self.names.actors[name], value)
             elif slot is None and (observations := self._by_process(short, value)):
                 yield from observations
+            elif slot is None and short in self._owners:
+                self._ignore(f"`{name}`, which is recorded without its process")
             elif slot is None:
                 self._ignore(f"`{name}`, which is not a variable of the spec")
             else:
@@ -296,6 +308,9 @@ class StepMatcher:
                 if slot is not None and self.names.is_process(key, process, index)
             ]
             if observations and len(observations) == len(value) == len({observed.slot for observed in observations}):
+                others = [other for other in self._owners.get(name, ()) if other != process]
+                if others and all(str(key).isdecimal() for key in value):
+                    self.names.assumed[f"`{name}` by index is that of {process}, not {' or '.join(others)}"] = None
                 return tuple(observations)
         return ()
 

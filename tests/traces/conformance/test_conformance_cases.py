@@ -158,6 +158,10 @@ CRASHES = "crash up to 1 of Reader\n    recover up to 1 of Reader\n    crash up 
 SPECS = {
     "pipe": PIPE,
     "bag": PIPE.replace("order fifo", "order unordered"),
+    "pipe with namesakes": PIPE.replace("message Stop", "message Stop(term: 0..2)")
+    .replace("    var n:", "    var last: 0..2 = 0\n    var v: 0..2 = 0\n    var term: 0..2 = 0\n    var n:")
+    .replace("when n == 2:\n        send Stop", "when n == 0:\n        send Stop(2)")
+    .replace("on Stop:", "on Stop(t):"),
     "relay": RELAY,
     "poll": POLL,
     "noisy poll": NOISY_POLL,
@@ -914,3 +918,18 @@ def test_state_is_not_quiet_while_a_hidden_step_would_fail():
 )
 def test_entries_of_a_vector_are_compared_as_integers(recorded, outcome):
     assert verdict("stamped poll", [act("stamp", "Voter[0]", vars={"at": recorded})]).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("record", "note"),
+    [
+        (act("put", "system", vars={"last": {"0": 0}}), "assumed that `last` by index is that of Writer, not Reader"),
+        (send("m1", message="Put", v=1), "assumed that the plain field `v` is `args.v`, not `vars.v`"),
+        (send("m1", message="Stop", term=0), "assumed that the plain field `term` is `vars.term`, not `args.term`"),
+        (act("put", "system", vars={"last": 0}), "not compared: `last`, which is recorded without its process"),
+    ],
+)
+def test_acceptance_says_how_it_read_a_name_that_the_spec_has_twice(record, note):
+    finding = verdict("pipe with namesakes", [TOTAL, record])
+    assert finding.outcome == "accepted"
+    assert note in finding.reason
