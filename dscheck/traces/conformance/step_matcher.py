@@ -89,10 +89,7 @@ class StepMatcher:
         rules = tuple(enumerate(system.rules))
         self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.name.startswith(TALLY))
         self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
-        self._step_names = {
-            "send": {rule.name for rule in system.rules},
-            "recv": {system.rules[at].name for at in self._handlers | self._unhandled},
-        }
+        self._rule_names = {rule.name for rule in system.rules}
         self._rules_named = cache(partial(rules_named, system))
         self._namesakes = cache(partial(namesakes, system))
         self._messages_named = cache(partial(messages_named, kinds=self.kinds))
@@ -157,7 +154,7 @@ class StepMatcher:
     def _kinds_of_action(self, event: Event) -> frozenset[str] | None:
         """Return the message kinds that the action of a send or delivery names, or None if it may name a step."""
         name = self._word(event.action)
-        if not name or name in self._step_names[event.kind] or (event.kind == "send" and name.startswith("on ")):
+        if not name or name in self._rule_names or (event.kind == "send" and name.startswith("on ")):
             return None
         return self._messages_named(name) or None
 

@@ -781,7 +781,12 @@ CASES = {
     "variable in both forms": ("pipe", [act("put", vars={"n": 1}, **{"vars.n": 2})], "accepted", "compared: `vars.n`"),
     "name of two steps": ("homonymous pipe", [act("twice"), act("stop")], "accepted", "or the step `timeout stop`"),
     "action named like a fault": ("lossy pipe", [act("loss"), act("loss"), recv(None, args={"v": 2})], "accepted", ""),
-    "delivery named like an action": ("pipe", [act("put"), recv(None, action="put")], "accepted", ""),
+    "delivery named like an action": (
+        "pipe",
+        [act("put"), recv(None, action="put")],
+        "rejected",
+        "no step called `put`",
+    ),
     "numbered node of any set": ("poll", [act("vote", "db-1")], "accepted", "the node `db-1` is Voter[0]"),
     "ordered node without 0": ("ordered poll", [act("vote", "voter-1")], "accepted", "`voter-1` is Voter[0]"),
 }
