@@ -12,6 +12,7 @@ from dscheck.traces.checks.definition import words_of
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
+    COMPARE,
     INDETERMINATE,
     NEVER,
     OK,
@@ -52,7 +53,6 @@ from dscheck.traces.histories.models.containers import (
 from dscheck.traces.histories.models.locks import Lock, unmatched_release
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, format_value
 from dscheck.traces.histories.models.registers import (
-    COMPARE,
     DELETE,
     KEY_VALUE_STORE,
     WRITE,

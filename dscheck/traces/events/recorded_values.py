@@ -81,10 +81,11 @@ _CONVERSIONS: tuple[tuple[type, Callable[[Any], Any]], ...] = (
 )
 
 
-def exact_number(text: str) -> float | str:
+def exact_number(text: str, *, is_decimal: bool = False) -> float | str:
     """Parse a number with a fraction or an exponent. One that a double would round keeps all its digits.
 
     It becomes an integer if it is whole, and else a string. Otherwise two different recorded values could be equal.
+    `is_decimal` says that the text is not a printed double, so that all its digits count.
 
     Raises:
         ValueError: it is too large for a double.
@@ -92,12 +93,15 @@ def exact_number(text: str) -> float | str:
     value = float(text)
     if not math.isfinite(value):
         raise ValueError(f"{text} is too large a number")
-    if (value and len(text) <= _EXACT_DIGITS) or repr(value) == text:
+    if not is_decimal and ((value and len(text) <= _EXACT_DIGITS) or repr(value) == text):
         return value
     written = Decimal(text)
+    if is_decimal and written == int(written):
+        return int(written)
     digits = "".join(map(str, written.as_tuple().digits)).rstrip("0")
     # C and Java may print a double with more digits than it needs.
-    if not digits or written in (Decimal(repr(value)), Decimal(f"{value:.{len(digits) - 1}e}")):
+    printed = repr(value) if is_decimal or not digits else f"{value:.{len(digits) - 1}e}"
+    if written in (Decimal(repr(value)), Decimal(printed)):
         return value
     if value and written == int(written):
         return int(written)

@@ -197,7 +197,7 @@ def _atom(kind: str, written: str) -> Any:
         return _CONSTANTS[written]
     if _FLOAT.fullmatch(written) and len(written) < _MAX_FLOAT_LENGTH:
         with suppress(ValueError):  # a number beyond the range of doubles stays a string too
-            return exact_number(written.rstrip("M"))
+            return exact_number(written.rstrip("M"), is_decimal=written.endswith("M"))
     return written  # a symbol, or a number that Python has no literal for, such as 1/2
 
 

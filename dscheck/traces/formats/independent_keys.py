@@ -1,14 +1,15 @@
 """Recognises and splits the `[key value]` pairs that `jepsen.independent` writes.
 
 Only the shapes of the values reveal them. The evidence is a read invoked with `[key nil]` instead of `nil`, or a `cas`
-with `[key [old new]]` instead of `[old new]`.
+with `[key [old new]]` instead of `[old new]`. A completion keeps its own key, even if that of its invocation differs.
 """
 
 from collections.abc import Sequence
 from typing import Any
 
-from dscheck.traces.events.arrays import np
+from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event
+from dscheck.traces.events.history import COMPARE
 from dscheck.traces.events.packed_events import CodedColumn, PackedEvents, SharedFields, kinds_of, packed
 
 _SPLIT = "Each value is read as [key, value], as jepsen.independent writes it: each key is an object."
@@ -23,42 +24,50 @@ def with_independent_keys(events: Sequence[Event]) -> tuple[Sequence[Event], tup
     """
     events = packed(events)
     first = next((event for event in events if event.kind == "invoke"), None)
-    if first is not None and _is_pair(first.value) and _split(events):
-        return events, (_SPLIT,)
+    if first is not None and _is_pair(first.value) and _invokes_with_keys(events):
+        return events, (_split(events),)
     return events, (_NOT_SPLIT,) if _all_are_pairs(events) else ()
 
 
-def _split(events: PackedEvents) -> bool:
+def _invokes_with_keys(events: PackedEvents) -> bool:
+    """Whether all invocations have pairs, and some show that these are keys and values."""
+    invokes = kinds_of(events, ("invoke",))
+    if ((invokes | _valued_operations(events)) & events.marks("key")).any():
+        return False
+    compares = events.map_rows(_compares, bool)
+    has_evidence = False
+    for chosen, is_evidence in ((~compares, lambda pair: pair[1] is None), (compares, _is_swap)):
+        for value in map(events.decoded, np.unique(events.codes("value")[invokes & chosen]).tolist()):
+            if not _is_pair(value):
+                return False
+            has_evidence = has_evidence or is_evidence(value)
+    return has_evidence
+
+
+def _valued_operations(events: PackedEvents) -> Marks:
+    return ~kinds_of(events, ("internal",)) & events.marks("value")
+
+
+def _split(events: PackedEvents) -> str:
+    """Split the values, unless a completion has one that is no pair. Return a note on which was done."""
     invokes = kinds_of(events, ("invoke",))
     operations = ~kinds_of(events, ("internal",))
-    valued = invokes | (operations & events.marks("value"))
-    if (valued & events.marks("key")).any():
-        return False
+    valued = _valued_operations(events)
     distinct, inverse = np.unique(events.codes("value")[valued], return_inverse=True)
-    pairs = []
-    for code in distinct.tolist():
-        pairs.append(events.decoded(code))
-        if not _is_pair(pairs[-1]):
-            return False
+    pairs = list(map(events.decoded, distinct.tolist()))
+    if not (are_pairs := np.array(list(map(_is_pair, pairs)))).all():
+        place = events[np.flatnonzero(valued).item(are_pairs[inverse].argmin())].place
+        return f"The invocations look like [key, value], but the value at {place} is no pair, so there is one object."
     pair = np.full(len(events), len(pairs))  # One past the table stands for [nil nil].
     pair[valued] = inverse
-    compares = events.map_rows(lambda row: row.function == "cas", bool)
-    reads_nil = np.array([value is None for _, value in pairs])[pair[invokes]]
-    swaps = np.array(list(map(_is_swap, pairs)))[pair[invokes & compares]]
-    if not reads_nil.any() and not swaps.any():
-        return False
     _, operation = np.unique(events.codes("op"), return_inverse=True)
     pair_invoked = np.full(len(events), len(pairs))
     pair_invoked[operation[invokes]] = pair[invokes]
     invoked = pair_invoked[operation]
-    differing = valued & (invoked != pair) & (invoked < len(pairs))
-    compared = set(zip(invoked[differing].tolist(), pair[differing].tolist(), strict=True))
-    if any(pairs[one][0] != pairs[other][0] for one, other in compared):
-        return False
     keys, values = zip(*pairs, (None, None), strict=True)
     key_codes = np.where(operations, np.where(valued, pair, invoked), -1)
     events.set_keys_and_values(CodedColumn(key_codes, keys), CodedColumn(np.where(operations, pair, -1), values))
-    return True
+    return _SPLIT
 
 
 def _all_are_pairs(events: PackedEvents) -> bool:
@@ -70,7 +79,11 @@ def _all_are_pairs(events: PackedEvents) -> bool:
 
 
 def _has_plain_value(event: SharedFields) -> bool:
-    return event.kind != "internal" and event.function not in ("cas", "txn")
+    return event.kind != "internal" and event.function != "txn" and not _compares(event)
+
+
+def _compares(event: SharedFields) -> bool:
+    return str(event.function).lower() in COMPARE
 
 
 def _is_pair(value: Any) -> bool:

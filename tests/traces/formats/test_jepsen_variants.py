@@ -1,7 +1,10 @@
 """The variants of histories that different versions of Jepsen write."""
 
+from pathlib import Path
+
 import pytest
 
+import dscheck
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
@@ -94,6 +97,8 @@ def edn(*calls: tuple[str, str, str]) -> str:
         ([("write", "[0 3]", "[0 3]"), ("write", "[1 4]", "[1 4]"), ("read", "nil", "[0 3]")], "rejected", {None}),
         ([("write", "[0 3]", "[0 3]"), ("read", "nil", "[0 3]")], "accepted", {None}),
         ([("write", "1", "1"), ("cas", "[1 2]", "[1 2]"), ("read", "nil", "2")], "accepted", {None}),
+        ([("cas", "[nil 1]", "[nil 1]"), ("cas", "[1 nil]", "[1 nil]")], "accepted", {None}),
+        ([("write", "[0 3]", "[0 3]"), ("compare-and-set", "[0 [3 4]]", "[0 [3 4]]")], "accepted", {0}),
     ],
 )  # fmt: skip
 def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str]], outcome: str, keys: set) -> None:
@@ -101,6 +106,34 @@ def test_a_key_before_each_value_names_an_object(calls: list[tuple[str, str, str
     assert check(trace).outcome is TraceOutcome[outcome.upper()]
     assert {event.key for event in trace.events} == keys
     assert any("jepsen.independent" in note for note in trace.notes) == (keys != {None})
+
+
+@pytest.mark.parametrize(("update", "query"), [("write", "read"), ("enqueue", "dequeue")])
+def test_the_result_of_another_key_prevents_acceptance(update: str, query: str, tmp_path: Path) -> None:
+    (file := tmp_path / "history.edn").write_text(edn((update, "[2 6]", "[2 6]"), (query, "[1 nil]", "[2 6]")))
+    assert dscheck.verify(file).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    "call", [("cas", "[1 [5 6]]", "false"), ("compare-and-set", "[1 [5 6]]", "false"), ("generate", "[1 nil]", "5")]
+)
+def test_a_completion_that_prevents_splitting_is_named(call: tuple[str, str, str]) -> None:
+    [note] = read(edn(("write", "[1 5]", "[1 5]"), call)).notes
+    assert "the value at log:4 is no pair" in note
+
+
+@pytest.mark.parametrize(
+    ("written", "seen", "outcome"),
+    [
+        ("0.1M", "0.10000000000000001M", "rejected"),
+        ("1152921504606846976M", "1152921504606847000M", "rejected"),
+        ("1152921504606847000M", "1152921504606847000", "accepted"),
+        ("0.10M", "0.1", "accepted"),
+        ("0.10000000000000001", "0.1", "accepted"),
+    ],
+)
+def test_a_big_decimal_is_not_rounded(written: str, seen: str, outcome: str) -> None:
+    assert check(read(edn(("write", written, "nil"), ("read", "nil", seen)))).outcome is TraceOutcome[outcome.upper()]
 
 
 @pytest.mark.parametrize(

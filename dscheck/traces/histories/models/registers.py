@@ -10,7 +10,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Any
 
-from dscheck.traces.events.history import Aspect, Operation
+from dscheck.traces.events.history import COMPARE, Aspect, Operation
 from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.histories.models.object_type import (
     Access,
@@ -31,7 +31,6 @@ from dscheck.traces.histories.models.object_type import (
 
 READ = frozenset({"read", "get", "r", "load"})
 WRITE = frozenset({"write", "put", "set", "w", "store"})
-COMPARE = frozenset({"cas", "compare-and-set", "compare-and-swap", "compareandset", "compare_and_set"})
 APPEND = frozenset({"append"})
 DELETE = frozenset({"delete", "del"})
 
