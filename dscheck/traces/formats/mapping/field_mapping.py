@@ -513,8 +513,16 @@ def _joined(terms: list[Term]) -> Term:
         return terms[0]
 
     def joined(of: Mapping[str, Any], node: str) -> Any:
-        values = [term(of, node) for term in terms]
-        return ABSENT if ABSENT in values or _NULL in values else "".join(map(as_text, values))
+        text = ""
+        for term in terms:
+            value = term(of, node)
+            if value.__class__ is str:
+                text += value
+            elif value is ABSENT or value is _NULL:
+                return ABSENT
+            else:
+                text += as_text(value)
+        return text
 
     return joined
 
