@@ -54,7 +54,7 @@ class EventLog:
             self.caveats.add(f"that a recorded `{name}`, which has no `__eq__`, is the same object after a change")
         return copy
 
-    def add(self, host: Host, **fields: Any) -> None:
+    def add(self, host: Host, /, **fields: Any) -> None:
         """Record an event of a host."""
         self.records.append({"node": host.name, **fields})
 

@@ -8,6 +8,7 @@ import pickle
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from functools import partial
 from hashlib import sha256
 
 from dscheck.asyncio_simulation.event_log import Record, is_simulated_id
@@ -86,11 +87,16 @@ def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
     return set() if has_spec or event.get("action") in ("crash", "recover") else event.keys() & _SPEC_FIELDS
 
 
+def _kinds_of(finding: TraceFinding) -> set[str]:
+    """Return all reasons why a finding is unknown. Its own kind is only that of the first."""
+    return {finding.kind, *(omission.kind for omission in (finding.evidence.omissions if finding.evidence else ()))}
+
+
 def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Accept a sole leader or lock holder. `verify` suspects missing logs, but a simulation has those of all nodes."""
     holders = {event.node for event in trace.events if event.lock is not None}
     has_separate_locks = finding.check == mutual_exclusion.CHECK and len(holders) > 1
-    if finding.kind == _UNCONTESTED and not has_separate_locks:
+    if _kinds_of(finding) == {_UNCONTESTED} and not has_separate_locks:
         return replace(finding, outcome=TraceOutcome.ACCEPTED)
     return finding
 
@@ -127,9 +133,9 @@ class TraceChecks:
         """Check the trace of one run. With `has_conditions`, actions need no spec, and only label the diagram."""
         clocked = _clocked_messages(records)
         self._note_omissions(records, clocked)
-        if self.has_spec and any(map(_is_protocol_step, records)):
+        if self.has_spec:
             steps = [{**event, "msg": None} for event in records if event.get("kind") != "recv"]
-            verdict = self._cached(self._conformance, steps)
+            verdict = self._cached(partial(self._conformance, has_steps=any(map(_is_protocol_step, steps))), steps)
             if verdict != Verdict():
                 return verdict
         local = list(_without_messages(records, clocked))
@@ -211,13 +217,16 @@ class TraceChecks:
             self._verdicts[key] = run(self.trace(records))
         return self._verdicts[key]
 
-    def _conformance(self, trace: Trace) -> Verdict:
+    def _conformance(self, trace: Trace, *, has_steps: bool) -> Verdict:
+        """Validate a run. Without `has_steps` it can fail, but its acceptance does not count."""
         finding = self._specs.check_conformance(trace, _NAME)
         _, _, skipped = finding.reason.partition("note: not compared: ")
         if skipped and finding.outcome is TraceOutcome.ACCEPTED:
             return Verdict(unknown=f"the scenario records {skipped}")
         if trace.unparsed and finding.outcome is not TraceOutcome.REJECTED:
             return Verdict(unknown=trace.unparsed[0])
+        if not has_steps and (finding.outcome is TraceOutcome.ACCEPTED or finding.kind == "nothing checked"):
+            return Verdict()
         notes = (*trace.notes, *self._specs.setting_notes(str(self.options.spec), trace, _NAME))
         return self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))
 
@@ -233,17 +242,21 @@ class TraceChecks:
         findings = tuple(_with_all_nodes_seen(trace, finding) for finding in result.findings)
         return self._verdict(replace(result, findings=findings))
 
+    def _note(self, text: str) -> None:
+        self._assumptions.setdefault(re.sub(r"\d+|Example: .*", "", text), text.replace("\n", " "))
+
     def _verdict(self, result: TraceResult) -> Verdict:
         for text in result.assumptions:
-            self._assumptions.setdefault(re.sub(r"\d+|Example: .*", "", text), text.replace("\n", " "))
+            self._note(text)
         unknown = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:
                 return Verdict(failure=f"the trace is rejected by {finding.check}")
             if finding.outcome is TraceOutcome.ACCEPTED:
                 self.accepted.add(finding.check)
-            elif finding.kind in _VACUOUS_KINDS:
+            elif _kinds_of(finding) <= _VACUOUS_KINDS:
                 self._expected[finding.check] = finding.reason
+                self._note(f"{finding.check} had nothing to check in some run: {finding.reason.partition('. ')[0]}.")
             elif finding.outcome is TraceOutcome.UNKNOWN:
                 unknown = f"{finding.check} is undecided: {finding.reason}"
         return Verdict(unknown=unknown)

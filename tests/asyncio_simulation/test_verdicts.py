@@ -752,6 +752,54 @@ def test_a_pass_states_what_the_trace_checks_left_unchecked(tmp_path, records, o
     assert f"note: {text}" in str(result)
 
 
+def explore_reordered(usual, reordered, **options):
+    """Explore nodes that record the events `usual`, or `reordered` in the runs in which `Idle` starts first."""
+
+    def scenario(world):
+        started = []
+
+        async def main(node):
+            started.append(node.name)
+            for fields in [usual, reordered][started[0] == "Idle"] if node.name == "Counter" else ():
+                node.record(**fields)
+
+        world.node("Counter", main)
+        world.node("Idle", main)
+
+    return assert_explored(scenario, samples=0, **options)
+
+
+@pytest.mark.parametrize(
+    ("event", "error", "reason"),
+    [({"n": 3}, SimulationUnknown, "`n` as `vars.n`"), ({"action": "recover"}, SimulationFailure, "conformance")],
+)
+def test_a_run_without_sends_and_actions_must_conform_too(tmp_path, event, error, reason):
+    (tmp_path / "counting.dsc").write_text(COUNTING)
+    with pytest.raises(error, match=reason):
+        explore_reordered([{"action": "add"}], [event], spec="counting.dsc", checks="conformance")
+
+
+@pytest.mark.parametrize(
+    ("usual", "reordered", "reason"),
+    [
+        (LEADER, [{"role": "follower", "reported_leader": "Idle"}], "when Idle led"),
+        ({"lock": "L", "hold": True}, [{"lock": "L", "hold": False}, {"lock": "M"}], "never with `hold`"),
+    ],
+)
+def test_a_run_with_nothing_to_check_is_unknown_if_it_has_another_omission(usual, reordered, reason):
+    with pytest.raises(SimulationUnknown, match=f"(?s)undecided.*{reason}"):
+        explore_reordered([usual], reordered)
+
+
+def test_a_pass_says_if_a_check_had_nothing_to_examine_in_some_run():
+    result = explore_reordered([LEADER], [{"role": "follower", "term": 2}])
+    assert "note: single-leader had nothing to check in some run: No role was recognised" in str(result)
+
+
+def test_a_field_may_be_called_host():
+    assert "No check reads `host`" in str(explore_records([{**LEADER, "host": "x"}]))
+
+
 @pytest.mark.parametrize("kind", ["send", "recv"])
 def test_a_term_that_is_recorded_with_a_message_may_not_decrease(kind):
     with pytest.raises(SimulationFailure, match="single-leader"):
