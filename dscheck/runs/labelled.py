@@ -55,6 +55,7 @@ class Label:
         transition: the underlying transition.
         torn: whether the process crashes partway through the step.
         heard: for a quorum handler, the fields of each sender's message.
+        choices: the values of each parameter and choice, of which `arguments` has at most the last.
     """
 
     text: str
@@ -69,6 +70,12 @@ class Label:
     transition: Transition = field(compare=False)
     torn: bool = False
     heard: Mapping[str, Mapping[str, Any]] = field(default_factory=dict, compare=False)
+    choices: Mapping[str, Sequence[Any]] = field(default_factory=dict, compare=False)
+
+    @property
+    def recorded_arguments(self) -> dict[str, Any]:
+        """The `args` of its event in a trace, where a repeated choice is a list."""
+        return {**self.arguments, **{name: values for name, values in self.choices.items() if len(values) > 1}}
 
     def __repr__(self) -> str:
         return self.text
@@ -244,10 +251,11 @@ class SpecRuns:
     def _label(self, actor: Actor, state: State, transition: Transition) -> Label:
         rule = self.system.rules[transition.rule]
         arrived = next((event for event in transition.notes if event.note.kind == "received"), None)
-        arguments: dict[str, Any] = {}
+        choices: dict[str, list[Any]] = {}
         for binding in transition.bindings:
             if binding.shown:
-                arguments[binding.name] = self._python(binding.value, binding.domain)
+                choices.setdefault(binding.name, []).append(self._python(binding.value, binding.domain))
+        arguments = {name: values[-1] for name, values in choices.items()}
         sender = message = ""
         if arrived is not None:
             sender = self._sender(arrived)
@@ -265,6 +273,7 @@ class SpecRuns:
             successor=transition.successor,
             transition=transition,
             torn=rule.torn,
+            choices=choices,
             heard={
                 self._sender(event): self._fields(event)
                 for _, event in message_events(self.system, state, transition)

@@ -237,6 +237,11 @@ class Driver:
             arguments["sender"] = self._name(label.sender)
         if label.heard:
             arguments["heard"] = {self._name(sender): deepcopy(fields) for sender, fields in label.heard.items()}
+        log_assumptions(
+            f"`{name}` has several values in the step `{label.rule}`, but the adapter receives only one."
+            for name, value in label.arguments.items()
+            if any(other != arguments[name] for other in (value, *label.choices.get(name, ())))
+        )
         if label.process is None:
             self.loop.call(method, **arguments)
         else:
@@ -320,8 +325,8 @@ class Driver:
             return
         other: dict[str, Any] = {"message": label.message} if label.message else {}
         kind: Any = "recv" if label.sender else "internal"
-        fields: dict[str, Any] = {"peer": label.sender or None, "action": label.rule, "arguments": label.arguments}
-        self._add_event(Event(label.node, 0, kind, other=other, **fields))
+        fields: dict[str, Any] = {"peer": label.sender or None, "action": label.rule, "other": other}
+        self._add_event(Event(label.node, 0, kind, arguments=label.recorded_arguments, **fields))
 
     def _add_event(self, event: Event) -> None:
         seq = 1 + sum(other_event.node == event.node for other_event in self._events)

@@ -1,11 +1,13 @@
 """Every engine labels a step with its nested choices in the order in which they are made."""
 
 import json
+from types import SimpleNamespace
 
 import pytest
 
 import dscheck
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.host.assumption_log import collecting
 from dscheck.semantics.step import initial_states
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
@@ -64,3 +66,41 @@ def test_drive_accepts_the_choices_of_a_label_in_either_order(choices, spec):
 def test_drive_reproduces_a_counterexample_with_nested_choices(spec):
     with pytest.raises(dscheck.PropertyBroken):
         dscheck.drive(Digits(), spec, dscheck.assert_violates(spec, "other", engine="reference"))
+
+
+SHADOWED = """protocol Shadowed
+message M(v: 0..1), Relay(sender: 0..1)
+process Node:
+    var x: 0..2 = 0
+    action twice when x == 0:
+        for i in 0..1:
+            choose c in 0..1:
+                x += c
+    action post:
+        send M(1) to self
+        send Relay(1) to self
+    on M(w):
+        choose v in 0..1:
+            x = v
+    on Relay(s):
+        x = s
+"""
+
+
+@pytest.mark.parametrize(
+    ("steps", "x", "name"),
+    [
+        (["Node twice (c = 0, c = 1)"], 1, "c"),
+        (["Node twice (c = 1, c = 1)"], 2, None),
+        (["Node post", "Node on M(1) from Node (v = 0)"], 0, "v"),
+        (["Node post", "Node on Relay(1) from Node"], 1, "sender"),
+    ],
+)
+def test_drive_notes_an_argument_with_several_values_and_records_all_choices(steps, x, name, spec):
+    spec.write_text(SHADOWED)
+    values = iter([0] * len(steps) + [x])
+    methods = dict.fromkeys(("twice", "post", "on_M", "on_Relay"), lambda *_, **__: None)
+    with collecting() as notes:
+        trace = dscheck.drive(SimpleNamespace(**methods, observe=lambda: {"Node.x": next(values)}), spec, steps)
+    assert [note.split("`")[1] for note in notes] == ([name] if name else [])
+    assert dscheck.verify(trace, spec, "conformance").ok
