@@ -4,6 +4,7 @@ import pytest
 from click.testing import CliRunner
 
 from dscheck.cli.generate import generate
+from dscheck.version import program
 
 PLUGIN = "dscheck.integrations.pytest_plugin"
 
@@ -328,3 +329,7 @@ def test_a_generated_case_that_no_quiescent_implementation_can_take_fails(run, p
     result = run("test_race.py")
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(["*`B hurry` (step 2) is possible only while a spontaneous step is pending*"])
+
+
+def test_the_cache_key_covers_the_shipped_mappings():
+    assert "etcd.map" in program()
