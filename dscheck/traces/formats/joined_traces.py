@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import chain
+from pathlib import Path
 from typing import Any, Literal
 
 from dscheck.host.terminal import shell_command
@@ -209,7 +210,7 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
         group, dot, rest = name.partition(".")
         if dot:
             grouped.setdefault(group, {})[rest] = value
-    return TraceHeader(
+    header = TraceHeader(
         gaps=any(part.trace.header.gaps for part in parts),
         initial=grouped.pop("init"),
         other={
@@ -219,6 +220,13 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
         },
         **{name: settings[name][0] for name in ("unit", *_ONCE) if name in settings},
     )
+
+    def pinned(spec: str) -> str:
+        """Keep a resolved path from being resolved again, to a file of that name beside another part."""
+        is_shadowed = any(resolve_spec_path(part.file, spec) != spec for part in parts)
+        return str(Path(spec).absolute()) if is_shadowed and Path(spec).is_file() else spec
+
+    return with_specs(header, pinned)
 
 
 def _shared_settings(part: Part) -> Iterator[tuple[str, Any]]:
