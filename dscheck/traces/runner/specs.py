@@ -277,9 +277,11 @@ class TraceSpecs:
             return ()
         system = objects.system
         unused = list(self._unapplied_settings(path, trace, file, system))
-        has_value = trace.header.initial.get("value") is not None  # It replaces the variables.
-        known = {"value", *system.settings, *(() if has_value else objects.variables)}
+        variables = () if objects.is_whole_state(trace.header.initial) else objects.variables
+        known = {"value", *system.settings, *variables}
         unused += [f"`{name}` of the header's `init`" for name in trace.header.initial if name not in known]
+        if self._options.processes or header_value(trace.header, "processes"):
+            unused.append("the assignment of nodes to processes")
         if kinds_of(trace.events, ("internal", "send", "recv")).any():
             unused.append("events that are not operations")
         if (events := packed(trace.events).restored()) is None:
@@ -295,15 +297,15 @@ class TraceSpecs:
         """Whether a spec should serve as the sequential specification of this history.
 
         It does if it is a sequential object, and either has all recorded operations or the trace has nothing but
-        operations.
+        operations. In the latter case, so does a spec that cannot be loaded: a built-in model must not replace it.
         """
-        try:
-            functions = self.object_of(path, trace, file).functions
-        except (OSError, SpecError):
-            return False
         own = [event for event in trace.events if event.node.lstrip(":") != FAULT_INJECTOR]
         used = {str(event.function or event.action).lstrip(":").lower() for event in own if event.kind == "invoke"}
         steps = any(event.kind in ("internal", "send", "recv") for event in own)
+        try:
+            functions = self.object_of(path, trace, file).functions
+        except (OSError, SpecError) as error:
+            return bool(used) and not steps and not isinstance(error.__cause__, NotAnObject)
         return bool(used) and (used <= functions or not steps)
 
     def _read(self, path: str) -> CheckedSpec:

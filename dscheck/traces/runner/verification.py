@@ -120,6 +120,7 @@ class _Verification:
         require_valid_options(options)
         self._checks = chosen_checks(options)
         self._checks_conformance = not options.checks or CONFORMANCE in options.checks or options.spec is not None
+        self._uses_model = any("model" in check.options for check in self._checks)
         self._limits = VerificationLimits(options.timeout, options.max_memory)
         self._specs: TraceSpecs | None = None
         self._results: list[TraceResult] = []
@@ -306,6 +307,8 @@ class _Verification:
         with self._limits.enforced():
             trace = with_known_facts(with_clock_options(trace, options), options)
             model = self._model_of(trace, file, spec)
+            if model == spec and not self._uses_model:
+                model = None  # Only conformance can check the spec.
             if spec in (None, model):
                 trace = with_promoted_variables(trace, words_of(trace, options))
             else:
@@ -322,6 +325,7 @@ class _Verification:
                 *incomplete_event_notes(trace),
                 *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),
+                *self._unused_model_notes(trace, spec, model),
                 *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
                 *(self._loaded_specs().setting_notes(used, trace, file) if used else ()),
             )
@@ -356,12 +360,20 @@ class _Verification:
             return None
         if options.model is not None:
             return options.model if names_a_spec(options.model) else None
-        may_replace = (declared is None or options.spec is not None) and any(
-            "model" in check.options for check in self._checks
-        )
+        may_replace = (declared is None or options.spec is not None) and self._uses_model
         if may_replace and spec is not None and self._loaded_specs().is_object(spec, trace, file):
             return spec
         return resolve_spec_path(file, declared) if declared is not None and names_a_spec(declared) else None
+
+    def _unused_model_notes(self, trace: Trace, spec: str | None, model: str | None) -> Iterator[str]:
+        """Say that what the header names is not the model of the history, unless an option replaces it."""
+        if self._options.model is not None or self._options.object is not None:
+            return
+        if header_value(trace.header, "model") is not None:
+            if not self._uses_model:
+                yield "The header's `model` is not used by the selected checks."
+        elif self._uses_model and spec not in (None, model) and not self._checks_conformance:
+            yield "The header's `spec` is not used: it does not model the operations, and --checks omits conformance."
 
     def _findings(
         self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None

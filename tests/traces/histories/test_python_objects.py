@@ -358,3 +358,36 @@ def test_an_acceptance_says_that_a_method_does_not_receive_the_key():
 def test_an_argument_for_a_positional_parameter_does_not_become_a_keyword(method):
     finding = finding_of(sequential_trace(("a", "add", 1, None)), type("Items", (), {"add": method}))
     assert (finding.outcome, "does not fit" in finding.reason) == ("unknown", True)
+
+
+def test_a_word_may_name_another_word():
+    trace = sequential_trace(("a", "deposit", 1, True))
+    assert finding_of(trace, Account, words={"deposit": "take", "take": "try_withdraw"}).outcome == "rejected"
+    assert "not renamed" in finding_of(trace, Account, words={"deposit": "take", "take": "take"}).reason
+
+
+@pytest.mark.parametrize(
+    "wrap", [lambda inner: lambda *given, **named: inner(*given, **named), lambda inner: lambda self: inner(self)]
+)
+def test_an_acceptance_says_that_a_decorator_hides_the_caller(wrap):
+    class Door:
+        @wrap
+        def open(self, caller="owner"):
+            return caller == "owner"
+
+    assert "hides its parameter `caller`" in finding_of(sequential_trace(("thief", "open", None, True)), Door).reason
+
+
+class Tally:
+    def add(self, key=None, amount=1) -> None: ...
+
+    async def scan(self):
+        yield 1
+
+
+@pytest.mark.parametrize(
+    ("call", "text"),
+    [(("a", "add", 5, None), "its first argument as `key`"), (("a", "scan", None, 1), "without `async`")],
+)
+def test_a_doubtful_call_is_reported(call, text):
+    assert text in finding_of(sequential_trace(call), Tally).reason

@@ -1,5 +1,7 @@
 """A single-process spec serves as the sequential specification of a history."""
 
+import json
+from contextlib import chdir
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -464,3 +466,101 @@ def test_an_initial_value_is_for_the_process_that_it_names(name: str, outcome: T
     text = f"protocol D\nprocess C:\n{variable}process P:\n{variable}    action read(result in {{x}}):\n        pass\n"
     model = made(text).object({}, {name: 2})
     assert check(sequential_trace(("a", "read", None, 2)), object_name=model).outcome is outcome
+
+
+ONCE = """protocol Once
+const N = 1 in 1..3
+process P:
+    var value: 0..3 = 0
+    var limit: 0..3 = 1
+    action write(v in 0..3) when value < limit:
+        value = v
+"""
+WRITES = [("a", "write", 1, None), ("a", "write", 2, None), ("a", "read", None, 2)]
+
+
+def verified(folder: Path, text: str, calls: Any, header: dict[str, Any], **options: Any) -> tuple[int, str]:
+    """Return the exit code and the report for sequential calls. The spec is `m.dsc`, in the working directory."""
+    (folder / "m.dsc").write_text(text)
+    records = [{"format": "dscheck-trace/1", **header}]
+    for node, function, *values in calls:
+        pairs = zip(("invoke", "ok"), values, strict=True)
+        records += [{"node": node, "kind": kind, "f": function, "value": value} for kind, value in pairs]
+    (folder / "h.jsonl").write_text("".join(f"{json.dumps(record)}\n" for record in records))
+    with chdir(folder):
+        report = verify("h.jsonl", **options)
+    return report.exit_code(), " ".join(str(report).split())
+
+
+@pytest.mark.parametrize(
+    ("header", "options", "code", "text"),
+    [
+        ({"spec": "gone.dsc"}, {"checks": "linearizability"}, 2, "cannot be read"),
+        ({"spec": "m.dsc"}, {"checks": "linearizability", "constants": {"N": 9}}, 2, "1..3"),
+        ({"spec": "m.dsc", "check": "big"}, {"checks": "linearizability"}, 2, "no check named big"),
+        ({"spec": "gone.dsc"}, {"checks": "linearizability", "model": "register"}, 0, "(register)"),
+        ({"spec": str(SPECS / "peterson.dsc")}, {"checks": "linearizability"}, 0, "`spec` is not used"),
+        ({"model": "m.dsc"}, {"checks": "session-guarantees", "spec": "m.dsc"}, 3, "no step"),
+        ({"model": "m.dsc"}, {"checks": "session-guarantees"}, 0, "`model` is not used"),
+    ],
+)
+def test_a_named_model_is_never_dropped_silently(header, options, code, text, tmp_path):
+    actual, report = verified(tmp_path, ONCE, WRITES, header, **options)
+    assert (actual, text in report) == (code, True), report
+
+
+@pytest.mark.parametrize(("initial", "code"), [({"value": 1}, 1), ({"value": 1, "limit": 2}, 0)])
+def test_the_header_sets_a_variable_called_value_among_others(initial, code, tmp_path):
+    actual, report = verified(tmp_path, ONCE, WRITES[:1], {"model": "m.dsc", "init": initial})
+    assert (actual, "Not compared" in report) == (code, False), report
+
+
+@pytest.mark.parametrize("source", ["header", "option"])
+def test_an_acceptance_says_that_nodes_are_not_assigned_to_callers(source, tmp_path):
+    given = {"processes": {"c1": "Client[2]"}}
+    header, options = (given, {}) if source == "header" else ({}, given)
+    calls = [("c1", "acquire", None, None), ("c2", "holder", None, 1)]
+    assert "assignment of nodes" in verified(tmp_path, HOLDER, calls, header, model="m.dsc", **options)[1]
+
+
+def test_two_clients_do_not_share_a_number_of_different_ranges() -> None:
+    model = made(OWNER.replace("release(caller in 0..9)", "release(caller in 1..5)")).object({})
+    trace = sequential_trace(("east-1", "acquire", None, None), ("west-1", "release", None, None))
+    assert "different clients" in check(trace, object_name=model).reason
+
+
+def test_processes_of_two_sets_may_have_the_same_number() -> None:
+    text = f"{HOLDER}    action ping(caller in Server):\n        pass\nprocess Server[2]:\n    var up: bool = true\n"
+    trace = sequential_trace(("c1", "acquire", None, None), ("s1", "ping", None, None))
+    assert check(trace, object_name=made(text).object({})).outcome is ACCEPTED
+
+
+@pytest.mark.parametrize("result", ["Client[-1]", "<1", "(-1)", "1?"])
+def test_other_text_around_the_number_of_a_process_is_reported(result: str) -> None:
+    trace = sequential_trace(("c1", "acquire", None, None), ("c2", "holder", None, result))
+    assert f"`{result}` is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason
+
+
+def test_the_only_collection_may_be_named_with_its_process() -> None:
+    text = (
+        "protocol P\nprocess S:\n    var held: set[0..3] = {}\n    action has(result in {1 in held}):\n        pass\n"
+    )
+    trace = sequential_trace(("a", "has", None, True))
+    assert check(trace, object_name=made(text).object({}), initial={"S.held": [1]}).outcome is ACCEPTED
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_two_clients_are_not_an_ordered_process_and_its_number(step: int) -> None:
+    text = HOLDER.replace("[3]", "[3] ordered") + "    action release(caller in 0..2):\n        pass\n"
+    calls = [("east-1", "acquire", None, None), ("west-1", "release", None, None)][::step]
+    assert "different clients" in check(sequential_trace(*calls), object_name=made(text).object({})).reason
+
+
+@pytest.mark.parametrize("field", ["model", "spec"])
+def test_a_merged_run_uses_the_spec_beside_the_file_that_names_it(field: str, tmp_path: Path) -> None:
+    (tmp_path / "old").mkdir()
+    verified(tmp_path / "old", ONCE.replace(" when value < limit", ""), [("b", "write", 1, None)], {})
+    verified(tmp_path, ONCE, WRITES[:2], {field: "m.dsc"})
+    with chdir(tmp_path):
+        [trace] = verify(["old/h.jsonl", "h.jsonl"], merge=True).traces
+    assert any("impossible" in finding.reason for finding in trace.findings)

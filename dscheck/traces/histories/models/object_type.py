@@ -273,8 +273,12 @@ def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> d
     for separator in ("", "-", "_"):  # The exact name comes last, so that it takes precedence.
         named |= {name.lower().replace("_", separator): defined for name, defined in operations.items()}
     targets = named | dict(operations)
-    renamed = ((word, name if name in targets else name.lstrip(":").lower()) for word, name in words.items())
-    return named | {word.lstrip(":").lower(): targets[name] for word, name in renamed if name in targets}
+    renamed = {
+        word.lstrip(":").lower(): name if name in targets else name.lstrip(":").lower() for word, name in words.items()
+    }
+    for _ in renamed:  # A word may name another word.
+        renamed = {word: name if name in targets else renamed.get(name, name) for word, name in renamed.items()}
+    return named | {word: targets[name] for word, name in renamed.items() if name in targets}
 
 
 def result_of(operation: Operation) -> Hashable:

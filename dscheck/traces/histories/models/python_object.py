@@ -23,8 +23,9 @@ from collections.abc import (
     MutableSet,
     Sequence,
 )
+from contextlib import suppress
 from decimal import Decimal
-from types import FunctionType
+from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType
 from typing import Any, NoReturn
 
 from dscheck.record import record
@@ -57,11 +58,13 @@ class _Method:
     Attributes:
         signature: its parameters, without `self`.
         is_void: it is annotated as returning None, so that an acknowledgement is its only valid result.
+        hidden: the parameters `key` and `caller`, if a decorator has removed them from the signature.
     """
 
     name: str
     signature: inspect.Signature
     is_void: bool
+    hidden: tuple[str, ...]
 
 
 class _SavedText(str):
@@ -113,8 +116,18 @@ def _methods_of(model: type) -> dict[str, _Method]:
         if isinstance(function, FunctionType) and not name.startswith("_"):
             signature = inspect.signature(function)
             without_self = signature.replace(parameters=list(signature.parameters.values())[1:])
-            methods[name] = _Method(name, without_self, signature.return_annotation in (None, "None"))
+            inner = {*_wrapped_parameters(inspect.unwrap(function), name)} - signature.parameters.keys()
+            hidden = tuple(sorted(inner & {"key", "caller"}))
+            methods[name] = _Method(name, without_self, signature.return_annotation in (None, "None"), hidden)
     return methods
+
+
+def _wrapped_parameters(function: Any, name: str) -> Iterator[str]:
+    """Yield the parameters of the function that a decorator without `functools.wraps` has replaced."""
+    for cell in getattr(function, "__closure__", None) or ():
+        with suppress(ValueError):  # The cell may be empty.
+            if isinstance(inner := cell.cell_contents, FunctionType) and inner.__name__ == name:
+                yield from inspect.signature(inner).parameters
 
 
 def _call(method: _Method, operation: Operation) -> Call:
@@ -278,8 +291,9 @@ class PythonObject(ObjectType):
         except (Exception, SystemExit) as error:
             remedy = "Correct the class. To refuse an operation, raise ValueError, LookupError or AssertionError."
             raise ModelError(f"{name} raised {_described(error)}. {remedy}") from error
-        if inspect.iscoroutine(returned) or inspect.isgenerator(returned):
-            returned.close()
+        if inspect.iscoroutine(returned):
+            returned.close()  # Python would warn that it was never awaited.
+        if isinstance(returned, CoroutineType | GeneratorType | AsyncGeneratorType):
             raise ModelError(f"{name} does not run when it is called. Write it without `async` and `yield`.")
         if method.is_void and returned is not None:
             raise ModelError(f"{name} is annotated with `-> None` but returned a value. Correct the annotation.")
@@ -324,8 +338,15 @@ class PythonObject(ObjectType):
         examples: dict[str, str] = {}
         for operation in operations:
             method = self._named[operation.function.lower()]
+            for name in method.hidden:
+                yield f"A decorator of `{method.name}` hides its parameter `{name}`; use `functools.wraps`."
             if self._is_keyed and operation.key is not None and "key" not in method.signature.parameters:
                 yield f"`{method.name}` does not receive its `key`, and all keys share one object."
+            key = method.signature.parameters.get("key")
+            if key and key.default is not key.empty and operation.key is None and operation.argument is not None:
+                first = next(name for name in method.signature.parameters if name != "caller")
+                if first == "key" and not isinstance(operation.argument, Map):
+                    yield f"Without a recorded `key`, `{method.name}` receives its first argument as `key`."
             if isinstance(recorded := operation.argument, Map) and len(recorded) == 1:
                 given: Any = _call(method, operation).argument
                 if any(name in recorded and value is recorded for name, value, _ in given):

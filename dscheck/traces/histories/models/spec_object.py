@@ -41,12 +41,14 @@ class _Numbered:
 
     def __init__(self, system: System) -> None:
         self._sizes = system.processes
+        unordered = {*system.singletons, *system.symmetric, *system.rings, *system.asymmetric}
+        self._ordered = system.processes.keys() - unordered
         self._by_number: set[tuple[str, str, int]] = set()  # each name with a process of which it has only the number
         self.unread: list[str] = []  # the parts of matching values that the spec lacks
         self.partial: set[str] = set()  # the ways in which values are recorded only in part
         self.typed = TypedValues(self, report_unread=self.unread.append, report_partial=self.partial.add)
-        self._callers: dict[tuple[Domain, Value], str] = {}
-        self._names: dict[int, tuple[str, str]] = {}  # the first name with each number, and the rest of that name
+        self._callers: dict[tuple[str | None, Value], str] = {}  # by process set, if any, and value
+        self._names: dict[tuple[str, int], tuple[str, str]] = {}  # the first name of each process, and its letters
 
     def is_process(self, recorded: Any, process: str, index: int) -> bool:
         """Match `Client[2]`, `client-2` and `2` by index, and a singleton process by name.
@@ -58,25 +60,30 @@ class _Numbered:
             return self._sizes[process] == 1
         if _number_of(recorded) != index:
             return False
+        if not re.fullmatch(rf"({process}[-_ ]?)?(\d+|\[\d+\])", str(recorded), re.IGNORECASE):
+            self._by_number.add((recorded, process, index))
         stem = "".join(filter(str.isalpha, str(recorded))).casefold()
         if stem and stem != process.casefold():
-            self._by_number.add((recorded, process, index))
-            first, its_stem = self._names.setdefault(index, (recorded, stem))
+            first, its_stem = self._names.setdefault((process, index), (recorded, stem))
             if its_stem != stem:
                 raise ValueError(_same_number(first, recorded, index))
         return True
 
     def guess(self) -> str:
         """Return a sentence on a value that was taken for a process and is not its name as a caller, if any."""
-        callers = {(name, of.process, index) for (of, index), name in self._callers.items() if isinstance(of, Id)}
+        callers = {(name, process, index) for (process, index), name in self._callers.items()}
         guess = min(self._by_number - callers, default=None)
         return "" if guess is None else "`{}` is taken for {}[{}] by its number.".format(*guess)
 
     def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
         """Raise `ValueError` if another client has become the same `caller`."""
-        first = self._callers.setdefault((_inner(domain), caller), operation.process)
-        if first != operation.process:
-            raise ValueError(f"{operation.invoked}: {_same_number(first, operation.process, caller)}")
+        own = inner.process if isinstance(inner := _inner(domain), Id) else None
+        self._callers.setdefault((own, caller), operation.process)
+        # An integer can equal one of another range, and a process of an ordered set.
+        comparable = sorted(self._ordered) if own is None else [None] * (own in self._ordered)
+        for process in (own, *comparable):
+            if (first := self._callers.get((process, caller), operation.process)) != operation.process:
+                raise ValueError(f"{operation.invoked}: {_same_number(first, operation.process, caller)}")
 
 
 def _same_number(first: str, second: str, number: Value) -> str:
@@ -115,6 +122,11 @@ class SpecObjects:
     def variables(self) -> set[str]:
         """The name of each variable, with and without its process."""
         return {name for variable in self.system.variables for name in (variable.name, variable.name.split(".")[-1])}
+
+    def is_whole_state(self, initial: Mapping[str, Any]) -> bool:
+        """Whether `value` in a header's `init` gives the whole state, rather than one variable of that name."""
+        is_variable = "value" in self.variables and len(self.system.variables) > 1
+        return isinstance(initial.get("value"), Mapping) or (initial.get("value") is not None and not is_variable)
 
     def object(self, words: Mapping[str, str], initial: Mapping[str, Any] | None = None) -> ObjectType:
         """Build the specification for one history.
@@ -215,7 +227,8 @@ class _SpecObject(ObjectType):
             self._initial_note = "The initial value null replaces the header's `init`." if self._initial else ""
             return (None,)
         is_collection = len(self._slots) == 1 and isinstance(self._domains[0], Set | Bag | List | Map)
-        if is_collection and isinstance(assumed.value, Mapping) and self._slots[0] not in assumed.value:
+        names = {*self._slots, *self._full_names}
+        if is_collection and isinstance(assumed.value, Mapping) and names.isdisjoint(assumed.value):
             assumed = replace(assumed, value={self._slots[0]: assumed.value or []})  # Its keys are not variables.
         if assumed.given and frozen(assumed.value) in (None, {}):
             self._initial_note = f"The initial value {text_of(assumed.value)} sets no variable."
@@ -226,7 +239,9 @@ class _SpecObject(ObjectType):
         given = assumed.value if isinstance(assumed.value, Mapping) else None
         if given is None and len(self._slots) == 1:
             given = {self._slots[0]: assumed.value}
-        if given is None or not set(given) <= {*self._slots, *self._full_names}:
+        elif given is None and frozen(self._initial.get("value")) == frozen(assumed.value):
+            given = self._initial  # In the header, `value` is one of several variables.
+        if given is None or not set(given) <= names:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
         states: dict[State, None] = {}
         for first in self._first:
