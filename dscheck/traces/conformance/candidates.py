@@ -12,7 +12,8 @@ from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow,
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
 from dscheck.record import record
-from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep
+from dscheck.traces.conformance.constraints import EventConstraint, MessagePattern, RecordedStep
+from dscheck.traces.conformance.name_matching import argument_names
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import process_set
 
@@ -113,6 +114,21 @@ def parameter_constraints(matcher: StepMatcher, item: RecordedStep, rule: Rule) 
             if values is not None:
                 known[at] = known.get(at, frozenset(values)) & frozenset(values)
     return ParameterConstraints(known)
+
+
+def argument_readings(matcher: StepMatcher, event: EventConstraint) -> Iterator[str]:
+    """Say how each argument is read that may denote both a value of the named step and another one of its message."""
+    for at in sorted(event.rules or ()) if event.event.arguments else ():
+        rule = matcher.system.rules[at]
+        own = argument_names(rule)
+        for name in event.event.arguments if own else ():
+            if event.event.kind == "send":
+                is_both = name.isdecimal() or (name in own and _is_other_field(matcher, rule, name))
+            else:
+                is_both = name in own and rule.kind == "arrival" and name in dict(matcher.kinds[rule.about].fields)
+            if is_both:
+                readings = ["a field of the message", f"an argument of `{rule.name}`"]
+                yield f"`{name}` is {', not '.join(readings if event.message else readings[::-1])}"
 
 
 def _is_chosen(rule: Rule, name: str) -> bool:

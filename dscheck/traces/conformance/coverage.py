@@ -3,9 +3,10 @@
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
+from dscheck.model.domains import Optional
 from dscheck.model.system import System
 from dscheck.record import record
-from dscheck.traces.conformance.event_classes import EventClasses, flat_value
+from dscheck.traces.conformance.event_classes import NATIVE_FIELDS, EventClasses, flat_value
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.history import OPERATION_KINDS
@@ -115,6 +116,10 @@ def unread_fields(classes: EventClasses, system: System, ignored: Collection[str
     for name in (*classes.reserved_names, *plain):
         if name not in recorded:
             yield f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
+    optional = (one.name.rpartition(".")[2] for one in system.variables if isinstance(one.domain, Optional))
+    for name in optional:
+        if name in NATIVE_FIELDS and name not in recorded:  # Readers take a null there for a missing field.
+            yield f"the field `{name}` where it is null (record that in `vars`)"
     is_step = kinds_of(classes.events, ("internal", "send", "recv"))
     for name in ("key", "value"):
         if name not in classes.flat_names and (is_step & marks_of(classes.events, name)).any():

@@ -22,7 +22,7 @@ _GROUPING_FIELDS = ("step", "step_of")
 # The attributes of `Event` whose entries may be recorded as fields such as `vars.x`.
 _OBJECTS = {"vars": "variables", "vars_before": "before", "args": "arguments"}
 # The attributes of `Event` for fields of a log that are common names of variables, too.
-_NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")} | {"hold": "holds"}
+NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")} | {"hold": "holds"}
 # The attributes for the fields that always keep their own meaning. Every event has `node`, `seq`, `kind` and `src`.
 _RESERVED_FIELDS = {name: name for name in ("msg", "peer", "action", "op", "dot", "siblings", "group")} | {
     "f": "function", "ts": "time", "ts_err": "time_error", "lc": "lamport", "vc": "vector", "hlc": "hybrid",
@@ -32,7 +32,7 @@ _RESERVED_FIELDS = {name: name for name in ("msg", "peer", "action", "op", "dot"
 
 def flat_value(event: Event, name: str) -> Any:
     """Return the value of one of `EventClasses.flat_names`, or None if the event lacks it."""
-    native = getattr(event, _NATIVE_FIELDS[name]) if name in _NATIVE_FIELDS else None
+    native = getattr(event, NATIVE_FIELDS[name]) if name in NATIVE_FIELDS else None
     return event.other.get(name) if native is None else native
 
 
@@ -75,7 +75,7 @@ class EventClasses:
         self._other_names: set[str] = set().union(*self._others)
         columns = list(map(self.column, _COMPARED_FIELDS))
         own = names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
-        native = {name: column_of(events, attribute) for name, attribute in _NATIVE_FIELDS.items() if name in names}
+        native = {name: column_of(events, attribute) for name, attribute in NATIVE_FIELDS.items() if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
         reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}

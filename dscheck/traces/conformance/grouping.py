@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from dscheck.record import record
 from dscheck.traces.causality.messages import SendOf
-from dscheck.traces.conformance.candidates import CandidateRules
+from dscheck.traces.conformance.candidates import CandidateRules, argument_readings
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.message_links import MessageLinks
@@ -81,6 +81,7 @@ def group_steps(
                 event_class, send_class = key
                 send_event = None if send_class is None else classes.representatives[send_class]
                 constraints[key] = matcher.constraint(classes.representatives[event_class], send_event)
+                matcher.names.assumed.update(dict.fromkeys(argument_readings(matcher, constraints[key])))
         group = [constraints[key] for key in group_keys]
         if index in maybe_torn or any(event.torn for event in group):  # Events before the crash may still say `false`.
             group = [replace(event, torn=event.torn or None) for event in group]

@@ -221,6 +221,8 @@ SPECS = {
     ),
     "homonymous pipe": PIPE.replace("action stop", "timer stop\n    on timeout stop:\n        pass\n    action stop"),
     "lossy pipe": PIPE.replace("action put", "action loss").replace("order fifo", "order fifo\n    loss up to 1"),
+    "choosy pipe": PIPE.replace("Put(v):", "Put(w):").replace("last = v", "choose v in {0}:\n            last = v"),
+    "optional pipe": PIPE.replace("    var n:", "    var value: 0..2? = 1\n    var owner: 0..2? = 1\n    var n:"),
     "ordered poll": POLL.replace("Voter[2]", "Voter[2] ordered"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
@@ -938,3 +940,43 @@ def test_acceptance_says_how_it_read_a_name_that_the_spec_has_twice(record, note
     finding = verdict("pipe with namesakes", [TOTAL, record])
     assert finding.outcome == "accepted"
     assert note in finding.reason
+
+
+@pytest.mark.parametrize(
+    ("spec", "records", "note"),
+    [
+        ("shifted pipe", [send("m", action="stop", args={"v": 2})], "`v` is a field of the message, not"),
+        ("shifted pipe", [send("m", action="stop", args=[2])], "`0` is a field of the message, not an argument of"),
+        ("choosy pipe", [act("put"), recv(None, args={"v": 1})], "`v` is a field of the message, not"),
+        ("choosy pipe", [act("put"), act("on Put", "Reader", args={"v": 0})], "`v` is an argument of `on Put`, not"),
+        ("private poll", [send("m", "Chair", action="open", args={"v": "Voter[0]"})], ""),
+    ],
+)
+def test_acceptance_says_how_it_read_an_argument_that_is_also_a_field(spec, records, note):
+    finding = verdict(spec, [TOTAL, *records])
+    assert finding.outcome == "accepted"
+    assert note in finding.reason if note else "assumed" not in finding.reason
+
+
+def test_acceptance_says_that_a_native_field_is_not_compared_where_it_is_null():
+    assert "the field `value` where it is null" in verdict("optional pipe", [act("put", value=None)]).reason
+
+
+@pytest.mark.parametrize(
+    ("line", "outcome"),
+    [
+        ("level=info node=Writer action=put vars.owner=<nil>", "rejected"),
+        ("level=info node=Writer action=put vars_before.owner=None", "rejected"),
+        ("level=info node=Writer action=put owner=null", "unknown"),
+        ("level=info node=Writer action=put vars.n= n=null owner=1", "accepted"),
+        ('{"level": "info", "node": "Writer", "action": "put", "vars.owner": null}', "rejected"),
+        ('{"level": "info", "node": "Writer", "action": "put", "args.code": null}', "rejected"),
+        ('{"level": "info", "node": "Writer", "action": "put", "owner": null}', "unknown"),
+    ],
+)
+def test_null_in_a_service_log_is_compared(tmp_path, line, outcome):
+    (spec := tmp_path / "pipe.dsc").write_text(SPECS["optional pipe"])
+    (log := tmp_path / "run.log").write_text(f"{line}\n")
+    (result,) = dscheck.verify(log, spec).traces
+    assert result.outcome == outcome
+    assert all("except by conformance" in note for note in result.notes if "`owner`" in note)

@@ -78,7 +78,8 @@ class MappedReader:
         self._times = TimestampParser(point, options.times)
         self._spellings = Spellings((*self.mapping.sources, *columns))
         self._ambiguities = Ambiguities(self.mapping, self._spellings)
-        self._reading = GuessedReading(self.mapping)
+        has_spec = self.mapping.names_a_spec or "other" not in options.unread
+        self._reading = GuessedReading(self.mapping, has_spec=has_spec)
         self._file = file
         self._options = options
         self._default_fields = default_fields
@@ -234,7 +235,8 @@ class MappedReader:
         elif "role" not in entry.native:
             self._claims.add_text(entry.place, message_text(entry.logged))
         if "role" in entry.native or "hold" in entry.native or "kind" in entry.native:
-            rest = uninterpreted_text(entry.native.get("other", {}), self._read_keys)
+            other = {key: value for key, value in entry.native.get("other", {}).items() if value is not None}
+            rest = uninterpreted_text(other, self._read_keys)
             if self.mapping.is_partial and records_step(rest, entry.native):
                 self.skipped.doubt(entry.place.line, f"has a field that was not understood: {shortened(rest)}")
             return True

@@ -43,7 +43,8 @@ _MAX_LISTED = 10
 class GuessedReading:
     """Keeps one event for each set of keys that a log uses and the paths that a mapping file omits."""
 
-    def __init__(self, mapping: FieldMapping) -> None:
+    def __init__(self, mapping: FieldMapping, *, has_spec: bool) -> None:
+        self._keeps_rest = has_spec and mapping.is_partial
         self._mapping = mapping
         self._mapped_keys = mapping.source_keys
         self._examples: dict[tuple[str, ...], tuple[Mapping[str, Any], Mapping[str, Any]]] = {}
@@ -106,7 +107,8 @@ class GuessedReading:
 
     def _unread_note(self, unread: Collection[str]) -> tuple[str, ...]:
         if unread:
-            text = "; nor any words outside the fields" if self._has_prose else ""
+            text = ", except by conformance where the spec has the name" if self._keeps_rest else ""
+            text += "; nor any words outside the fields" if self._has_prose else ""
             return (f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}{text}.",)
         return ("Words outside the fields are not read.",) if self._has_prose else ()
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.lazy_pattern import lazy_pattern
 
+SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a value, and so differs from an empty one
 _WORD = lazy_pattern(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
 _PAIR = lazy_pattern(
     rf"""(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:("(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+')|({_WORD.pattern}))"""
@@ -87,7 +88,8 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
         if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
             word = word[:-1]  # the end of a sentence
             following = f". {following}".strip() if key == "key" else following
-        yield key, _LITERALS.get(word, word), in_span, following
+        if word or not key.startswith(SPEC_VALUES):
+            yield key, _LITERALS.get(word, word), in_span, following
 
 
 def has_prose(text: str) -> bool:

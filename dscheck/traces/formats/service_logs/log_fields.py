@@ -15,6 +15,7 @@ from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid
 from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.timestamps import LOCAL, parse_date
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -40,7 +41,7 @@ _ALIASES = {
     "msg": ("msgid", "messageid"),
     "value": ("result",),
 }
-_DOTTED_FIELDS = ("vars.", "vars_before.", "args.", "vc.", "vv.")
+_DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
 ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
@@ -222,7 +223,13 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     native: dict[str, Any] = {}
     other: dict[str, Any] = {}
     for key, written in renamed.items():
-        if written is None or key.startswith("@"):
+        if key.startswith("@"):
+            continue
+        if written is None:  # A native field is then absent, but a value of the spec is `none`.
+            if key.startswith(SPEC_VALUES):
+                put(native, key, None)
+            elif key not in FIELDS and not _is_native(key, renamed):
+                other[key] = None
             continue
         if key == "group" or not _is_native(key, renamed):  # a group is typed like any other key
             fields = native if key == "group" else other
