@@ -968,13 +968,16 @@ def test_acceptance_says_that_a_native_field_is_not_compared_where_it_is_null():
         ("level=info node=Writer action=put vars.owner=<nil>", "rejected"),
         ("level=info node=Writer action=put vars_before.owner=None", "rejected"),
         ("level=info node=Writer action=put owner=null", "unknown"),
+        ("level=info node=Writer action=put vars.owner=nil vars.owner=1", "unknown"),
+        ('level=info node=Writer action=put vars.owner=2 vars={"n":1}', "rejected"),
+        ('level=info node=Writer action=put vars={"owner":2} vars.owner=1', "rejected"),
         ("level=info node=Writer action=put vars.n= n=null owner=1", "accepted"),
         ('{"level": "info", "node": "Writer", "action": "put", "vars.owner": null}', "rejected"),
         ('{"level": "info", "node": "Writer", "action": "put", "args.code": null}', "rejected"),
         ('{"level": "info", "node": "Writer", "action": "put", "owner": null}', "unknown"),
     ],
 )
-def test_null_in_a_service_log_is_compared(tmp_path, line, outcome):
+def test_every_value_in_a_service_log_is_compared(tmp_path, line, outcome):
     (spec := tmp_path / "pipe.dsc").write_text(SPECS["optional pipe"])
     (log := tmp_path / "run.log").write_text(f"{line}\n")
     (result,) = dscheck.verify(log, spec).traces

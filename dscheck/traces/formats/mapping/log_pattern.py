@@ -44,6 +44,7 @@ def text_fields(groups: Mapping[str, str | None]) -> dict[str, Any]:
     `vars.x` is the variable `x`.
     """
     record: dict[str, Any] = {}
+    entries = {}
     for name, text in groups.items():
         if text is None or name.startswith("@"):
             continue
@@ -53,9 +54,21 @@ def text_fields(groups: Mapping[str, str | None]) -> dict[str, Any]:
         value = typed(field, text)
         if name == "timestamp" and type(value) is not int:
             record[name] = text
+        elif "." in field:
+            entries[field] = value
         else:
-            put(record, field, value)
+            record[field] = value
+    add_entries(record, entries)
     return record
+
+
+def add_entries(record: dict[str, Any], entries: Mapping[str, Any]) -> None:
+    """Add dotted fields such as `vars.x` to a record. If its `vars` has `x` already, the entry keeps the whole name."""
+    for field, value in entries.items():
+        outer, _, inner = field.partition(".")
+        part = record.get(outer)
+        is_taken = outer in ("vars", "vars_before", "args") and isinstance(part, dict) and inner in part
+        put(record, f"{outer}.{field}" if is_taken else field, value)
 
 
 def put(record: dict[str, Any], field: str, value: Any) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 
 from dscheck.spelling import closest
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid, typed
-from dscheck.traces.formats.mapping.log_pattern import put
+from dscheck.traces.formats.mapping.log_pattern import add_entries
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
@@ -222,13 +222,14 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     native: dict[str, Any] = {}
     other: dict[str, Any] = {}
+    entries: dict[str, Any] = {}
     for key, written in renamed.items():
         if key.startswith("@"):
             continue
         if written is None:  # A native field is then absent, but a value of the spec is `none`.
             if key.startswith(SPEC_VALUES):
-                put(native, key, None)
-            elif key not in FIELDS and not _is_native(key, renamed):
+                entries[key] = None
+            elif not (key in FIELDS or _is_native(key, renamed) or _may_be_operation(record)):
                 other[key] = None
             continue
         if key == "group" or not _is_native(key, renamed):  # a group is typed like any other key
@@ -239,7 +240,9 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         if key in _COMMON_WORDS and not is_valid(key, value):
             other[key] = written
         else:
-            put(native, key, value)
+            (entries if "." in key else native)[key] = value
+    if entries:
+        add_entries(native, entries)
     if isinstance(other.get("other"), dict):
         other.update(other.pop("other"))
     if not ZONE_KEYS.isdisjoint(map(normalized, other)):
@@ -275,6 +278,10 @@ def _is_native(key: str, record: Mapping[str, Any]) -> bool:
 
 def _is_message(record: Mapping[str, Any]) -> bool:
     return str(record.get("kind")).lower() in ("send", "recv")
+
+
+def _may_be_operation(record: Mapping[str, Any]) -> bool:
+    return "f" in record or str(record.get("kind")).lower() in OPERATION_KINDS
 
 
 def _has_level(record: Mapping[str, Any]) -> bool:

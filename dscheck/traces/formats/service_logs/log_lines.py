@@ -14,7 +14,7 @@ from typing import Any
 
 from dscheck.traces.events.event import NOTHING
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.key_values import DamagedLine, pairs_in
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
 from dscheck.traces.formats.skipped_lines import resembles_event
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
@@ -210,7 +210,11 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         if in_span:
             spans.append((key, value))
         elif key in record:
-            record.add(key, value)
+            if key.startswith(SPEC_VALUES):  # A null conflicts with another value.
+                record[key] = record[key] or "null"
+                record.add(key, value or "null")
+            else:
+                record.add(key, value)
             repeated.add(key)
         else:
             record[key] = value
