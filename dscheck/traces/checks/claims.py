@@ -37,6 +37,7 @@ from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.role_names import ARROW
 from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock, lock_uses
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
 CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
@@ -90,9 +91,10 @@ def group_in(state: Mapping[str, Any], event: Event) -> str | None:
 def may_conflict(name: str, value: Any, words: Mapping[str, str]) -> bool:
     """Return whether a value can be part of a violation. That of a follower or a free lock cannot."""
     if name not in ("role", "hold"):
-        return field_value(name, value) not in (None, "")
-    if isinstance(value, Mapping):  # by node, or a variant such as `{"Leader": {…}}`
-        value = [one if isinstance(one, str) or name == "hold" else key for key, one in value.items()]
+        return field_value(name, value) != ""
+    if isinstance(value, Mapping):  # by node, or a variant such as `{"Leader": …}` or `{"tag": "Leader"}`
+        variant = [key for key, one in value.items() if name == "role" and len(value) == 1 and not is_role(one)]
+        value = variant + [one if isinstance(one, str) or name == "hold" else key for key, one in value.items()]
     if isinstance(value, list | tuple | set | frozenset):
         return any(may_conflict(name, plain(one), words) for one in value)
     if name == "hold":
@@ -200,10 +202,10 @@ class _Coverage:
             is_read = isinstance(claim.value, Mapping) or field_value(name, claim.value) is not None
             return unchecked or (None if is_read else self._unread(claim, event.node, where, is_of_node=False))
         own = event.other.get(name) if name == REPORTED_LEADER else getattr(event, name)
-        if claim.is_before:
-            is_read = name == "lock"
+        if name == "lock" and (claim.is_before or own is None):  # It only tells what a `hold` refers to.
+            is_read = event.holds is not None or "hold" in event.before or "hold" in event.variables
         else:
-            is_read = own is None or field_value(name, own) == field_value(name, claim.value)
+            is_read = not claim.is_before and (own is None or field_value(name, own) == field_value(name, claim.value))
         return None if is_read else self._unread(claim, event.node, where, is_of_node=True)
 
     @staticmethod
@@ -213,7 +215,8 @@ class _Coverage:
         return is_doubt, claim.name, text + (" Record it in the fields of an event of that node." if is_doubt else "")
 
     def _judge_holder(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
-        names = (claim.state.get("lock"), event.lock, event.variables.get("lock") if self._reads_variables else None)
+        states = (event.variables, event.before) if self._reads_variables else ()
+        names = (claim.state.get("lock"), event.lock, *(state.get("lock") for state in states))
         lock = next((field_value("lock", one) or str(one) for one in map(plain, names) if one not in (None, "")), None)
         since = [start for name, start in self._held[event.node].items() if lock in (None, name)]
         lease = header_value(self._trace.header, "lease")

@@ -19,7 +19,7 @@ from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
-from dscheck.traces.checks.mutual_exclusion import unrecorded_holders
+from dscheck.traces.checks.mutual_exclusion import unrecorded_holders, with_operations_noted
 from dscheck.traces.durations import in_unit
 from dscheck.traces.event_descriptions import all_of, counted_with, placed
 from dscheck.traces.events.event import Trace
@@ -212,12 +212,12 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     finding = unless_a_copy_is_unrecorded(trace, check)
     if finding.evidence is None or clock_model(trace).lease is None:
         return finding
-    used = [trace.events[at] for at in acquires_and_releases(trace)]
-    omissions = (
-        *finding.evidence.omissions,
-        *(unrecorded_holders(trace, used, words_of(trace, options)) if used else ()),
-    )
-    return replace(finding, evidence=replace(finding.evidence, omissions=omissions))
+    if not (used := [trace.events[at] for at in acquires_and_releases(trace)]):
+        return finding
+    words = words_of(trace, options)
+    omissions = (*finding.evidence.omissions, *unrecorded_holders(trace, used, words))
+    finding = replace(finding, evidence=replace(finding.evidence, omissions=omissions))
+    return with_operations_noted(finding, trace, words)
 
 
 def _validate(options: VerifyOptions) -> None:

@@ -87,6 +87,7 @@ class Election:
         reports: the first event that names each leader of each term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
         compared_terms: the number of terms that have an earlier term of their node to be compared with.
+        infers_terms: a leader's role without a term was given the last term of its node.
         resigning: the nodes that resign at a time when they are not known to lead.
     """
 
@@ -96,6 +97,7 @@ class Election:
     reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
     falls: list[tuple[Status, Status]] = field(default_factory=list)
     compared_terms: int = 0
+    infers_terms: bool = False
     resigning: set[str] = field(default_factory=set)
 
 
@@ -128,7 +130,7 @@ def has_several_groups(statuses: Sequence[Status]) -> bool:
 
 def _reported(event: Event) -> str | None:
     leader = event.other.get(REPORTED_LEADER)
-    return None if leader in (None, "") else as_text(leader)
+    return None if leader in (None, "") else _as_name(leader)
 
 
 def group_of(event: Event) -> tuple[str | None, str]:
@@ -136,11 +138,11 @@ def group_of(event: Event) -> tuple[str | None, str]:
     group = event.group
     lists_members = isinstance(group, list) and event.node in group
     if group not in (None, "") and not isinstance(group, bool) and not lists_members:
-        return _group_name(group), ""
+        return _as_name(group), ""
     for name in GROUP_SYNONYMS if event.other else ():
         if event.other.get(name) is None:
             continue
-        value = _group_name(event.other[name])
+        value = _as_name(event.other[name])
         if name != "partition" or any(map(str.isdecimal, value)):  # `partition=minority` is a network partition
             return value, name
     return None, ""
@@ -148,15 +150,15 @@ def group_of(event: Event) -> tuple[str | None, str]:
 
 def group_labels(event: Event) -> Iterator[tuple[str, str]]:
     """Yield the name and value of everything that may tell the group of an event, even if `group_of` ignores it."""
-    has_group = event.group is not None and group_of(event) == (_group_name(event.group), "")
+    has_group = event.group is not None and group_of(event) == (_as_name(event.group), "")
     for prefix, values in (("", {**event.other, "group": event.group}), ("vars.", event.variables)):
         for name in ("group",) if has_group else GROUP_NAMES:
             value = values.get(name)
             if value not in (None, ""):
-                yield prefix + name, _group_name(value)
+                yield prefix + name, _as_name(value)
 
 
-def _group_name(value: object) -> str:
+def _as_name(value: object) -> str:
     return as_text(int(value) if isinstance(value, float) and value.is_integer() else value)
 
 
@@ -194,7 +196,6 @@ class _Node:
         self._roles = roles
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
-        self._resignation: Status | None = None  # the last role, if it ended all leaderships
         self._shared_terms: dict[str | None, Status | None] = {}  # the last one with which it led each group
 
     def record(self, status: Status, election: Election) -> None:
@@ -203,11 +204,8 @@ class _Node:
         leads = status.role in self._roles.leading
         resigns = status.role in self._roles.resigning
         election.nodes.add(self.name)
-        is_repeated = self._resignation is not None and status.term in (None, self._resignation.term)
-        if resigns and not (is_repeated or (self._leaderships if group is None else group in self._leaderships)):
+        if resigns and not (self._leaderships if group is None else group in self._leaderships):
             election.resigning.add(self.name)
-        if status.role is not None:
-            self._resignation = status if resigns and group is None else None
         if status.reported is not None:
             election.reports.setdefault((status.reported, status.term), status)
         if status.term is not None:
@@ -215,6 +213,7 @@ class _Node:
         # A node may keep one counter for all its groups, as Redis Sentinel does.
         last = self._terms.get(group) or self._terms.get(None)
         term = None if last is None else last.term
+        election.infers_terms |= leads and status.term is None and term is not None
         current = self._leaderships.get(group)
         if group is None and status.term is not None:
             for name, leadership in self._leaderships.items():

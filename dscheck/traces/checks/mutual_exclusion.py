@@ -4,6 +4,7 @@ With a lease, a lock also expires without a release, so the check uses the real-
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.traces.causality.columns import columns_of
@@ -14,7 +15,7 @@ from dscheck.traces.checks.claims import field_value
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds, words_of
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
-from dscheck.traces.events.history import HistoryError, history_of, operation_names
+from dscheck.traces.events.history import HistoryError, Operation, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
 from dscheck.traces.exclusion.sections import (
@@ -56,8 +57,37 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     examined = int((marks_of(trace.events, "lock") & marks_of(trace.events, "holds")).sum())
     evidence = Evidence(examined, locks, tuple(unrecorded_holders(trace, used, words)))
     if lease is not None and (any(event.time is not None for event in used) or _outlasts_lease(trace)):
-        return _by_lease(trace, lease, evidence)
-    return replace(_by_order(trace, lease), evidence=evidence)
+        return with_operations_noted(_by_lease(trace, lease, evidence), trace, words)
+    return with_operations_noted(replace(_by_order(trace, lease), evidence=evidence), trace, words)
+
+
+def with_operations_noted(finding: TraceFinding, trace: Trace, words: Mapping[str, str]) -> TraceFinding:
+    """Add a note to an acceptance if an operation without `hold` acquires or releases a lock."""
+    if finding.outcome is not TraceOutcome.ACCEPTED or not _invokes(trace, ACQUIRE | RELEASE, words):
+        return finding
+    with suppress(HistoryError):  # Operations that cannot be paired get the note too.
+        has_hold = marks_of(trace.events, "holds")
+        if all(has_hold[one.call] or has_hold[returned] for one, returned in _lock_operations(trace, words)):
+            return finding
+    note = "it is assumed that a lock is held only as `hold` says, whatever the operations without it show"
+    return replace(finding, reason=f"{finding.reason}\nnote: {note}")
+
+
+def _invokes(trace: Trace, names: frozenset[str], words: Mapping[str, str]) -> bool:
+    return not names.isdisjoint(map(str.lower, operation_names(trace.events, words)))
+
+
+def _lock_operations(trace: Trace, words: Mapping[str, str]) -> list[tuple[Operation, int]]:
+    """Return the successful acquires and releases, each with the index of its return.
+
+    Raises:
+        HistoryError: the operations cannot be paired.
+    """
+    return [
+        (one, one.returned)
+        for one in history_of(trace.events, words)
+        if one.function.lower() in ACQUIRE | RELEASE and one.returned is not None and not was_refused(one)
+    ]
 
 
 def _outlasts_lease(trace: Trace) -> bool:
@@ -86,20 +116,19 @@ def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, 
 
 def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[str, str]) -> Iterator[Omission]:
     """Find an operation that acquires one of the locks, and that no `hold: true` belongs to."""
-    if ACQUIRE.isdisjoint(map(str.lower, operation_names(trace.events, words))):
+    if not _invokes(trace, ACQUIRE, words):
         return
     remedy = "Record `lock` and `hold` for every acquire and release."
     try:
-        operations = history_of(trace.events, words)
+        operations = _lock_operations(trace, words)
     except HistoryError as error:
         yield Omission("missing field", f"Operations that acquire a lock cannot be paired: {error}.", remedy)
         return
     events = trace.events
     steps: dict[int, tuple[str | None, int | None]] = {}
     uses = [
-        (one, one.returned, _key_name(one.key), events[one.returned].lock or events[one.call].lock)
-        for one in operations
-        if one.function.lower() in ACQUIRE | RELEASE and one.returned is not None and not was_refused(one)
+        (one, returned, _key_name(one.key), events[returned].lock or events[one.call].lock)
+        for one, returned in operations
     ]
     by_key = {key: lock for _, _, key, lock in uses if lock in locks and key is not None and key not in locks}
     for operation, returned, key, named in uses:

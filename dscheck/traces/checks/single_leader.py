@@ -185,11 +185,10 @@ class _Checker:
         """Whether the messages that order such leaders are matched by an assumption."""
         return self._needs_order and bool(describe_assumed_messages(self._trace))
 
-    @cached_property
+    @property
     def _needs_last_terms(self) -> bool:
-        """Whether some leader never records its term together with its role."""
-        leaderships = (leadership for election in self._checked for leadership in election.leaderships)
-        return any(leadership.term is not None and not leadership.records_term for leadership in leaderships)
+        """Whether some leader records its role apart from its term."""
+        return any(election.infers_terms for election in self._checked)
 
     @cached_property
     def _needs_idle_resignations(self) -> bool:

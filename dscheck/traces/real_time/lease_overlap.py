@@ -24,7 +24,7 @@ from dscheck.traces.exclusion.checker import (
     lines_overlap,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, describe_acquisition, describe_unpaired
+from dscheck.traces.exclusion.sections import Section, acquires_and_releases, describe_acquisition, describe_unpaired
 from dscheck.traces.finding import TraceOutcome, Witness
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
@@ -93,8 +93,13 @@ def describe_limits(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> str
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
         clauses += f"; the length of {counted(untimed, 'section')} is not checked in full, for lack of timestamps"
-    if (kinds_of(trace.events, ("fail",))[[one.end for one in sections if one.end is not None]]).any():
-        clauses += "; it is assumed that a `fail` event with `hold: true` renews a lease"
+    starts, ends = {one.start for one in sections} - {None}, {one.end for one in sections}
+    if not (starts | ends).issuperset(acquires_and_releases(trace)):
+        clauses += "; a repeated release is not checked"
+    renewals = [one.end for one in sections if one.end is not None and one.end != one.start and one.end in starts]
+    for article, kind in (("a", "fail"), ("an", "info"), ("an", "invoke")):
+        if kinds_of(trace.events, (kind,))[renewals].any():
+            clauses += f"; it is assumed that {article} `{kind}` event with `hold: true` renews a lease"
     return clauses + ("; it is assumed that the gaps hide no renewal" if trace.header.gaps else "")
 
 

@@ -218,6 +218,14 @@ VERDICTS = {
         [*TWO_LOCKS, event("b", observes=True, vars={"lock": "L"}, vars_before={"hold": True})],
         3,
     ),
+    "observation that names its lock beforehand": (
+        TOTAL,
+        [*TWO_LOCKS, event("b", observes=True, vars={"hold": True}, vars_before={"lock": "L"})],
+        3,
+    ),
+    "variant with a string": ({}, [*ELECTED, event("b", vars_before={"role": {"Leader": "since noon"}})], 3),
+    "initial role of a node named like a leader": ({"init": {"role": {"master-1": "follower"}}}, ELECTED, 0),
+    "reported leader as a float": ({}, [ELECTED[0] | {"node": "1"}, ELECTED[1] | {"reported_leader": 1.0}], 0),
     "lock without a name": (TOTAL, [*TWO_LOCKS[:-1], TURNS[2] | {"lock": ""}], 3),
     "group as a float": (
         {},
@@ -317,6 +325,47 @@ ASSUMPTIONS = {
         {},
         "resigns without a recorded leadership",
     ),
+    "second resignation without terms": (
+        TOTAL,
+        [SUCCESSION[0], event("a", role="resigned"), SUCCESSION[2], event("a", role="resigned")],
+        {},
+        "resigns without a recorded leadership",
+    ),
+    "leader that speaks again without a term": (
+        {},
+        [*ELECTED, event("b", role="leader", term=2), SUCCESSION[0]],
+        {},
+        "the last term of its node",
+    ),
+    "renewal that is only requested": (
+        LEASE,
+        [TIMED_TURNS[0], CALLS[0] | HAD_LOCK | {"ts": 5}, CALLS[1] | {"kind": "fail"}, *TIMED_TURNS[1:]],
+        {"checks": "mutual-exclusion"},
+        "an `invoke` event with `hold: true` renews",
+    ),
+    "second release of a lease": (
+        LEASE,
+        [*TIMED_TURNS, TURNS[1] | {"ts": 500}],
+        {"checks": "clock-bounds"},
+        "a repeated release is not checked",
+    ),
+    **{
+        f"late release operation, {check}": (
+            LEASE,
+            [TIMED_TURNS[0], *TIMED_TURNS[2:], *(call | {"ts": 500} for call in CALLS[2:])],
+            {"checks": check},
+            "whatever the operations without it show",
+        )
+        for check in ("mutual-exclusion", "clock-bounds")
+    },
+    "operation that returns before its section": (
+        TOTAL,
+        [TURNS[2], *CALLS[:2], TURNS[3], *TURNS[:2]],
+        {"checks": "mutual-exclusion"},
+        "whatever the operations without it show",
+    ),
+    "observed lock alone": (TOTAL, [*TURNS, event("a", observes=True, vars={"lock": "L"})], {}, "`lock` of a at"),
+    "invalid term before a step": ({}, [*ELECTED, event("b", vars_before={"term": "x"})], {}, "`term` of b in"),
     "list of holds": (TOTAL, [TURNS[0] | {"vars": {"hold": ["L", "M"]}}, *TURNS[1:]], {}, "`hold` of a at"),
     "list of roles": ({}, [ELECTED[0] | {"vars": {"role": ["leader"] * 2}}, ELECTED[1]], {}, "`role` of a at"),
     "empty role": (TOTAL, [SUCCESSION[0], event("a", role=""), SUCCESSION[2]], {}, "other roles: (empty)"),
