@@ -82,6 +82,15 @@ def role_attributes(attributes: Mapping[str, Any]) -> dict[str, str]:
     return {key: role for key in keys if (role := attribute_value("role", key, attributes[key]))}
 
 
+def lists_locks(span: Span) -> bool:
+    """Whether an attribute that names a lock holds a collection."""
+    return any(
+        field == "lock" and isinstance(attributes[key], dict | list)
+        for attributes in attribute_sets(span)
+        for _, field, key in filter(None, map(meaning_of, attributes))
+    )
+
+
 def end_of(span: Span) -> float:
     """Return the end of a span, which is infinite if it is not recorded."""
     return inf if span.end is None else span.end

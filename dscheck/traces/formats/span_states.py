@@ -17,6 +17,7 @@ from dscheck.traces.formats.span_attributes import (
     attribute_sets,
     attribute_value,
     end_of,
+    lists_locks,
     may_lead,
     meaning_of,
     role_attributes,
@@ -93,10 +94,13 @@ class SpanStates:
         self._unread: dict[str, None] = {}
         self._readings: dict[str, dict[str, str]] = {}  # for each reading, one example of every name
         self._without_role = ""
-        self._mapped = frozenset[str]().union(*{span.mapped_keys for span in spans})
+        self._mapped = frozenset[str]().union(*{span.mapped_keys for span in spans}) - STATE_FIELDS
         self._resource_keys = sorted(filter(meaning_of, set[str]().union(*{span.resource_keys for span in spans})))
         self._span_count = len(spans)
         self._role_keys = {key for span in spans for part in attribute_sets(span) for key in role_attributes(part)}
+        if any("role" in span.mapped_fields for span in spans):
+            self._role_keys.add("role")
+        self._is_truncated = any(span.is_truncated for span in spans)
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
         self._read_locks([record for record in records if "lock" in record.fields], spans)
         lockless = (record.span for record in records if "hold" in record.fields and "lock" not in record.fields)
@@ -106,8 +110,9 @@ class SpanStates:
         if any("role" in record.fields for record in records):
             self._read_roles(records)
         has_unix_times = any(span.start > _UNIX_TIME for span in spans)
-        parts = (unread_part(span, has_unix_times=has_unix_times) for span in spans)
-        if self.fields and (doubt := next(filter(None, parts), None)):
+        suspects = spans if self.fields else filter(lists_locks, spans) if any(map(meaning_of, self._unread)) else ()
+        parts = (unread_part(span, has_unix_times=has_unix_times) for span in suspects)
+        if doubt := next(filter(None, parts), None):
             self.doubts.append(doubt)
 
     def notes(self) -> tuple[str, ...]:
@@ -123,6 +128,14 @@ class SpanStates:
             notes += filter(None, (self._without_role,))
             for reading, names in self._readings.items():
                 notes.append(f"It is assumed that these {reading}: {listed(map(repr, names.values()), _MAX_NAMES)}.")
+        else:
+            named = dict.fromkeys((*self._sources, *filter(meaning_of, self._unread), *self._resource_keys))
+            suspects = [*(f"`{key}`" for key in named), *(["those that the SDK dropped"] if self._is_truncated else ())]
+            if suspects:
+                notes.append(
+                    f"It is assumed that these attributes record no lock or role: {listed(suspects, _MAX_LISTED)}. "
+                    "A mapping file can name those that do, as in `role = NAME`."
+                )
         return (*notes, *self._assumptions)
 
     def _records(self, position: int, span: Span) -> Iterator[Mention]:
@@ -313,6 +326,8 @@ class SpanStates:
     def _read_roles(self, records: Sequence[Mention]) -> None:
         roles = [record.fields["role"] for record in records if "role" in record.fields]
         records_other_roles = any(attribute_value("role", "role", role) and not may_lead(role) for role in roles)
+        # If only `--word` can name the leader's role, all but one of the roles are others.
+        records_other_roles |= len(set(roles)) > 1 and not any(map(may_lead, roles))
         # With one group, a role without a group belongs to it.
         has_groups = len({group_of(record) for record in records if "role" in record.fields} - {None}) > 1
         attempts = attempts_in(records, has_groups=has_groups)

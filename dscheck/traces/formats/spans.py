@@ -12,7 +12,7 @@ batch is delivered simultaneously, which is marked by a common `op`.
 import re
 from base64 import b64decode
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
@@ -35,6 +35,8 @@ _ID = re.compile(r"[0-9a-fA-F]+")
 _IN_BASE64 = re.compile(r"[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==")  # 8 or 16 bytes
 _SPAN_ID = re.compile(r'"(?:spanId|span_id|spanID)"\s*:')
 _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
+_SCOPES = ("scopeSpans", "scope_spans", "instrumentationLibrarySpans", "instrumentation_library_spans")
+_SCALARS = frozenset(kind + suffix for kind in ("string", "bool", "int", "double") for suffix in ("Value", "_value"))
 _HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname", "ip", "container.id", "process.pid")
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 
@@ -77,7 +79,7 @@ def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -
         if "service.instance.id" in about:
             node = f"{node}/{about['service.instance.id']}"
         host, keys = host_of(about), tuple(about)
-        for scope in objects_in(resource_spans, whole, "scopeSpans", "instrumentationLibrarySpans", "scope_spans"):
+        for scope in objects_in(resource_spans, whole, *_SCOPES):
             for span in objects_in(scope, whole, "spans"):
                 yield _span(span, node, host, keys, Place(file, lines.get(id(span), 1)))
 
@@ -196,9 +198,9 @@ def _plain(value: Any) -> Any:
     if not isinstance(value, dict) or len(value) != 1:
         return value
     ((kind, inner),) = value.items()
-    if kind == "intValue" and isinstance(inner, str) and len(inner) < 20 and inner.lstrip("-").isdecimal():
+    if kind.startswith("int") and isinstance(inner, str) and len(inner) < 20 and inner.lstrip("-").isdecimal():
         return int(inner)
-    return inner if kind in ("stringValue", "boolValue", "intValue", "doubleValue") else value
+    return inner if kind in _SCALARS else value
 
 
 def trace_of_spans(
@@ -229,7 +231,9 @@ def trace_of_spans(
     builder = EventBuilder()
     events = EventList(options.unread)
     messages, late = _messages(spans)
-    for _, moment, place in sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0]):
+    ordered = sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0])
+    is_reordered = bool(states.fields) and _alternate_tied_steps(moment for _, moment, _ in ordered)
+    for _, moment, place in ordered:
         events.append(builder.event(moment, place))
     header = replace(header_of(events.events(), "per-node", options), unit=unit)
     notes: tuple[str, ...] = ("The events of each service are in the order of its own clock.", *states.notes())
@@ -239,6 +243,8 @@ def trace_of_spans(
             *notes,
             f"It is assumed that no span is missing, and that each node is one process: {shortened(nodes, 200)}.",
         )
+    if is_reordered:
+        notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
     if maps_attributes(mapping):
         notes = (*notes, *mapping.unfitted({"name", *(key for span in spans for key in span.attributes)}))
     if repeated:
@@ -370,6 +376,26 @@ def _span_events(
             yield when, {"node": span.node, "action": name, "ts": time, "phase": "event", **known, **more}, span.place
 
 
+def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:
+    """Exchange the acquires and releases of a node that share a timestamp, if all of them then alternate.
+
+    Span events keep their recorded order. Return whether anything was exchanged.
+    """
+    uses: dict[tuple[str, str], list[dict[str, Any]]] = {}
+    for moment in (moment for moment in moments if "hold" in moment):
+        uses.setdefault((moment["node"], moment["lock"]), []).append(moment)
+    is_reordered = False
+    for steps in uses.values():
+        misplaced = [step for at, step in enumerate(steps) if step["hold"] != (at % 2 == 0)]
+        acquires, releases = ([step["ts"] for step in misplaced if step["hold"] == hold] for hold in (True, False))
+        # An acquire must not move to the end, where it would hold the lock for good. It may have renewed a lease.
+        if acquires == releases and len(steps) % 2 == 0 and all(step["phase"] != "event" for step in misplaced):
+            for step in misplaced:
+                step["hold"] = not step["hold"]
+                is_reordered = True
+    return is_reordered
+
+
 _Messages = dict[tuple[str, str], list[tuple[EventKind, str | None, str | None]]]
 
 
@@ -400,8 +426,8 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span]]:
             if span.end - span.start > sender.end - sender.start:
                 late.append(span)
                 continue
-            endpoints[span.key, "end"] = [("send", f"{name}/response", sender.node)]
-            endpoints[key, "end"] = [("recv", f"{name}/response", span.node)]
+            endpoints.setdefault((span.key, "end"), []).append(("send", f"{name}/response", sender.node))
+            endpoints.setdefault((key, "end"), []).append(("recv", f"{name}/response", span.node))
     return endpoints, late
 
 

@@ -273,6 +273,8 @@ class FieldMapping:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
         for rule in reversed(self.keep):
             value = rule.value(of, "")
+            if value.__class__ is str:  # tables and text have no other Booleans
+                return value.lower() != "false"
             if value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None
@@ -300,6 +302,7 @@ class FieldMapping:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.fields}
         node = str(native.get("node", ""))
+        own_parts: dict[str, Any] = {}
         for rule in self.rules:
             if rule.kind is not None and rule.kind != native.get("kind", "internal"):
                 continue
@@ -317,6 +320,10 @@ class FieldMapping:
             if value.__class__ is str:
                 value = typed(rule.name, value, written_as_text=of_texts)
             if "." in rule.name:
+                outer = rule.name.partition(".")[0]
+                part = native.get(outer, {})
+                if isinstance(part, dict) and part is not own_parts.get(outer):
+                    native[outer] = own_parts[outer] = dict(part)  # it may be a constant, or a part of the record
                 put(native, rule.name, value)
             else:
                 native[rule.name] = value
@@ -451,8 +458,8 @@ def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
             groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
         else:
             groups["keep" if rule.name == "keep" else ""].append(rule)
-    # Evaluate `node` and `kind` first, because `own(…)` and rules such as `send.peer` depend on them.
-    ordered = sorted(groups[""], key=lambda rule: {"node": 0, "kind": 1}.get(rule.name, 2))
+    # Evaluate `kind` and `node` first, because rules such as `send.node` and `own(…)` depend on them.
+    ordered = sorted(groups[""], key=lambda rule: {"kind": 0, "node": 1}.get(rule.name, 2))
     settings["fields"] = frozenset(rule.name for rule in ordered if rule.kind is None or rule.name == "node")
     return FieldMapping(tuple(ordered), tuple(groups["keep"]), tuple(groups["header"]), **settings)
 
@@ -559,6 +566,8 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
         only = names[0]
         return lambda of, _: _NULL if (found := of.get(only, ABSENT)) is None else found
 
+    dotted = {".".join(names[start:end]) for end in range(len(names) + 1) for start in range(end - 1)}
+
     def look_up(of: Mapping[str, Any], _: str) -> Any:
         found: Any = of
         for name in names:
@@ -571,11 +580,25 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
             elif isinstance(found, list) and name.isdecimal() and name.isascii() and int(name[:9]) < len(found):
                 found = found[int(name[:9])]
             else:
-                found = of.get(text, ABSENT)  # logfmt has flat keys with dots in them
+                # logfmt has flat keys with dots in them, and ECS mixes them with objects
+                is_nested = isinstance(found, dict) and not found.keys().isdisjoint(dotted)
+                found = _at_dotted_keys(of, names) if is_nested or not of.keys().isdisjoint(dotted) else ABSENT
                 break
         return _NULL if found is None else found
 
     return look_up
+
+
+def _at_dotted_keys(of: Any, names: list[str]) -> Any:
+    """Return the value at a path, several of whose names may form one key, or ABSENT."""
+    if not names:
+        return of
+    of = constant(of) if isinstance(of, str) else of
+    of = {str(at): element for at, element in enumerate(of)} if isinstance(of, list) else of
+    for at in range(1, len(names) + 1) if isinstance(of, Mapping) else ():
+        if (key := ".".join(names[:at])) in of and (found := _at_dotted_keys(of[key], names[at:])) is not ABSENT:
+            return found
+    return ABSENT
 
 
 def _substituted(found: re.Match[str], written: str) -> Any:

@@ -37,6 +37,9 @@ def with_unused_settings(
     if mapping.sorts and SORTED not in trace.notes and not trace.spans and has_falling_times(trace):
         reason = "in this format, or if an event has no `ts`"
         doubts.append(f"The timestamps of {trace.name} fall, but `sort` has no effect {reason}. Sort it beforehand.")
+    if mapping.keep and not mapping.rules and trace.format not in (*_LOGS, "shiviz"):
+        remedy = "Filter the file beforehand or, for JSON Lines, pass --from ndjson."
+        doubts.append(f"`keep` may exclude events of {trace.name}, but has no effect in this format. {remedy}")
     delimiter = options.delimiter or mapping.delimiter
     if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
         doubts.append(f"`delimiter` does not split {source.name}, which is no ShiViz log. Pass one file per execution.")

@@ -164,7 +164,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     note = ""
     is_log = reader.name in _EXPORT_KEYS or (name is None and reader.name == service_log.NAME)
     if is_log and not mapping_of(options).describes_layout and options.pattern is None:
-        options, note = _with_recognized_mapping(source, options)
+        options, note = _with_recognized_mapping(source, options, is_export=reader.name in _EXPORT_KEYS)
         reader, why = (reader, why) if options.system is None else choose(source, name, options)
     mapping = mapping_of(options)
     options = with_mapped_settings(options)
@@ -188,10 +188,11 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     return tuple(replace(trace, notes=(note, *trace.notes)) if note else trace for trace in traces)
 
 
-def _with_recognized_mapping(source: Source, options: ReadOptions) -> tuple[ReadOptions, str]:
+def _with_recognized_mapping(source: Source, options: ReadOptions, *, is_export: bool) -> tuple[ReadOptions, str]:
     """Select the named mapping of a log, unless that would lose events. Return the options and a note."""
-    names = recognized_mappings(source.head)
-    if len(names) == 1 and covers(names[0], source.head):
+    head = source.head.replace("\\n", "\n") if is_export else source.head  # a message in JSON may have several lines
+    names = recognized_mappings(head)
+    if len(names) == 1 and covers(names[0], head):
         return replace(options, system=names[0]), f"Recognized a log of {names[0]}, and used --mapping {names[0]}."
     choices = " or ".join(f"--mapping {name}" for name in names)
     return (

@@ -19,6 +19,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import IS_PART, LoggedLin
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "cloudwatch"
@@ -31,6 +32,7 @@ _JSON = lazy_pattern(
     r'|\A\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"'
 )
 _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
+_IN_UTC = lazy_pattern(r"\d{4}-\d\d-\d\dT\d\d:[\d:.]+\+00:00")  # These sort as strings.
 _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
@@ -66,17 +68,30 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         key = (str(identity), envelope[TIME], envelope.get(CONTAINER), text) if identity else len(messages)
         messages.setdefault(key, message)
     ordered = list(messages.values())
-    times = [envelope[TIME] for _, envelope, _ in ordered]
+    times = _comparable([envelope[TIME] for _, envelope, _ in ordered], source.name, skipped)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
+        times.reverse()
     is_unordered = not falls and times != sorted(times) if is_query else falls
-    _doubt_ties(ordered, skipped, is_unordered=is_unordered)
-    for message in sorted(ordered, key=lambda entry: entry[1][TIME]):
-        yield from message_lines(*message, skipped)
+    _doubt_ties(ordered, times, skipped, is_unordered=is_unordered)
+    for at in sorted(range(len(ordered)), key=times.__getitem__):
+        yield from message_lines(*ordered[at], skipped)
 
 
-def _doubt_ties(messages: list[LoggedLine], skipped: SkippedLines, *, is_unordered: bool) -> None:
+def _comparable(dates: list[str], file: str, skipped: SkippedLines) -> list[Any]:
+    """Return values in the order of some dates, whose layout or offset a spreadsheet or a browser may have changed."""
+    if all(map(_IN_UTC.fullmatch, dates)):
+        return dates
+    parser = TimestampParser(".", NO_DEFAULTS)
+    parsed = [parser.optional(date, Place(file, 0), None) for date in dates]
+    if None not in parsed:
+        return parsed
+    skipped.doubt(0, "has a timestamp that is not understood, so its events cannot be sorted")
+    return dates
+
+
+def _doubt_ties(messages: list[LoggedLine], times: list[Any], skipped: SkippedLines, *, is_unordered: bool) -> None:
     """Report two events of one stream and millisecond, unless they are in one stretch of rising timestamps.
 
     Args:
@@ -86,9 +101,9 @@ def _doubt_ties(messages: list[LoggedLine], skipped: SkippedLines, *, is_unorder
     stretch = 0
     for at, message in enumerate(messages):
         line, envelope, text = message
-        stretch += is_unordered or (at > 0 and envelope[TIME] < messages[at - 1][1][TIME])
+        stretch += is_unordered or (at > 0 and times[at] < times[at - 1])
         if resembles_event(text) or not _STATES.isdisjoint(envelope) or _STATE.search(text):
-            key = envelope.get(CONTAINER), envelope[TIME]
+            key = envelope.get(CONTAINER), times[at]
             if key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]:
                 skipped.doubt(line, "has an event whose order within its millisecond the export does not show")
             last[key] = stretch, message
@@ -102,7 +117,7 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
         remedy = "export both; in Logs Insights, use `fields @timestamp, @message, @logStream`"
         raise TraceError(place, "the log event lacks its `message` or its `timestamp`", remedy)
     is_date = isinstance(time, str) and not time.isdecimal()  # Logs Insights writes UTC without saying so
-    date = re.sub(r"\A(\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time) if is_date else None
+    date = re.sub(r"\A(\d{4}\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time) if is_date else None
     envelope = {name: value for name, value in event.items() if not KEYS.fullmatch(name) and not name.startswith("@")}
     envelope[TIME] = date or date_of_unix_time(time, "milliseconds", place)
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):

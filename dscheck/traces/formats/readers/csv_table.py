@@ -7,7 +7,7 @@ for `node`. In a table with start and end columns, each row is a whole operation
 
 import csv
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 from typing import Any
@@ -85,8 +85,6 @@ class Table:
     def native_record(self, row: Mapping[str, str]) -> dict[str, Any]:
         """Return the native fields of a row whose cells are given by column name."""
         cells = {field: row[name] for name, field in zip(self.names, self.fields, strict=True) if name in row}
-        if "value" in cells and "call" in self.fields and "result" not in self.fields:
-            cells["result"] = cells["value"]  # one column holds the arguments of writes and the results of reads
         return text_fields(cells)
 
 
@@ -188,16 +186,19 @@ def has_mapped_column(head: str, mapping: FieldMapping) -> bool:
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
     table = table_in(source.head.split("\n"))
-    options = replace(options, times=options.times.over(_times_of_columns(table, mapping_of(options))))
+    mapping = mapping_of(options)
+    units = _time_units(table, mapping)
+    unit = next((unit for unit in TIME_UNITS if units == [unit] and not mapping.unit), None)
+    options = replace(options, times=options.times.over(TimeDefaults(unit=unit)))
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
     point = "." if table.separator == "," else None
-    columns = zip(table.names, table.fields, strict=True)
+    columns = list(zip(table.names, table.fields, strict=True))
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
     _skip_title(source.head, table, reader.skipped)
     notes: dict[str, str] = {}
     trace = reader.trace(_rows(source, table, reader.skipped, notes, named=not reader.mapping.rules), NAME, why)
     guesses = _column_notes(table, reader.mapping) if reader.mapping.is_partial else ()
-    if len(units := _time_units(table)) > 1:
+    if len(units) > 1:
         doubt = f"The columns of times in {source.name} are in {' and '.join(units)}. Convert them to one unit."
         trace = replace(trace, unit_doubt=doubt)
     elif units and any(base.scale != UTC for base in trace.time_bases.values()):
@@ -206,20 +207,12 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
 
 
-def _times_of_columns(table: Table, mapping: FieldMapping) -> TimeDefaults:
-    """Return the unit in the names of the columns that supply the timestamps, unless the mapping declares one."""
-    mapped = [path for rule in mapping.rules if rule.name in ("ts", "call", "return") for path in rule.paths]
-    units = _units_in(mapped) if mapped else _time_units(table)
-    return TimeDefaults(unit=next((unit for unit in TIME_UNITS if units == [unit] and not mapping.unit), None))
-
-
-def _time_units(table: Table) -> list[str]:
-    """Return the distinct units in the names of the columns with timestamps, as in `start (ms)`."""
-    fields = ("call", "return") if "call" in table.fields else ("ts", "ts_err")
-    return _units_in([name for name, field in zip(table.names, table.fields, strict=True) if field in fields])
-
-
-def _units_in(names: Sequence[str]) -> list[str]:
+def _time_units(table: Table, mapping: FieldMapping) -> list[str]:
+    """Return the distinct units in the names of the columns that supply the timestamps, as in `start (ms)`."""
+    by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
+    columns = [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
+    fields = ("call", "return") if any(field == "call" for _, field in columns) else ("ts", "ts_err")
+    names = [name for name, field in columns if field in fields]
     prefixes = {unit[1].lower() for name in names if (unit := _TIME_UNIT.search(name))}
     return sorted({f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes})
 
@@ -267,6 +260,7 @@ def _rows(
     if twice is not None:
         raise TraceError(place, f"two columns have the same name: {twice}")
     unnamed = [at for at, name in enumerate(table.names) if not name]
+    titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
     lines = islice(source.lines(), table.above, None)
     reader = csv.reader(
         (line + "\n" for _, line in lines), delimiter=table.separator, skipinitialspace=True, strict=True
@@ -286,8 +280,8 @@ def _rows(
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
-        if cells and cells[0] in table.names and sorted(cells) == sorted(table.names) and tuple(cells) != table.names:
-            source.doubt(start, "names the columns again, in another order")
+        if cells and cells[0].lower() in titles and _names_other_columns(cells, titles, table):
+            source.doubt(start, "names the columns again, in another way")
         if not any(cells):
             continue
         skipped.watch_for_loss(start, ", ".join(filter(None, cells)))
@@ -305,6 +299,11 @@ def _rows(
         if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
             notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
+
+
+def _names_other_columns(cells: Sequence[str], titles: Container[str], table: Table) -> bool:
+    """Return whether a row is the header of an appended table, whose columns differ."""
+    return any(cells) and all(cell.lower() in titles for cell in cells) and fields_of(cells) != table.fields
 
 
 def _read_as_fraction(cell: str, place: Place) -> str:

@@ -30,7 +30,7 @@ _FIRST = re.compile(  # members with a number or null may precede `data`
 )
 _KIND = "span.kind"
 _GENERAL_EVENTS = ("log", "debug", "info", "warn", "warning")  # with these, the `message` says what happened
-_DROPPED = ("otel.dropped_events_count", "otel.dropped_attributes_count")
+_DROPPED = ("otel.dropped_events_count", "otel.dropped_attributes_count", "otel.event.dropped_attributes_count")
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -85,6 +85,8 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     node = str(process.get("serviceName", "unknown_service"))
     instance = about.get("service.instance.id")
     start = _microseconds(span, place, "startTime")
+    events = tuple(_logged(entry, place) for entry in objects_in(span, place, "logs"))
+    parts = (tags, *(fields for _, _, fields in events))
     return Span(
         key=f"{trace_id}/{span_id}",
         trace_id=trace_id,
@@ -98,10 +100,10 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         end=start + _microseconds(span, place, "duration"),
         place=place,
         attributes={name: value for name, value in tags.items() if name != _KIND},
-        events=tuple(_logged(entry, place) for entry in objects_in(span, place, "logs")),
+        events=events,
         host=host_of(about),
         resource_keys=tuple(about),
-        is_truncated=any(tags.get(name) not in (None, 0, "0") for name in _DROPPED),
+        is_truncated=any(part.get(name) not in (None, 0, "0") for part in parts for name in _DROPPED),
     )
 
 

@@ -15,11 +15,15 @@ from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.log_envelopes import IS_PART, LoggedLine, date_of_unix_time, message_lines
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
-from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "journald"
 KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields
+
+IS_OMITTED = "has a field that journalctl omits without --all"
+_OMITTED = "@omitted"  # in an envelope, the custom fields without their value
+JOURNAL_MARKS = (_OMITTED, "__REALTIME_TIMESTAMP")
 
 _JSON = lazy_pattern(r'\s*\{(?!\s*"format")(?s:.*?)(?<!\\)"__(?:CURSOR|REALTIME_TIMESTAMP)" ?: ?"')
 _EXPORT = lazy_pattern(r"__(?:CURSOR|REALTIME_TIMESTAMP)=")
@@ -55,12 +59,28 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         custom = {name.lower(): values for name, values in fields.items() if not _STANDARD_FIELD.match(name)}
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
             skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
-        if any(None in values and (name in FIELDS or name == "result") for name, values in custom.items()):
-            skipped.doubt(line, "has a field that journalctl omits without --all")
+        omitted = tuple(name for name, values in custom.items() if None in values)
+        if any(name in FIELDS for name in omitted):
+            skipped.doubt(line, IS_OMITTED)
         first = {name: values[0] for name, values in fields.items() if values and values[0]}
         envelope = {name: values[0] for name, values in custom.items() if values} | _origin(first, source.name, line)
+        if omitted:
+            envelope[_OMITTED] = omitted
         envelope[IS_PART] = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("_LINE_BREAK") == "line-max"
         yield from message_lines(line, envelope, "\n".join(filter(None, messages)), skipped)
+
+
+def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:
+    """Return the fields without their value, of a record with one of `JOURNAL_MARKS`.
+
+    If a mapping file reads the entries themselves, this also decodes the values that are written as bytes.
+    """
+    if isinstance(record.get(_OMITTED), tuple):  # A logged value is never a tuple.
+        return tuple(record.pop(_OMITTED))
+    for name, value in record.items():
+        if isinstance(value, list) and KEYS.fullmatch(name) and len(texts := _values(value)) == 1 and texts[0]:
+            record[name] = plain_text(texts[0])
+    return tuple(name for name, value in record.items() if value is None and KEYS.fullmatch(name))
 
 
 def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:

@@ -20,6 +20,7 @@ from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_orde
 from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
+from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carried_nodes
@@ -71,12 +72,15 @@ class MappedReader:
         has_chatter: bool = False,
         point: str | None = None,
         groups: Iterable[str] = (),
-        columns: Iterable[tuple[str, str]] = (),
+        columns: Sequence[tuple[str, str]] = (),
     ) -> None:
         self.mapping = mapping_of(options).with_groups(groups)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self._times = TimestampParser(point, options.times)
         self._spellings = Spellings((*self.mapping.sources, *columns))
+        # In a table without results, one column holds the arguments of writes and the results of reads.
+        fields = {*(rule.name for rule in self.mapping.rules), *(field for _, field in columns)}
+        self._value_is_result = bool(columns) and "result" not in fields
         self._ambiguities = Ambiguities(self.mapping, self._spellings)
         has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._reading = GuessedReading(self.mapping, has_spec=has_spec)
@@ -131,6 +135,8 @@ class MappedReader:
             header = header_with_field(header, "sort", "time")
         if options.order is not None:
             header = replace(header, order=options.order)
+        for path in self.mapping.source_paths:
+            self._builder.unknown.pop(path, None)
         notes = (
             *self._reading.notes(self._node_key),
             *builder.pairing.notes(),
@@ -195,6 +201,8 @@ class MappedReader:
         for line, logged in records:
             if isinstance(logged.get(ASSUMPTIONS), tuple):  # A logged value is never a tuple.
                 self._notes += [note for note in logged.pop(ASSUMPTIONS) if note not in self._notes]
+            if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
+                self.skipped.doubt(line, IS_OMITTED)
             defaults = self._default_fields(logged) if uses_defaults else {}
             logged[FILE] = file_node
             self._sample.add(logged)
@@ -326,6 +334,8 @@ class MappedReader:
             if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
                 self._unread_times.add(logged, str(native["node"]), place)
             if is_operation(native):
+                if self._value_is_result:
+                    native["result"] = native.get("value")
                 operations.append(split_operation(native, place))
             elif not self.mapping.sort:
                 events.append(self._event(native, place))
