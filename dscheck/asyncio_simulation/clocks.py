@@ -7,16 +7,21 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from datetime import UTC, date, datetime, tzinfo
+from datetime import UTC, tzinfo
 from functools import partial
 from importlib import import_module
 from types import BuiltinFunctionType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, is_user_code, report_unknown
 from dscheck.asyncio_simulation.jobs import sleep
 from dscheck.host.patching import diverted, replaced
+
+if TYPE_CHECKING:
+    from datetime import date, datetime
+else:  # A mock may have taken the public names by now.
+    from _datetime import date, datetime
 
 _WALL_CLOCKS = ("CLOCK_REALTIME", "CLOCK_TAI")
 _MONOTONIC_CLOCKS = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME", "CLOCK_UPTIME", "CLOCK_UPTIME_RAW")
@@ -122,6 +127,17 @@ def _call_bound(constructor: Callable[..., Any], kind: object, run: Cluster, /, 
     return constructor(run, kind, *args, **kwargs)
 
 
+@contextmanager
+def unfrozen() -> Iterator[None]:
+    """Let a search of the heap see the objects that `gc.freeze` hides."""
+    with ExitStack() as undo:
+        if gc.get_freeze_count():
+            gc.collect()
+            gc.unfreeze()
+            undo.callback(gc.freeze)
+        yield
+
+
 class _BoundConstructors:
     """Finds objects such as the one in `default_factory=datetime.now`. Every evaluation of that creates a new one."""
 
@@ -130,12 +146,10 @@ class _BoundConstructors:
         self._freeze_count = 0
 
     def find(self) -> list[Any]:
-        # The collector hides frozen objects. They are searched once, because there can be very many.
+        # Frozen objects are searched once, because there can be very many.
         if gc.get_freeze_count() > self._freeze_count:
-            gc.collect()
-            gc.unfreeze()
-            self._frozen = self._visible()
-            gc.freeze()
+            with unfrozen():
+                self._frozen = self._visible()
             self._freeze_count = gc.get_freeze_count()
         return list({id(method): method for method in (*self._frozen, *self._visible())}.values())
 

@@ -132,6 +132,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._unannounced = 0  # ready callbacks that a job has added without waking the loop
         self._unannounced_timers: list[asyncio.TimerHandle] = []
         self._deadlines: dict[float, float] = {}
+        self._rounded_down: set[float] = set()  # deadlines that may end a duration early
         self._clock_resolution = CLOCK_RESOLUTION
         self.set_debug(False)
         self._thread_id = threading.get_ident()
@@ -174,6 +175,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         end = self.time() + self._clock_resolution
         if self._scheduled and self._scheduled[0].when() < end:
             due = [timer.when() for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
+            due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
             self.table.host.reached = max([self.table.host.reached, *due])
         self._clock_resolution = math.ulp(self.time())
 
@@ -298,7 +300,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self, delay: float, callback: Any, *args: Any, context: Context | None = None
     ) -> asyncio.TimerHandle:
         when = self.time() + delay if self._early_timers else self.table.network.deadline(self.table.host, delay)
-        return self.call_at(when, callback, *args, context=context)
+        return self._set_timer(when, callback, args, context)
 
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
         # Every task passes through here, however it was created. Keeping it makes its exception visible at the end.
@@ -310,6 +312,16 @@ class SteppedLoop(BaseSelectorEventLoop):
         return handle
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
+        # Callers such as `asyncio.timeout` add a duration to the time. Unless that is a short decimal, it is lost.
+        now = self.table.network.monotonic(self.table.host)
+        duration = round(when - now, 9)
+        if 0 < now < when and (now + duration != when or when - now < duration):
+            self._rounded_down.add(when)
+        return self._set_timer(when, callback, args, context)
+
+    def _set_timer(
+        self, when: float, callback: Any, args: tuple[Any, ...], context: Context | None
+    ) -> asyncio.TimerHandle:
         self.table.require_current("an event loop")
         if math.isnan(when):
             escape("a timer whose deadline is NaN")
@@ -333,8 +345,9 @@ class SteppedLoop(BaseSelectorEventLoop):
             self._check_callback(func, "run_in_executor")
         if executor is None:
             self._check_default_executor()
+            executor = self._default_executor
         future = self.create_future()
-        self.jobs.submit(executor or self._default_executor, future, func, args)
+        self.jobs.submit(executor, future, func, args)
         self.watch_future(future)
         return future
 

@@ -17,7 +17,7 @@ from contextlib import suppress
 from dataclasses import field
 from functools import partial, wraps
 from importlib import import_module
-from queue import SimpleQueue
+from queue import Queue, SimpleQueue
 from typing import Any
 
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
@@ -166,6 +166,7 @@ class _Pool:
     size: float
     thread_name_prefix: str
     initialize: Callable[[], object] | None = None
+    max_backlog: int = 0  # 0 for no limit
     idle: list[_Worker] = field(default_factory=list)
     backlog: deque[_Job] = field(default_factory=deque)
     running: int = 0
@@ -191,6 +192,8 @@ class Jobs:
         pool = self._unlimited if executor is UNLIMITED else self._pool_of(executor)
         if pool.is_shut_down:
             raise RuntimeError("cannot schedule new futures after shutdown")
+        if 0 < pool.max_backlog <= pool.unfinished - pool.size:
+            escape("waiting for an executor whose queue is full")
         pool.unfinished += 1
         job = _Job(partial(function, *args), future, isinstance(function, Redirected))
         lane: object = None
@@ -213,11 +216,11 @@ class Jobs:
 
     def _pool_of(self, executor: Any) -> _Pool:
         if executor not in self._pools:
-            submit = getattr(getattr(executor, "submit", None), "__func__", None)
-            if submit is not ThreadPoolExecutor.submit or not _has_threads(executor):
+            if not _is_plain_thread_pool(executor):
                 escape("a subprocess or custom executor")
+            max_backlog = getattr(executor._work_queue, "maxsize", 0)
             self._pools[executor] = _Pool(
-                executor._max_workers, executor._thread_name_prefix, _initializer_of(executor)
+                executor._max_workers, executor._thread_name_prefix, _initializer_of(executor), max_backlog
             )
             self._pools[executor].is_shut_down = executor._shutdown
         return self._pools[executor]
@@ -304,9 +307,13 @@ class Jobs:
             pool.running -= 1
 
 
-def _has_threads(executor: Any) -> bool:
-    """Exclude `InterpreterPoolExecutor`, which inherits `submit`."""
-    return all(kind.__name__ != "InterpreterPoolExecutor" for kind in type(executor).__mro__)
+def _is_plain_thread_pool(executor: Any) -> bool:
+    """Return whether an executor passes its jobs unchanged and in order to threads of this interpreter."""
+    return (
+        getattr(getattr(executor, "submit", None), "__func__", None) is ThreadPoolExecutor.submit
+        and type(executor._work_queue) in (SimpleQueue, Queue)
+        and all(kind.__name__ != "InterpreterPoolExecutor" for kind in type(executor).__mro__)
+    )
 
 
 def _initializer_of(executor: Any) -> Callable[[], object] | None:

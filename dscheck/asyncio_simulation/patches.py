@@ -1,6 +1,7 @@
 """The replacements that direct the standard library to a simulated run, or detect code that leaves it."""
 
 import asyncio
+import gc
 import os
 import platform
 import select
@@ -13,11 +14,12 @@ from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from functools import cache, partial, wraps
 from multiprocessing.process import BaseProcess
+from operator import itemgetter
 from types import BuiltinFunctionType, ModuleType
 from typing import Any
 
 from dscheck.asyncio_simulation.anyio_threads import anyio_replacements
-from dscheck.asyncio_simulation.clocks import clock_functions, file_time_replacements, simulated_datetimes
+from dscheck.asyncio_simulation.clocks import clock_functions, file_time_replacements, simulated_datetimes, unfrozen
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.descriptors import descriptor_functions
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
@@ -61,10 +63,12 @@ def patched() -> Iterator[None]:
         undo.enter_context(simulated_datetimes())
         for module, name, simulated in _functions():
             function = getattr(module, name, None)  # Not every platform has every function.
-            if isinstance(function, BuiltinFunctionType):
+            if isinstance(function, BuiltinFunctionType) and function.__name__ in (name, name.lstrip("_")):
                 undo.enter_context(diverted(function, partial(Redirected, simulated)))
-            elif function is not None:
+            elif function is not None:  # A mock has taken its name, but the program may still hold the function.
                 attributes.append((module, name, Redirected(simulated, function)))
+                for original in _built_in_functions(module, name):
+                    undo.enter_context(diverted(original, partial(Redirected, simulated)))
         pairs = [(getattr(owner, name), new) for owner, name, new in attributes if isinstance(owner, ModuleType)]
         for owner, name, replacement in attributes:
             undo.enter_context(replaced(owner, name, replacement))
@@ -73,6 +77,14 @@ def patched() -> Iterator[None]:
         undo.callback(_rebind_globals, originals, lambda module_name: module_name != __name__)
         _rebind_globals({id(original): replacement for original, replacement in pairs}, is_user_module)
         yield
+
+
+def _built_in_functions(module: ModuleType, name: str) -> list[BuiltinFunctionType]:
+    """Search the heap for a function of a module, or of the C module from which that imports it."""
+    homes = [sys.modules.get(home) for home in (f"_{module.__name__}", os.name if module is os else module.__name__)]
+    with unfrozen():
+        functions = gc.get_referrers(*filter(None, homes))
+    return [function for function in functions if type(function) is BuiltinFunctionType and function.__name__ == name]
 
 
 def _rebind_globals(by_identity: dict[int, Any], is_selected: Callable[[str], bool]) -> None:
@@ -99,16 +111,14 @@ def _install_audit_hook() -> None:
 
 
 def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
-    """Yield functions of modules, each with its simulation as `Redirected` expects it."""
+    """Yield built-in functions of modules, each with its simulation as `Redirected` expects it."""
     yield from clock_functions()
     yield from descriptor_functions()
     yield from signal_functions()
     yield os, "urandom", lambda run, size, /: run.random_bytes(size)
     yield os, "getrandom", lambda run, size, flags=0: run.random_bytes(size)  # noqa: ARG005 - may be a keyword
     yield socket, "gethostname", Cluster.host_name
-    yield platform, "node", Cluster.host_name
     yield socket, "gethostbyname", lambda run, host, /: NotImplemented if host is None else run.address_of(host)
-    yield socket, "getaddrinfo", _getaddrinfo
 
 
 def _attributes() -> Iterator[tuple[Any, str, Any]]:
@@ -117,6 +127,8 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
     yield from file_time_replacements()
     yield from anyio_replacements()
     yield socket, "socket", _RedirectedSocket
+    yield socket, "getaddrinfo", Redirected(_getaddrinfo, socket.getaddrinfo)
+    yield platform.uname_result, "node", property(Redirected(lambda run, _: run.host_name(), itemgetter(1)))
     yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]
     yield threading.Condition, "notify", _forbidden_with_waiters(threading.Condition.notify)
     methods: list[tuple[type, str, str]] = [

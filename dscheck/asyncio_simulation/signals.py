@@ -84,11 +84,13 @@ def _raise(run: Cluster, number: int, /) -> Any:
         return None
     if number in _blocked(run):
         escape("a signal that is blocked")
-    if not callable(handler):
+    if not callable(handler) or handler is signal.default_int_handler:  # `asyncio.run` would have replaced that.
         return None if number in _IGNORED_BY_DEFAULT else escape("the default action of a signal")
     if run.current is not None:
         run.current.loop.notice_signal(number)
     if run.current is not None and is_job_thread():  # Handlers run on the main thread.
+        if not run.current.loop.has_signal_callbacks:
+            run.log.caveats.add("a loop that stays asleep after a job's signal, because it has no add_signal_handler")
         run.current.loop.call_soon_threadsafe(handler, int(number), sys._getframe())
     else:
         handler(int(number), sys._getframe())

@@ -96,6 +96,7 @@ class Summary:
             "shared by all nodes: module globals, files, the process ID and the hash seed",
             "at the start: no context variables, and a monotonic time of 0 on at least one host",
             "not seen: clock reads and I/O inside C extensions, and times that were read before the test",
+            "bypassed: mocks of the clocks, sockets, executors and other functions that the simulation replaces",
             "a pass says nothing about behaviour outside the model: see Limits in asyncio.md in the manual",
         ]
         for name, place in self.unfinished.items():

@@ -1,9 +1,11 @@
 """Every clock shows virtual time, and a timer's time has come when it fires."""
 
 import asyncio
+import gc
 import math
 import os
 import random
+import subprocess
 import sys
 import threading
 import time
@@ -285,3 +287,46 @@ def test_a_real_clock_is_detected_in_a_module_that_a_node_imports(monkeypatch):
     monkeypatch.delitem(sys.modules, "resource", raising=False)
     with pytest.raises(SimulationUnknown, match="getrusage"):
         explore_node(main)
+
+
+@pytest.mark.parametrize("is_frozen", [False, True])
+@pytest.mark.parametrize("mock", [lambda: 0.0, abs], ids=["function", "built-in"])
+def test_a_clock_is_simulated_although_a_mock_has_taken_its_name(monkeypatch, mock, is_frozen):
+    async def main(node, read=time.perf_counter):
+        await asyncio.sleep(5)
+        assert read() == time.perf_counter() == abs(-5)
+
+    monkeypatch.setattr(time, "perf_counter", mock)
+    try:
+        if is_frozen:
+            gc.freeze()
+        assert "bypassed: mocks of" in str(explore_node(main))
+    finally:
+        gc.unfreeze()
+    assert time.perf_counter is mock
+
+
+@pytest.mark.second_tier
+def test_datetime_is_simulated_although_a_mock_had_its_name_at_the_first_import():
+    program = """
+import datetime as module, dscheck
+from datetime import datetime
+module.datetime = type("Frozen", (datetime,), {"now": classmethod(lambda cls, tz=None: cls(2000, 1, 1))})
+async def main(node):
+    assert datetime.now().year == 2023
+dscheck.assert_explored(lambda world: world.node("a", main), samples=0)
+"""
+    subprocess.run([sys.executable, "-c", program], check=True)
+
+
+@pytest.mark.parametrize("seconds", [0.1, 0.7, 1 / 3, math.pi])
+def test_a_deadline_that_was_computed_from_a_duration_does_not_cut_it_short(seconds):
+    async def main(node):
+        for _ in range(20):
+            start = time.monotonic()
+            with pytest.raises(TimeoutError):
+                async with asyncio.timeout(seconds):
+                    await asyncio.Future()
+            assert seconds <= time.monotonic() - start < seconds + 1e-12
+
+    explore_node(main, until=100, samples=0)

@@ -381,7 +381,7 @@ def test_each_node_has_its_own_host_name():
     explore_node(main)
 
 
-@pytest.mark.parametrize("read", [socket.gethostname, lambda: platform.node()])
+@pytest.mark.parametrize("read", [socket.gethostname, platform.node, lambda: platform.uname().node])
 def test_a_condition_has_no_host_name(read):
     def two_leaders(world):
         for name in "ab":

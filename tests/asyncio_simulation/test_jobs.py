@@ -227,6 +227,16 @@ async def block_loop_on_lock(node):
     lock.acquire()
 
 
+async def submit_through(work_queue, node):
+    executor = ThreadPoolExecutor(1)
+    executor._work_queue = work_queue
+    await asyncio.gather(*(asyncio.get_running_loop().run_in_executor(executor, int) for _ in range(3)))
+
+
+def test_a_bounded_queue_that_never_fills_is_simulated():
+    explore_node(lambda node: submit_through(queue.Queue(2), node), samples=0)
+
+
 async def block_loop_on_queue(node):
     results = queue.SimpleQueue()
     asyncio.get_running_loop().run_in_executor(None, results.put, 1)
@@ -239,6 +249,8 @@ async def block_loop_on_queue(node):
     [
         (use_custom_executor, "custom executor"),
         (replace_submit, "custom executor"),
+        (lambda node: submit_through(queue.LifoQueue(), node), "custom executor"),
+        (lambda node: submit_through(queue.Queue(1), node), "queue is full"),
         (lambda node: asyncio.to_thread(multiprocessing.Event().wait, 0.01), "waiting for a thread or process"),
         (break_initializer, "initializer raises ValueError"),
         (shut_down_while_busy, "unfinished jobs"),

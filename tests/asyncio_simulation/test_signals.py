@@ -171,6 +171,16 @@ def test_an_outer_handler_of_a_signal_from_a_node_runs_in_the_simulation():
         signal.signal(signal.SIGWINCH, previous)
 
 
+def test_a_pass_says_that_the_signal_of_a_job_may_not_wake_the_loop():
+    async def main(node):
+        stop = asyncio.Event()
+        signal.signal(signal.SIGWINCH, lambda *_: stop.set())
+        asyncio.get_running_loop().run_in_executor(None, signal.raise_signal, signal.SIGWINCH)
+        await stop.wait()
+
+    assert "not simulated: a loop that stays asleep" in str(explore_node(main))
+
+
 ALONE = """
 import asyncio, os, socket, dscheck
 from signal import *
@@ -207,6 +217,7 @@ def test_a_signal_that_would_bypass_the_handlers_is_unknown():
         "set_wakeup_fd(socket.socket().fileno())": "unknown",
         "signal(SIGPIPE, SIG_DFL); socket.socket().send(b'x')": "unknown",
         "raise_signal(SIGTERM)": "unknown",
+        "raise_signal(SIGINT)": "unknown",
         "sigwait([SIGWINCH])": "unknown",
         "assert (set_wakeup_fd(-1), alarm(0), setitimer(ITIMER_REAL, 0)) == (-1, 0, (0, 0))": "pass set()",
         "asyncio.get_running_loop().add_signal_handler(SIGWINCH, int); set_wakeup_fd(-1)": "unknown",
