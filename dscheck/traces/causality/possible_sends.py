@@ -13,8 +13,9 @@ from dscheck.traces.causality.known_order import declares_causes_first, timestam
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_ranks
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals
+from dscheck.traces.causality.versions import Version, at_most
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import ABSENT
 
 
@@ -26,6 +27,8 @@ class PossibleSends:
         self._candidates = matching_of(trace).candidates
         self._gaps = trace.header.gaps
         self._delay = min(trace.header.delay_min or 0, FOREVER)
+        self._max_delay = trace.header.delay_max
+        self._has_version = columns.events.marks("version")
         order = happens_before(trace)
         self._order = HappensBefore(columns, None, "program order") if isinstance(order, NoOrder) else order
         self._counters = list(self._bounded_counters(trace))
@@ -65,17 +68,32 @@ class PossibleSends:
         fits = ~self._order.before_all(np.full(len(sends), delivery), sends) & self._fit_vectors(got, sent)
         for counter in self._counters:
             fits &= counter.earliest[sent] < counter.latest[got]
-        return _unless_none(sends, fits)
+        remaining = _unless_none(sends, fits)
+        if not self._has_version[delivery]:
+            return remaining
+        events = self._columns.events
+        return [send for send in remaining if not _lacks_version(events[delivery], events[send])] or remaining
 
     def by_times(self, delivery: int, *, assumed: bool) -> list[int]:
-        """Return those that are also early enough by their timestamps; if `assumed`, by clocks that agree."""
+        """Return those that are also neither too late nor too early by their timestamps; if `assumed`, by clocks that agree."""
         sends = self.by_causes(delivery)
         row = self._columns.row
         for is_assumed, times in self._times.items():
             if assumed or not is_assumed:
                 arrival = np.minimum(times.earliest[row[sends]], FOREVER - self._delay) + self._delay
-                sends = _unless_none(np.array(sends), arrival <= times.latest[row[delivery]])
+                fits = arrival <= times.latest[row[delivery]]
+                if self._max_delay is not None:
+                    fits &= times.latest[row[sends]] >= max(
+                        int(times.earliest[row[delivery]]) - self._max_delay, -FOREVER
+                    )
+                sends = _unless_none(np.array(sends), fits)
         return sends
+
+    def earliest(self, chosen: SendOf, *, assumed: bool) -> SendOf:
+        """Replace each chosen copy by the first possible one, if that is later."""
+        row = self._columns.row
+        first = {got: self.by_times(got, assumed=assumed)[0] for got in self._candidates if got in chosen}
+        return SendOf.of({got: max(sent, first.get(got, sent), key=row.__getitem__) for got, sent in chosen.items()})
 
     def allow_together(self, chosen: SendOf, *, assumed: bool) -> bool:
         """Return whether the logical clocks and the timestamps also allow the causal chains that some sends form."""
@@ -115,6 +133,13 @@ class PossibleSends:
 def possible_sends(trace: Trace) -> PossibleSends:
     """Collect what a trace says about the sends of its ambiguous deliveries."""
     return PossibleSends(trace)
+
+
+def _lacks_version(delivery: Event, send: Event) -> bool:
+    """Whether the plain vector of a delivery omits a part of the one that was sent."""
+    if delivery.version is None or send.version is None or delivery.dot or delivery.siblings is not None:
+        return False
+    return delivery.key in (None, send.key) and not at_most(Version(send.version), Version(delivery.version))
 
 
 def _unless_none(sends: Numbers, fits: Marks) -> list[int]:

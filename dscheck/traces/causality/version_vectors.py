@@ -218,6 +218,8 @@ class _Versions:
             if fault is not None:
                 return fault
             self._held[event.node, key] = HeldVersions(event, stored)
+            for entry, cause in seen if not contexts and key in self._plainly_written else ():
+                _include(self._contexts.setdefault((event.node, key), []), entry, cause)  # No sibling stands for it.
             seen[:] = [(entry, event) for entry in stored]
             self._learn_contexts(event.node, key, stored, event)
         elif version is not None:
@@ -234,11 +236,14 @@ class _Versions:
 
     def receive(self, index: int, node: str) -> None:
         """Process the versions that the send of a delivery records."""
-        key = frozen(self._events[self._send_of[index]].key)
+        send = self._events[self._send_of[index]]
+        key = frozen(send.key)
         sent = self._sent(index, key)
+        if send.context is not None and key in self._plainly_written:
+            _include(self._contexts.setdefault((node, key), []), Version(send.context), send)
         for version in () if sent is None else sent.versions:
-            _include(self._seen.setdefault((node, key), []), version, self._events[self._send_of[index]])
-            self._learn_contexts(node, key, (version,), self._events[self._send_of[index]])
+            _include(self._seen.setdefault((node, key), []), version, send)
+            self._learn_contexts(node, key, (version,), send)
 
     def _learn_contexts(self, node: str, key: _Key, versions: Iterable[Version], cause: Event) -> None:
         """Note what the writers of some dots had read, which a plain write must dominate too."""

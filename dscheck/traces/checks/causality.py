@@ -4,7 +4,7 @@ Even without clocks, it checks that messages form no cycle, that no sequence num
 that the file has the order that its header declares.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -48,7 +48,8 @@ _CLOCKS = "clocks"
 _DOUBTS = (UNRECORDED, _CLOCKS)  # the kinds of fault that make the result unknown
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
-_CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", "version", "dot", "context", "siblings")
+_VERSION_FIELDS = ("version", "dot", "context", "siblings")
+_CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *_VERSION_FIELDS)
 _payload = attrgetter("key", "version", "dot", "context", "siblings")
 _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
@@ -191,7 +192,7 @@ def _clock_fault(
     for name, verbs, right, (fault, count) in (
         ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
         ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
-        ("versions", ("keeps", "keep"), "the rules for writes and siblings", _versions(trace, columns, matching)),
+        ("versions", ("keeps", "keep"), "the rules for writes and siblings", _versions(trace, columns, matching, {})),
     ):
         if count:
             counts[name] = count
@@ -201,6 +202,9 @@ def _clock_fault(
     if "versions" in counts and (names := unknown_functions(trace.events)):
         summary.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names
+    if "versions" in counts and (keyless := _versions_without_key(trace)):
+        summary.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
+        data["without_key"] = keyless
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
     if summary and unmatched and "unexplained" not in data:
         summary.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
@@ -208,15 +212,39 @@ def _clock_fault(
     return None
 
 
-def _versions(trace: Trace, columns: Columns, matching: Matching) -> tuple[Fault | None, int]:
-    if not any(marks_of(trace.events, name).any() for name in ("version", "dot", "context", "siblings")):
+def _versions_without_key(trace: Trace) -> int:
+    """Count the versions that take no key from a send or from their operation, if others have one."""
+    versioned = np.logical_or.reduce([marks_of(trace.events, name) for name in _VERSION_FIELDS])
+    has_key = marks_of(trace.events, "key")
+    if not (versioned & has_key).any() or not (versioned & ~has_key).any():
+        return 0
+    for one, other in (*_invocations(trace).items(), *matching_of(trace).edges().items()):
+        has_key[one] |= has_key[other]
+        has_key[other] |= has_key[one] and trace.events[other].kind == "invoke"
+    return int((versioned & ~has_key).sum())
+
+
+def logical_clocks_allow(trace: Trace, copies: SendOf, *, assumed: bool) -> bool:
+    """Apply `PossibleSends.allow_together`, and require that the arrival of the copies leaves valid versions valid."""
+
+    def are_valid(arrived: Mapping[int, int]) -> bool:
+        fault, _ = _versions(trace, columns_of(trace), matching_of(trace), arrived)
+        return fault is None or fault.kind in _DOUBTS
+
+    return possible_sends(trace).allow_together(copies, assumed=assumed) and (are_valid(copies) or not are_valid({}))
+
+
+def _versions(
+    trace: Trace, columns: Columns, matching: Matching, arrived: Mapping[int, int]
+) -> tuple[Fault | None, int]:
+    if not any(marks_of(trace.events, name).any() for name in _VERSION_FIELDS):
         return None, 0
     copies = {}
     for got, sends in matching.candidates.items():
         if all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:]):
             copies[got] = sends[0]  # It does not matter which one arrived.
         elif matching.ambiguous[got] is not None:
-            copies[got] = possible_sends(trace).by_causes(got)[0]
+            copies[got] = arrived.get(got, possible_sends(trace).by_times(got, assumed=False)[0])
     edges = matching.send_of.followed_by(SendOf.of(copies))
     certain = certain_order(trace)
     invocations = _invocations(trace)

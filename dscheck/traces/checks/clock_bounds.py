@@ -15,9 +15,11 @@ from typing import Any
 
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
+from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import unless_a_copy_is_unrecorded
+from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
 from dscheck.traces.checks.mutual_exclusion import unrecorded_holders, with_operations_noted
 from dscheck.traces.durations import in_unit
@@ -139,7 +141,9 @@ def _unexplained_copies(
         return max(model.delay_min * system.scale - delay, too_long, 0)
 
     copies = {got: min(possible_sends(trace).by_causes(got), key=partial(excess, got)) for got in matching.candidates}
-    if isinstance(time_system(trace, model, released, copies=copies).solved(), NegativeCycle):
+    resent = SendOf.of({got: sent for got, sent in copies.items() if matching.ambiguous[got] not in (None, sent)})
+    is_too_slow = isinstance(time_system(trace, model, released, copies=copies).solved(), NegativeCycle)
+    if is_too_slow or (resent and not logical_clocks_allow(trace, resent, assumed=False)):
         worst = trace.events[max(copies, key=lambda got: excess(got, copies[got]))]
         reason = f"{placed(worst)}, which was sent several times, and no send was found that fits the bounds."
         yield Omission("ambiguous send", reason, "Give each send its own id.")

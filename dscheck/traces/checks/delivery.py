@@ -5,7 +5,6 @@ A rule that some events lack the data for is never reported as kept. If it is re
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
 from itertools import chain
 
 from dscheck.record import record
@@ -32,6 +31,7 @@ from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, 
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
+from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -54,6 +54,7 @@ EARLY = "received before sent"
 NOT_ORDERED = "not ordered"
 UNIDENTIFIED = "unidentified messages"
 _RECORD_IDS = "Record `msg` at both ends of every message."
+_WHICH_COPY = "it depends on which copy of a retransmitted message arrived, so give each its own id"
 
 
 @record
@@ -105,8 +106,16 @@ def check(
         fifo: require FIFO order. The result always reports whether it holds.
         causal: require causal order. The result always reports whether it holds.
     """
-    run = partial(_check, once=once, lossless=lossless, fifo=fifo, causal=causal)
-    confirmed = partial(confirmed_for_some_senders, check=run, cycle_kind=EARLY)
+
+    def confirmed(given: Trace) -> TraceFinding:
+        def run(chosen: Trace) -> TraceFinding:
+            finding = _check(chosen, once=once, lossless=lossless, fifo=fifo, causal=causal)
+            if chosen is given or _fits_bounds(chosen, {}, assumed=True) or not _fits_bounds(given, {}, assumed=True):
+                return finding
+            return replace(finding, outcome=TraceOutcome.UNKNOWN, reason="the timestamps contradict their bounds")
+
+        return confirmed_for_some_senders(given, run, cycle_kind=EARLY)
+
     finding = confirmed(trace)
     # Another copy can explain when a message arrived, but not how often.
     return unless_a_copy_is_unrecorded(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
@@ -161,6 +170,8 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
         if overtaking := assumed.causal if causal else assumed.fifo:
             omissions.append(Omission("clocks", f"{overtaking.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
         orders = replace(orders, undecided=orders.undecided or assumed.undecided)
+        if causal and _late_copy_may_overtake(trace):
+            orders = replace(orders, undecided=_WHICH_COPY)
     if causal and orders.undecided:
         omissions.append(Omission(NOT_ORDERED, f"causal delivery cannot be checked: {orders.undecided}.", ""))
     evidence = Evidence(sends + deliveries, omissions=tuple(dict.fromkeys(omissions)))
@@ -186,7 +197,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
 def _orders(trace: Trace, *, assumed: bool) -> _Orders:
     """Check the order of the deliveries, with the copies that can have arrived; if `assumed`, by clocks that agree."""
     columns = columns_of(trace)
-    order = happens_before(trace)
+    order = _with_timely_copies(trace, assumed=assumed)
     matching = matching_of(trace)
     first_copies = first_deliveries(matching)
     causal = None if isinstance(order, NoOrder) else causal_fault(order, first_copies)
@@ -194,14 +205,14 @@ def _orders(trace: Trace, *, assumed: bool) -> _Orders:
         return _Orders(None)  # Causal order implies FIFO order.
     # A message keeps the position of its first copy, even if that one was lost. Only later copies need evidence.
     candidates = {
-        got: sends[: sends.index(possible_sends(trace).by_times(got, assumed=assumed)[-1]) + 1]
+        got: tuple(dict.fromkeys((sends[0], *possible_sends(trace).by_times(got, assumed=assumed))))
         for got, sends in matching.candidates.items()
         if got in first_copies
     }
     matching = replace(matching, candidates=candidates)
     fifo, copies = fifo_fault(columns, matching, first_copies)
     # These are the earliest copies in FIFO order, so later ones would only lengthen the causal chains.
-    if copies is not first_copies and not _can_arrive(trace, copies, assumed=assumed):
+    if copies is not first_copies and not _can_arrive(trace, copies, assumed=assumed, or_later=True):
         fifo, copies = fifo_fault(columns, replace(matching, candidates={}), first_copies)
     if isinstance(order, NoOrder):
         return _Orders(fifo, fifo, order.reason)
@@ -211,7 +222,16 @@ def _orders(trace: Trace, *, assumed: bool) -> _Orders:
         return _Orders(fifo, causal)
     if _are_in_causal_order(order, copies):
         return _Orders(None)
-    return _Orders(None, None, "it depends on which copy of a retransmitted message arrived, so give each its own id")
+    return _Orders(None, None, _WHICH_COPY)
+
+
+def _with_timely_copies(trace: Trace, *, assumed: bool) -> HappensBefore | NoOrder:
+    """Add to happens-before the later copies that must have arrived, because the earlier ones exceed the delay."""
+    order, matching = happens_before(trace), matching_of(trace)
+    if not matching.candidates or trace.header.delay_max is None or isinstance(order, NoOrder):
+        return order
+    later = with_messages(order, possible_sends(trace).earliest(matching.edges(), assumed=assumed))
+    return later if isinstance(later, HappensBefore) else order  # A cycle is for clock-bounds to report.
 
 
 def _are_in_causal_order(order: HappensBefore | NoOrder, copies: SendOf) -> bool:
@@ -220,18 +240,37 @@ def _are_in_causal_order(order: HappensBefore | NoOrder, copies: SendOf) -> bool
     return isinstance(later, HappensBefore) and causal_fault(later, copies) is None
 
 
-def _can_arrive(trace: Trace, copies: SendOf, *, assumed: bool) -> bool:
-    """Whether the clocks and the minimum delay allow all these copies together; if `assumed`, by clocks that agree."""
-    if not possible_sends(trace).allow_together(copies, assumed=assumed):
+def _late_copy_may_overtake(trace: Trace) -> bool:
+    """Whether the earliest copies together exceed the maximum delay, and the latest would break causal order."""
+    order, matching, sends = happens_before(trace), matching_of(trace), possible_sends(trace)
+    if trace.header.delay_max is None or isinstance(order, NoOrder):
         return False
-    model = replace(clock_model(trace), delay_max=None)
+    if _fits_bounds(trace, sends.earliest(matching.edges(), assumed=True), assumed=True):
+        return False
+    last = {got: sends.by_times(got, assumed=True)[-1] for got, sent in matching.ambiguous.items() if sent is not None}
+    later = with_messages(order, SendOf.of(last))
+    return isinstance(later, NoOrder) or causal_fault(later, first_deliveries(matching)) is not None
+
+
+def _can_arrive(trace: Trace, copies: SendOf, *, assumed: bool, or_later: bool = False) -> bool:
+    """Whether clocks, versions and delays allow all these copies together; if `assumed`, by clocks that agree."""
+    copies = possible_sends(trace).earliest(copies, assumed=assumed)
+    if not logical_clocks_allow(trace, copies, assumed=assumed):
+        return False
+    # Bounds that no copies fit are for clock-bounds to report.
+    return _fits_bounds(trace, copies, assumed=assumed, or_later=or_later) or not _fits_bounds(
+        trace, {}, assumed=assumed
+    )
+
+
+def _fits_bounds(trace: Trace, copies: Mapping[int, int], *, assumed: bool, or_later: bool = False) -> bool:
+    """Whether the bounds on delays and drift hold if these copies arrive, or with `or_later`, these or later ones."""
+    model = clock_model(trace)
+    if not model.delay_min and model.delay_max is None and model.drift_ppm is None:
+        return True
     if assumed and model.skew is None and model.drift_ppm is None:
         model = replace(model, skew=0)
-
-    def is_too_fast(chosen: Mapping[int, int]) -> bool:
-        return isinstance(time_system(trace, model, copies=chosen).solved(), NegativeCycle)
-
-    return not (model.delay_min and is_too_fast(copies)) or is_too_fast({})  # The latter is for clock-bounds to report.
+    return not isinstance(time_system(trace, model, copies=copies, or_later=or_later).solved(), NegativeCycle)
 
 
 def _surplus_sends(trace: Trace) -> Sequence[int]:

@@ -114,7 +114,9 @@ def _shown(names: Iterable[str]) -> str:
 
 def _entries(events: Sequence[Event]) -> int:
     """Return the length of the longest clock that was written as a list."""
-    return sum(name.startswith("[") and name.endswith("]") for name in packed(events).clock_names())
+    return sum(
+        name.startswith("[") and name.endswith("]") and name[1:-1].isdigit() for name in packed(events).clock_names()
+    )
 
 
 def _order(nodes: tuple[str, ...], entries: int) -> Sequence[str] | None:

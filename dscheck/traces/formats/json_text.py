@@ -90,7 +90,7 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
 
     The keys of nested objects, and positions in arrays, are joined by dots.
     """
-    surplus = text.count('":') + text.count('" :') - len(parsed)
+    surplus = text.count('":') + text.count(" :") + text.count("\t:") - len(parsed)
     objects = [parsed]
     while surplus > 0 and objects:
         objects = [value for outer in objects for value in outer.values() if value.__class__ is dict]
@@ -216,7 +216,7 @@ class JsonCursor:
             value, self.position = self._decoder.raw_decode(self.text, self.position)
         except json.JSONDecodeError as error:
             self.position = min(error.pos, len(self.text))
-            raise self.wrong(f"not JSON: {_message(error)}") from None
+            raise self.wrong(f"not JSON: {_message(error)}", is_cut_off=_ends_early(error)) from None
         except (ValueError, RecursionError) as error:
             raise _trace_error(error, self.text, self.file, self.line) from None
         self._skip_space()
@@ -262,10 +262,11 @@ class JsonCursor:
             if not self.take(","):
                 raise self.wrong("expected , or }")
 
-    def wrong(self, message: str) -> TraceError:
+    def wrong(self, message: str, *, is_cut_off: bool = False) -> TraceError:
         """Return an error at the current position."""
         found = shortened(self.text[self.position : self.position + 31].split("\n", 1)[0], 30)
-        return TraceError(Place(self.file, self.line), f"{message}, found {found}", CUT_OFF if self.at_end() else "")
+        remedy = CUT_OFF if is_cut_off or self.at_end() else ""
+        return TraceError(Place(self.file, self.line), f"{message}, found {found}", remedy)
 
     def _skip_space(self) -> None:
         space = _SPACE.match(self.text, self.position)

@@ -8,9 +8,10 @@ import re
 from collections.abc import Callable, Container, Hashable, Iterable, Sequence
 from dataclasses import replace
 
-from dscheck.traces.errors import shortened
+from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.formats.json_text import CUT_OFF
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -128,6 +129,7 @@ class SkippedLines:
         self._file = file
         self._count = 0
         self._first_line = 0
+        self._truncated_at = 0
         self._truncation_note = ""
         self._exception_note = ""
         self._possible_events = 0
@@ -178,7 +180,13 @@ class SkippedLines:
     def add_truncated(self, line: int, text: str) -> None:
         """Count the incomplete last line that a crash left behind."""
         self.add(line)
+        self._truncated_at = line
         self._truncation_note = f"{_INCOMPLETE} ({Place(self._file, line)}): {shortened(text)}."
+
+    def cut_off(self) -> TraceError | None:
+        """Return the error for a file without events, if its last line is incomplete."""
+        place = Place(self._file, self._truncated_at)
+        return TraceError(place, "the only record is incomplete", CUT_OFF) if self._truncated_at else None
 
     def add_damaged(self, line: int, text: str) -> None:
         """Count a record that does not parse."""

@@ -111,6 +111,7 @@ def time_system(
     *,
     exact: bool = False,
     copies: Mapping[int, int] | None = None,
+    or_later: bool = False,
 ) -> TimeSystem:
     """Build the constraints on the real times of a trace's events.
 
@@ -120,6 +121,7 @@ def time_system(
         sections: the critical sections whose length the lease bounds.
         exact: take truncated timestamps as exact.
         copies: the send to assume for deliveries that have several. The others get the bounds that hold for any.
+        or_later: a later copy than the one in `copies` may have arrived.
 
     Raises:
         ValueError: the drift is out of range.
@@ -142,7 +144,7 @@ def time_system(
     parts = (
         _skew(clocks, scale),
         _nodes(columns, clocks, model, int(faster * scale), int(slower * scale)),
-        _messages(trace, model, scale, copies or {}),
+        _messages(trace, model, scale, copies or {}, or_later=or_later),
         *([_causes(order, matching_of(trace).edges())] if isinstance(order, HappensBefore) else []),
         _simultaneous(trace),
         _file_order(trace),
@@ -247,11 +249,12 @@ def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, sl
     )
 
 
-def _messages(trace: Trace, model: ClockModel, scale: int, copies: Mapping[int, int]) -> _Part:
+def _messages(trace: Trace, model: ClockModel, scale: int, copies: Mapping[int, int], *, or_later: bool) -> _Part:
     """Bound the delays. A retransmitted message arrives after its first possible copy, and soon after its last."""
     matching = matching_of(trace)
     is_bounded = model.delay_min or model.delay_max is not None
-    retransmitted = (got for got, sent in matching.ambiguous.items() if sent is not None and got not in copies)
+    fixed = {} if or_later else copies
+    retransmitted = (got for got, sent in matching.ambiguous.items() if sent is not None and got not in fixed)
     possible = {got: itemgetter(0, -1)(possible_sends(trace).by_causes(got)) for got in retransmitted if is_bounded}
     first = {**matching.edges(), **{got: sends[0] for got, sends in possible.items()}, **copies}
     edges = np.array(list(first.items()), np.int64).reshape(-1, 2)

@@ -230,7 +230,7 @@ class _NativeReader:
         """Return all executions."""
         self._finish_execution()
         if not self._traces:
-            raise no_event(self._file, "it has neither a header nor a record")
+            raise self._skipped.cut_off() or no_event(self._file, "it has neither a header nor a record")
         return tuple(self._traces)
 
     def _start_execution(self, header: TraceHeader | None) -> None:

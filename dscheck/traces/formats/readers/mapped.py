@@ -190,7 +190,7 @@ class MappedReader:
         elif self._sample.records:
             raise NothingRecognized(Place(self._file, 0), "no line was recognized as an event", self._advice())
         else:
-            raise no_event(self._file, self.skipped.first_problem or "no record was found")
+            raise self.skipped.cut_off() or no_event(self._file, self.skipped.first_problem or "no record was found")
 
     def _translated(self, records: Records) -> Iterator[Entry]:
         """Translate the records to native fields, and skip those that are not events."""
