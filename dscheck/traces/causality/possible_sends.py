@@ -75,7 +75,7 @@ class PossibleSends:
         return [send for send in remaining if not _lacks_version(events[delivery], events[send])] or remaining
 
     def by_times(self, delivery: int, *, assumed: bool) -> list[int]:
-        """Return those that are also neither too late nor too early by their timestamps; if `assumed`, by clocks that agree."""
+        """Return those whose timestamps also fit the bounds on delays; if `assumed`, by clocks that agree."""
         sends = self.by_causes(delivery)
         row = self._columns.row
         for is_assumed, times in self._times.items():
