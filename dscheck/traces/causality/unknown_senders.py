@@ -7,6 +7,7 @@ hold there. If another copy may have been sent without an id or in a gap, a reje
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from heapq import heapify, heappop, heappush
 from itertools import pairwise
 
@@ -111,8 +112,9 @@ def _with_senders(trace: Trace) -> Trace | NoOrder:
     possible = {got: sends for got, sends in matching.candidates.items() if matching.ambiguous[got] is None}
     events = list(trace.events)
     fitting = _fitting_sends(trace, events, order, possible)
+    timely = [(_timely_sends(trace, events, fitting), True)] if has_relative_bounds(trace) else []
     blocked: list[int] = []
-    for sends, is_distinct in ((fitting, True), (fitting, False), (possible, False)):
+    for sends, is_distinct in (*timely, (fitting, True), (fitting, False), (possible, False)):
         chosen, blocked = _replay(trace, events, order, sends, is_distinct=is_distinct)
         if not blocked:
             for got, sent in chosen.items():
@@ -135,6 +137,35 @@ def _fitting_sends(
         sends = possible_sends(trace).by_times(got, assumed=True)
         fitting[got] = [sent for sent in sends if _includes(version, events[sent].version)] or sends
     return fitting
+
+
+def has_relative_bounds(trace: Trace) -> bool:
+    """Return whether a bound on delays or drift relates the timestamps of different events."""
+    header = trace.header
+    is_bounded = header.delay_min or header.delay_max is not None or header.drift_ppm is not None
+    return bool(is_bounded and marks_of(trace.events, "time").any())
+
+
+def _timely_sends(trace: Trace, events: Sequence[Event], fitting: Mapping[int, Sequence[int]]) -> dict[int, list[int]]:
+    """Give each delivery the oldest unused send whose timestamp is nearest to the bounds on delays."""
+    least, most = trace.header.delay_min or 0, trace.header.delay_max
+    edges = matching_of(trace).edges()
+    used = set(edges.values())
+    heard = {(events[got].node, events[got].msg, events[sent].node) for got, sent in edges.items()}
+
+    def rank(got: Event, at: int) -> tuple[bool, int, bool, int]:
+        sent = events[at]
+        delay = least if got.time is None or sent.time is None else got.time - sent.time
+        excess = max(least - delay, 0 if most is None else delay - most, 0)
+        return (got.node, got.msg, sent.node) in heard, excess, at in used, -delay
+
+    timely = {}
+    for got in sorted(fitting, key=lambda at: events[at].time or 0):
+        sent = min(fitting[got], key=partial(rank, events[got]))
+        timely[got] = [sent]
+        used.add(sent)
+        heard.add((events[got].node, events[got].msg, events[sent].node))
+    return timely
 
 
 def _includes(upper: Mapping[str, int] | None, lower: Mapping[str, int] | None) -> bool:

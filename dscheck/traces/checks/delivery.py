@@ -30,7 +30,11 @@ from dscheck.traces.causality.happens_before import (
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, declares_causes_first, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
 from dscheck.traces.causality.possible_sends import possible_sends
-from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
+from dscheck.traces.causality.unknown_senders import (
+    confirmed_for_some_senders,
+    has_relative_bounds,
+    unless_a_copy_is_unrecorded,
+)
 from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
@@ -265,9 +269,9 @@ def _can_arrive(trace: Trace, copies: SendOf, *, assumed: bool, or_later: bool =
 
 def _fits_bounds(trace: Trace, copies: Mapping[int, int], *, assumed: bool, or_later: bool = False) -> bool:
     """Whether the bounds on delays and drift hold if these copies arrive, or with `or_later`, these or later ones."""
-    model = clock_model(trace)
-    if not model.delay_min and model.delay_max is None and model.drift_ppm is None:
+    if not has_relative_bounds(trace):
         return True
+    model = clock_model(trace)
     if assumed and model.skew is None and model.drift_ppm is None:
         model = replace(model, skew=0)
     return not isinstance(time_system(trace, model, copies=copies, or_later=or_later).solved(), NegativeCycle)

@@ -87,6 +87,7 @@ FIFO = header("fifo", "duplicates")
 OVERTAKEN = [FIFO, *two_versions(send("a", "n")), recv("b", "n")]
 TIMED = [header("duplicates", clock=EXACT, delay={"max": 5}), *two_versions()]
 LOSSLESS = [header("lossless"), *two_versions()]
+GOSSIP = [send("a", ts=3), send("b", ts=0), recv("c", ts=4), recv("c", ts=8)]
 CONTEXT = [put("a", a=1), send("a", key="x", vv_context={"a": 1}), recv("b")]
 REPLACED = [header(gaps=True), put("b", b=1), event("a", **stored(b=1)), event("a", key="x", siblings=[["c", 1]])]
 VERDICTS = {
@@ -109,6 +110,7 @@ VERDICTS = {
     "a delivery is repeated or late": (one_id("ab", "cc", 101), 3),
     "both deliveries are on time": (one_id("ba", "cc", 1), 0),
     "repeated or late under drift": (drifting_gossip(), 3),
+    "the oldest send arrives first": ([header(clock=EXACT, delay={"max": 5}), *GOSSIP], 0),
     "nobody has the second version": ([*LOSSLESS, recv("b", **version(a=1)), recv("c", **version(a=1))], 3),
     "each version arrives": ([*LOSSLESS, recv("b", **version(a=2)), recv("c", **version(a=1))], 0),
     "each version is stored": ([*LOSSLESS, recv("b", **stored(a=1)), recv("c", **version(a=2))], 0),
