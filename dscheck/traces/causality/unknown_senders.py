@@ -112,9 +112,11 @@ def _with_senders(trace: Trace) -> Trace | NoOrder:
     possible = {got: sends for got, sends in matching.candidates.items() if matching.ambiguous[got] is None}
     events = list(trace.events)
     fitting = _fitting_sends(trace, events, order, possible)
-    timely = [(_timely_sends(trace, events, fitting), True)] if has_relative_bounds(trace) else []
+    attempts: list[tuple[Mapping[int, Sequence[int]], bool]] = [(fitting, True), (fitting, False), (possible, False)]
+    if has_relative_bounds(trace):
+        attempts.insert(0, (_timely_sends(trace, events, fitting), True))
     blocked: list[int] = []
-    for sends, is_distinct in (*timely, (fitting, True), (fitting, False), (possible, False)):
+    for sends, is_distinct in attempts:
         chosen, blocked = _replay(trace, events, order, sends, is_distinct=is_distinct)
         if not blocked:
             for got, sent in chosen.items():
@@ -146,7 +148,9 @@ def has_relative_bounds(trace: Trace) -> bool:
     return bool(is_bounded and marks_of(trace.events, "time").any())
 
 
-def _timely_sends(trace: Trace, events: Sequence[Event], fitting: Mapping[int, Sequence[int]]) -> dict[int, list[int]]:
+def _timely_sends(
+    trace: Trace, events: Sequence[Event], fitting: Mapping[int, Sequence[int]]
+) -> dict[int, Sequence[int]]:
     """Give each delivery the oldest unused send whose timestamp is nearest to the bounds on delays."""
     least, most = trace.header.delay_min or 0, trace.header.delay_max
     edges = matching_of(trace).edges()
@@ -159,7 +163,7 @@ def _timely_sends(trace: Trace, events: Sequence[Event], fitting: Mapping[int, S
         excess = max(least - delay, 0 if most is None else delay - most, 0)
         return (got.node, got.msg, sent.node) in heard, excess, at in used, -delay
 
-    timely = {}
+    timely: dict[int, Sequence[int]] = {}
     for got in sorted(fitting, key=lambda at: events[at].time or 0):
         sent = min(fitting[got], key=partial(rank, events[got]))
         timely[got] = [sent]
