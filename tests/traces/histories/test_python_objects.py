@@ -391,3 +391,21 @@ class Tally:
 )
 def test_a_doubtful_call_is_reported(call, text):
     assert text in finding_of(sequential_trace(call), Tally).reason
+
+
+@pytest.mark.parametrize("argument", [None, 1])
+def test_a_rejection_is_explained_whatever_arguments_cas_takes(argument: int | None) -> None:
+    class Ticket:
+        def __init__(self) -> None:
+            self.number = 0
+
+        def cas(self, step: int = 1) -> int:
+            self.number += step
+            return self.number
+
+    events = [
+        {"node": "a", "kind": kind, "f": "cas", "value": value}
+        for result in (1, 2, 9)
+        for kind, value in (("invoke", argument), ("ok", result))
+    ]
+    assert dscheck.verify(events, model=Ticket).outcome == "rejected"

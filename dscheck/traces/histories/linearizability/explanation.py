@@ -209,7 +209,7 @@ def _writers(part: Partition, contradiction: Contradiction) -> Iterator[Witness]
 
 def _value(call: Call, *, written: bool) -> Hashable:
     """Return the value that a call writes or reads, in a tuple because it may be null. Return None if there is none."""
-    if call.function == "cas" and isinstance(call.argument, tuple):
+    if call.function == "cas" and isinstance(call.argument, tuple) and len(call.argument) == len(("old", "new")):
         return None if call.result is False else (call.argument[written],)
     if written:
         return (call.argument,) if call.function in ("write", "put") else None
