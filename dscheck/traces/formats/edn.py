@@ -113,7 +113,9 @@ def values(
                 raise _syntax_error(text, start, file, first_line, "#_ has no value to discard")
             value = _closed(top, text, file, first_line)
             if top.bracket == "{" and 2 * len(value) < len(top.items):
-                repeated = conflicting_keys(zip(map(frozen, top.items[::2]), top.items[1::2], strict=True))
+                entries = zip(top.items[::2], top.items[1::2], strict=True)
+                # The keys 1 and 1.0 are two entries, even if their values agree.
+                repeated = conflicting_keys((frozen(key), (repr(key), entry)) for key, entry in entries)
                 losses += [Loss(str(key), _field(stack), is_repeated_key=True) for key in repeated]
             start = top.start
             handed_out = inside and _is_outermost(stack)
@@ -173,13 +175,20 @@ def _closed(of: _Open, text: str, file: str, first_line: int) -> Any:
 def _require_distinct(of: _Open, text: str, file: str, first_line: int) -> None:
     """Reject a set that repeats an element. Elements such as `:a` and `"a"` differ, although they are read as equal."""
     seen = set()
-    for start, end in pairwise([of.start + len(of.bracket), *of.ends]):
-        tokens = [(token.lastgroup, token[token.lastgroup or 0]) for token in _TOKEN.finditer(text, start, end)]
-        spelling = tuple(token for token in tokens if token[0] != "comment")
-        if spelling in seen:
+    for item, (start, end) in zip(of.items, pairwise([of.start + len(of.bracket), *of.ends]), strict=False):
+        tokens = ((token.lastgroup or "", token[token.lastgroup or 0]) for token in _TOKEN.finditer(text, start, end))
+        # Only names and tags lose a difference when they are read.
+        names = sorted(
+            (kind, name)
+            for kind, written in tokens
+            if kind in ("keyword", "string", "character", "atom", "tag")
+            and isinstance(name := _atom(kind, written), str)
+        )
+        element = frozen(item), tuple(names)
+        if element in seen:
             wrong = _syntax_error(text, start, file, first_line, "a set repeats an element")
             raise TraceError(wrong.place, wrong.message, "if the duplicate was observed, record a vector instead")
-        seen.add(spelling)
+        seen.add(element)
 
 
 def _atom(kind: str, written: str) -> Any:

@@ -49,23 +49,30 @@ def _valued_operations(events: PackedEvents) -> Marks:
 
 
 def _split(events: PackedEvents) -> str:
-    """Split the values, unless a completion has one that is no pair. Return a note on which was done."""
+    """Split the values, unless a success has one that is no pair. Return a note on which was done."""
     invokes = kinds_of(events, ("invoke",))
     operations = ~kinds_of(events, ("internal",))
     valued = _valued_operations(events)
     distinct, inverse = np.unique(events.codes("value")[valued], return_inverse=True)
     pairs = list(map(events.decoded, distinct.tolist()))
-    if not (are_pairs := np.array(list(map(_is_pair, pairs)))).all():
-        place = events[np.flatnonzero(valued).item(are_pairs[inverse].argmin())].place
+    # The value of a `fail` or an `info` may be a reason, such as :timed-out.
+    are_pairs = np.array(list(map(_is_pair, pairs)))[inverse]
+    are_wrong = ~are_pairs & kinds_of(events, ("ok",))[valued]
+    if are_wrong.any():
+        place = events[np.flatnonzero(valued).item(are_wrong.argmax())].place
         return f"The invocations look like [key, value], but the value at {place} is no pair, so there is one object."
     pair = np.full(len(events), len(pairs))  # One past the table stands for [nil nil].
-    pair[valued] = inverse
+    pair[valued] = np.where(are_pairs, inverse, len(pairs))
     _, operation = np.unique(events.codes("op"), return_inverse=True)
     pair_invoked = np.full(len(events), len(pairs))
     pair_invoked[operation[invokes]] = pair[invokes]
     invoked = pair_invoked[operation]
-    keys, values = zip(*pairs, (None, None), strict=True)
-    key_codes = np.where(operations, np.where(valued, pair, invoked), -1)
+    keys, values = zip(*(one if _is_pair(one) else (None, None) for one in (*pairs, None)), strict=True)
+    key_codes = np.where(operations, np.where(pair < len(pairs), pair, invoked), -1)
+    # A missing key would match that of the invocation, so nil in its place gets a name.
+    is_nil = np.array([key is None for key in keys])
+    key_codes[operations & is_nil[key_codes] & ~is_nil[invoked]] = len(keys)
+    keys += ("nil",)
     events.set_keys_and_values(CodedColumn(key_codes, keys), CodedColumn(np.where(operations, pair, -1), values))
     return _SPLIT
 

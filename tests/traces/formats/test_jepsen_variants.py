@@ -165,3 +165,57 @@ def test_a_number_is_read_whole_without_tabs(value: str, repeats: int) -> None:
     lines = [*["0 :invoke :read nil", "0 :ok :read 1"] * repeats, "0 :invoke :read nil", f"0 :ok :read {value}"]
     with pytest.raises(TraceError, match="and one value"):
         read("".join(f"INFO jepsen.util - {line}\n" for line in lines))
+
+
+@pytest.mark.parametrize(
+    "elements", ["[1] (1)", "{:a 1 :b 2} {:b 2 :a 1}", "1 +1", "1 1.0", "0.5 0.50", r'"a" "\u0061"']
+)
+def test_a_set_cannot_repeat_an_element_in_another_spelling(elements: str) -> None:
+    with pytest.raises(TraceError, match="a set repeats an element"):
+        read(edn(("read", "nil", f"#{{{elements}}}")))
+
+
+def test_an_account_is_not_dropped_for_an_equal_number(tmp_path: Path) -> None:
+    (file := tmp_path / "history.edn").write_text(edn(("read", "nil", "{1 50, 1.0 50, 2 50}")))
+    assert dscheck.verify(file, workload="bank", initial=100).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("before", "line"),
+    [
+        ("", "3\t:invoke\t:write\t12\t:ok\t:read\t7"),
+        ("", "3\t:info\t:read\tnil\t:timeout2\t:ok\t:read\t7"),
+        ("INFO jepsen.util - ", ":nemesis\t:info\t:start\tnilINFO jepsen.util - 2\t:ok\t:read\t7"),
+        ("INFO jepsen.util - ", "3 :invoke :read nil INFO jepsen.util - 2 :ok :read 7"),
+    ],
+)
+def test_a_second_operation_on_a_line_is_not_taken_for_an_error(before: str, line: str) -> None:
+    with pytest.raises(TraceError, match="two operations"):
+        read("".join(f"{before}{one}\n" for one in (*WRITTEN, "2\t:invoke\t:read\tnil", line)))
+
+
+def test_an_operation_of_an_unknown_type_prevents_acceptance(tmp_path: Path) -> None:
+    (file := tmp_path / "history.txt").write_text("\n".join([*WRITTEN, "2\t:invoke\t:read\tnil", "2\t:OK\t:read\t7\n"]))
+    assert dscheck.verify(file).outcome == "unknown"
+
+
+def test_nil_is_another_key(tmp_path: Path) -> None:
+    (file := tmp_path / "history.edn").write_text(edn(("write", "[1 5]", "[1 5]"), ("read", "[1 nil]", "[nil 5]")))
+    assert dscheck.verify(file).outcome == "unknown"
+
+
+@pytest.mark.parametrize("kind", ["fail", "info"])
+def test_the_reason_for_a_failure_does_not_prevent_splitting(kind: str) -> None:
+    timed_out = edn(("write", "[1 7]", ":timed-out")).replace(":ok", f":{kind}")
+    calls = ("write", "[1 5]", "[1 5]"), ("write", "[2 6]", "[2 6]"), ("read", "[1 nil]", "[1 5]")
+    assert check(read(edn(*calls) + timed_out)).outcome is TraceOutcome.ACCEPTED
+
+
+def test_an_unread_field_need_not_be_a_keyword() -> None:
+    [note] = read("{:process 0 :type :invoke :f :read :time 1 :a 1 2 3}\n").notes
+    assert "`2`" in note
+
+
+def test_a_read_may_name_its_key_only_in_the_result(tmp_path: Path) -> None:
+    (file := tmp_path / "history.edn").write_text(edn(("write", "[1 5]", "[1 5]"), ("read", "[nil nil]", "[1 5]")))
+    assert dscheck.verify(file).outcome == "accepted"

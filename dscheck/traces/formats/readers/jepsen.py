@@ -125,7 +125,8 @@ _OPERATION = lazy_pattern(
     rf"(?:{_LOGGED}|{_PLAIN})(?P<process>:?[\w-]+)\s+:(?P<type>invoke|ok|fail|info)\s+(?P<rest>\S.*?)\s*\Z"
 )
 _FROM_HERE = lazy_pattern(rf"{_LOGGED}:?[\w-]+\s+:[a-z]+\s")
-_WITHOUT_TABS = lazy_pattern(r"\s*\d+\s+:(?:invoke|ok|fail|info)\b")
+_DAMAGED = lazy_pattern(r"\s*\d+(?:\s+:(?:invoke|ok|fail|info)\b|\t:?\w+\t:)")
+_SECOND_OPERATION = lazy_pattern(rf"\t:(?:invoke|ok|fail|info)\t:|{_LOGGED}:?[\w-]+\s+:(?:invoke|ok|fail|info)\s")
 _SPLIT_NUMBER = lazy_pattern(r"\S+\s+-?[\d.]+[,\s]+-?\d")  # Without tabs, other text after a value may be an error.
 _MAX_CACHED_LENGTH = 40
 _ANY_LOGGER = r"\t[A-Z]+\t\[[^]\n]*\] jepsen\.[\w.-]+: "  # the first operation may come much later
@@ -151,7 +152,7 @@ def read_log(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...
     for number, line in lines:
         if (operation := _log_line(line, source.name, number)) is not None:
             history.add(operation, number)
-        elif _WITHOUT_TABS.match(line):
+        elif _DAMAGED.match(line):
             skipped.add_damaged(number, line)
         elif line and not line.isspace():
             skipped.add(number)
@@ -166,6 +167,8 @@ def _log_line(line: str, file: str, number: int) -> dict[str, Any] | None:
         rest = match["rest"]
         columns = _short_columns(rest) if len(rest) <= _MAX_CACHED_LENGTH else None
         columns = columns or _parse_columns(rest, file, number)
+        if "error" in columns and _SECOND_OPERATION.search(rest):
+            raise TraceError(Place(file, number), "the line has two operations", "put each on a line of its own")
         if "error" in columns and match["type"] in ("invoke", "ok") and match["process"].lstrip(":") != _NEMESIS:
             _require_one_value(rest, Place(file, number))
         return {"process": match["process"], "type": match["type"], **columns}
@@ -330,7 +333,7 @@ class _History:
             self._source.doubt(0, f"has both a keyword and a string {shortened(twice)}, which are read as equal")
         is_timed = marks_of(events, "time").any()
         harmless = _STANDARD | {"index"} if is_timed else _STANDARD
-        if unread := [f"`{name}`" for name in sorted(self._other_fields) if name not in harmless]:
+        if unread := [f"`{name}`" for name in sorted(map(str, self._other_fields)) if name not in harmless]:
             order = "" if is_timed else "Without `time`, the lines are taken to be in real-time order. "
             notes = (*notes, f"{order}Fields not read: {listed(unread, _MAX_LISTED)}.")
         header = header_of(events, "total", self._options)
