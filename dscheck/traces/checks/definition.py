@@ -78,5 +78,5 @@ def using_clock_bounds(check: str, run: RunCheck) -> RunCheck:
 
 def words_of(trace: Trace, options: VerifyOptions) -> dict[str, str]:
     """Return the renamings of the header and the options, in lower case."""
-    words = {**(header_value(trace.header, "words") or {}), **options.words}
-    return {word.lstrip(":").lower(): name.lstrip(":").lower() for word, name in words.items()}
+    words = (*(header_value(trace.header, "words") or {}).items(), *options.words.items())
+    return {word.lstrip(":").lower(): name.lstrip(":").lower() for word, name in words}

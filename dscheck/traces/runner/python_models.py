@@ -53,7 +53,9 @@ def _classes_in(path: str) -> dict[str, type]:
 @contextmanager
 def _importing_from(folder: Path) -> Iterator[None]:
     """Let imports find the modules in a folder, even if modules of the same names were loaded from elsewhere."""
-    names = {found.name for found in iter_modules([str(folder)])} - sys.stdlib_module_names - {"dscheck"}
+    names = {found.name for found in iter_modules([str(folder)])}
+    names |= {part.name for part in folder.glob("*/") if _file_of(part.name) is None}  # packages without `__init__.py`
+    names -= {*sys.stdlib_module_names, "dscheck"}
     taken = {name for name in names if name in sys.modules and not _is_loaded_from(name, folder)}
     others = {name: sys.modules.pop(name) for name in list(sys.modules) if name.partition(".")[0] in taken}
     sys.path.insert(0, str(folder))
@@ -67,5 +69,12 @@ def _importing_from(folder: Path) -> Iterator[None]:
 
 
 def _is_loaded_from(name: str, folder: Path) -> bool:
-    file = getattr(sys.modules[name], "__file__", None)
-    return file is not None and Path(file).resolve().parent in (folder, folder / name)
+    if (file := _file_of(name)) is not None:
+        return file.parent in (folder, folder / name)
+    files = [_file_of(inner) for inner in list(sys.modules) if inner.startswith(f"{name}.")]
+    return any(files) and all(file.is_relative_to(folder / name) for file in files if file)
+
+
+def _file_of(module: str) -> Path | None:
+    file = getattr(sys.modules.get(module), "__file__", None)
+    return None if file is None else Path(file).resolve()

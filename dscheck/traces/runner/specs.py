@@ -224,15 +224,18 @@ class TraceSpecs:
                 lost.append(f"--set {name}={setting_text(value)}")
         return lost
 
-    def _unapplied_settings(self, path: str, trace: Trace, file: str, system: System) -> Iterator[str]:
+    def _unapplied_settings(
+        self, path: str, trace: Trace, file: str, system: System, *, as_model: bool = False
+    ) -> Iterator[str]:
         """Describe the settings of the header and the options that `system` does not have."""
         header = trace.header
-        checked, check, constants = self._settings(path, trace, file)
+        owner = _configured_spec(trace, as_model=as_model)
+        checked, check, constants = self._settings(path, trace, file, as_model=as_model)
         if check is None and (named := header_value(header, "check")):
-            yield f"the header's check `{named}`, which is one of {header.spec} (pass --check)"
+            yield f"the header's check `{named}`, which is one of {owner} (pass --check)"
         for name, value in (header_value(header, "set") or {}).items():
             if name not in constants and setting_text(value) != system.settings.get(name):
-                yield f"`{name}` of the header's `set`, which is for {header.spec} (pass --set)"
+                yield f"`{name}` of the header's `set`, which is for {owner} (pass --set)"
         for name in ("processes", "words", "hidden") if self._overrides_header(trace, file) else ():
             if header_value(header, name):
                 yield f"the header's `{name}`, which is for {header.spec}"
@@ -256,13 +259,14 @@ class TraceSpecs:
             OSError: the spec cannot be read.
         """
         declared = None if self._overrides_header(trace, file) else header_value(trace.header, "words")
-        objects = self._objects_of(path, *self._settings(path, trace, file))
-        return objects.object({**(declared or {}), **self._options.words}, trace.header.initial)
+        objects = self._objects_of(path, *self._settings(path, trace, file, as_model=True))
+        kept = {word: name for word, name in (declared or {}).items() if word not in self._options.words}
+        return objects.object({**kept, **self._options.words}, trace.header.initial)  # The last spelling counts.
 
-    def setting_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
+    def setting_notes(self, path: str, trace: Trace, file: str, *, as_model: bool = False) -> tuple[str, ...]:
         """Return notes on the choice of settings for a trace. The check reports the errors of the spec."""
         try:
-            settings = self._settings(path, trace, file)
+            settings = self._settings(path, trace, file, as_model=as_model)
             plan = _plan_or_declared(*settings)
             of_time = _time_notes(plan.configuration, keeps_order=False)
             return (*instance_notes(*settings), *of_time, *_search_notes(plan))
@@ -272,11 +276,11 @@ class TraceSpecs:
     def model_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
         """Return notes on what is not checked if a spec is the model of a history. The check reports its errors."""
         try:
-            objects = self._objects_of(path, *self._settings(path, trace, file))
+            objects = self._objects_of(path, *self._settings(path, trace, file, as_model=True))
         except (OSError, SpecError):
             return ()
         system = objects.system
-        unused = list(self._unapplied_settings(path, trace, file, system))
+        unused = list(self._unapplied_settings(path, trace, file, system, as_model=True))
         variables = () if objects.is_whole_state(trace.header.initial) else objects.variables
         known = {"value", *system.settings, *variables}
         unused += [f"`{name}` of the header's `init`" for name in trace.header.initial if name not in known]
@@ -321,21 +325,15 @@ class TraceSpecs:
         return self._steps[key]
 
     def _overrides_header(self, trace: Trace, file: str) -> bool:
-        """Whether `--spec` names a different spec than the header, whose settings then do not apply.
+        """Whether `--spec` names a different spec than the header, whose settings then do not apply."""
+        return _is_another(self._options.spec, trace.header.spec, file)
 
-        A copy is the same spec. So is a file of the same name, if the header's is not found.
-        """
-        options = self._options.spec
-        named = trace.header.spec
-        if options is None or named is None:
-            return False
-        own = Path(resolve_spec_path(file, named))
-        return own.read_bytes() != Path(options).read_bytes() if own.is_file() else own.name != Path(options).name
-
-    def _settings(self, path: str, trace: Trace, file: str) -> tuple[CheckedSpec, str | None, Mapping[str, str]]:
+    def _settings(
+        self, path: str, trace: Trace, file: str, *, as_model: bool = False
+    ) -> tuple[CheckedSpec, str | None, Mapping[str, str]]:
         """Return the spec, the check whose settings apply, and the constants that the header or the options set."""
         checked = self._read(path)
-        another = self._overrides_header(trace, file)
+        another = _is_another(path, _configured_spec(trace, as_model=as_model), file)
         check = header_value(trace.header, "check")
         settings = header_value(trace.header, "set") or {}
         constants = {
@@ -362,6 +360,22 @@ class TraceSpecs:
     @staticmethod
     def _lowered(checked: CheckedSpec, name: str | None, constants: Mapping[str, str]) -> System:
         return lower_without_time(checked, _plan_or_declared(checked, name, constants).configuration)
+
+
+def _configured_spec(trace: Trace, *, as_model: bool) -> str | None:
+    """Return the spec that the header's `check` and `set` are for: its `spec`, or else, for a model, its `model`."""
+    model = header_value(trace.header, "model") if as_model else None
+    return trace.header.spec or (model if isinstance(model, str) and names_a_spec(model) else None)
+
+
+def _is_another(path: str | None, named: str | None, file: str) -> bool:
+    """Whether a spec differs from one that the header of `file` names.
+
+    A copy is the same spec. So is a file of the same name, if the header's is not found.
+    """
+    if path is None or named is None or (own := Path(resolve_spec_path(file, named))) == Path(path):
+        return False
+    return own.read_bytes() != Path(path).read_bytes() if own.is_file() else own.name != Path(path).name
 
 
 def spec_errors(error: OSError | SpecError, file: str) -> list[Unreadable]:

@@ -327,7 +327,7 @@ class _Verification:
                 *unused_option_notes(trace, options, has_spec=has_spec),
                 *self._unused_model_notes(trace, spec, model),
                 *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
-                *(self._loaded_specs().setting_notes(used, trace, file) if used else ()),
+                *(self._loaded_specs().setting_notes(used, trace, file, as_model=used == model) if used else ()),
             )
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"

@@ -3,7 +3,7 @@
 import random
 import sys
 import threading
-from collections import Counter
+from collections import Counter, OrderedDict
 from types import SimpleNamespace
 
 import pytest
@@ -409,3 +409,60 @@ def test_a_rejection_is_explained_whatever_arguments_cas_takes(argument: int | N
         for kind, value in (("invoke", argument), ("ok", result))
     ]
     assert dscheck.verify(events, model=Ticket).outcome == "rejected"
+
+
+def forwarding(inner):
+    return lambda self, **named: inner(self, **named)
+
+
+class Gate:
+    def enter(self, caller="owner"):
+        return caller == "owner"
+
+    twice = forwarding(forwarding(enter))
+
+
+class LoggedGate(Gate):
+    def enter(self, **named):
+        return super().enter(**named)
+
+
+@pytest.mark.parametrize("function", ["enter", "twice"])
+def test_an_acceptance_says_that_any_wrapper_hides_the_caller(function):
+    trace = sequential_trace(("thief", function, None, True))
+    assert "hides its parameter `caller`" in finding_of(trace, LoggedGate).reason
+
+
+@pytest.mark.parametrize(
+    ("returned", "recorded", "outcome", "text"),
+    [
+        ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted", "in any order"),
+        ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted", "in any order"),
+        (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted", "in any order"),
+        ({"x": 1, "y": 2}.values(), [1, 2], "accepted", ""),
+        ({"x": 1, "y": 2}.values(), [2, 1], "rejected", ""),
+        (reversed([1]), [1], "unknown", "Return a list"),
+        ({frozenset({1, 2}), 3}, [3, [2, 1]], "accepted", ""),
+        ({frozenset({1, 2}), 3}, [3, 3], "rejected", ""),
+        ({frozenset({1, 2}), 3}, [[1, 2], [2, 1]], "rejected", ""),
+    ],
+)
+def test_results_that_are_other_collections(returned, recorded, outcome, text):
+    class Fixed:
+        def scan(self):
+            return returned
+
+    finding = finding_of(sequential_trace(("a", "scan", None, recorded)), Fixed)
+    assert (finding.outcome, text in finding.reason) == (outcome, True), finding.reason
+
+
+def test_two_models_import_their_own_package_without_an_init_file(tmp_path):
+    model = "from house_rules.limits import MOST\nclass M:\n    def most(self):\n        return MOST\n"
+    outcomes = []
+    for most in (1, 2):
+        (tmp_path / f"{most}/house_rules").mkdir(parents=True)
+        (tmp_path / f"{most}/house_rules/limits.py").write_text(f"MOST = {most}\n")
+        (tmp_path / f"{most}/m.py").write_text(model)
+        trace = sequential_trace(("a", "most", None, 1))
+        outcomes.append(dscheck.verify(trace, model=f"{tmp_path}/{most}/m.py:M").outcome)
+    assert outcomes == ["accepted", "rejected"]

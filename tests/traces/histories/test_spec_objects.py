@@ -564,3 +564,49 @@ def test_a_merged_run_uses_the_spec_beside_the_file_that_names_it(field: str, tm
     with chdir(tmp_path):
         [trace] = verify(["old/h.jsonl", "h.jsonl"], merge=True).traces
     assert any("impossible" in finding.reason for finding in trace.findings)
+
+
+@pytest.mark.parametrize(("text", "outcome"), [("False", REJECTED), ("false", REJECTED), ("True", ACCEPTED)])
+def test_a_boolean_in_quotes_is_no_echo(text: str, outcome: TraceOutcome) -> None:
+    swap = "protocol B\nprocess P:\n    action swap(v in {true, false}, result in {true}):\n        pass\n"
+    assert check(sequential_trace(("a", "swap", text, text)), object_name=made(swap).object({})).outcome is outcome
+
+
+@pytest.mark.parametrize(
+    ("header", "options", "applies"),
+    [
+        ({"spec": "old.dsc"}, {"model": "m.dsc"}, False),
+        ({"model": "old.dsc"}, {"model": "m.dsc"}, False),
+        ({"model": "old.dsc"}, {"spec": "m.dsc"}, False),
+        ({"spec": "old.dsc", "model": "m.dsc"}, {}, False),
+        ({"spec": "m.dsc"}, {"model": "m.dsc"}, True),
+        ({"model": "m.dsc"}, {}, True),
+        ({"model": "register"}, {"model": "m.dsc"}, True),
+    ],
+)
+def test_the_check_of_another_spec_does_not_configure_the_model(header, options, applies, tmp_path):
+    text = ONCE.replace("value < limit", "value < N") + "check loose: N = 3 expect holds\n"
+    (tmp_path / "old.dsc").write_text(text.replace("Once", "Old"))
+    header = {**header, "check": "loose"}
+    code, report = verified(tmp_path, text, WRITES[:2], header, checks="linearizability", **options)
+    assert (code, "`loose`, which is one of old.dsc" in report) == ((0, False) if applies else (1, True)), report
+
+
+def test_the_option_replaces_every_spelling_of_a_word_in_the_header(tmp_path):
+    text = f"{ONCE}    action skip(v in 0..3):\n        pass\n"
+    calls = [("a", "put", 1, None), ("a", "put", 2, None)]
+    header = {"words": {"put": "skip", "PUT": "skip"}}
+    assert verified(tmp_path, text, calls, header, model="m.dsc", words={"put": "write"})[0] == 1
+
+
+@pytest.mark.parametrize(
+    ("variables", "text"),
+    [
+        ("value: R = R(0)", "is linearizable."),
+        ("value: R = R(1)\n    var n: 0..3 = 0", "sets variables, not the entries of `value`"),
+    ],
+)
+def test_an_initial_object_gives_the_fields_of_a_record_or_else_variables(variables, text, tmp_path):
+    spec = f"protocol V\nrecord R(n: 0..3)\nprocess P:\n    var {variables}\n    action read(result in {{value.n}}):\n"
+    header = {"model": "m.dsc", "init": {"value": {"n": 1}}}
+    assert text in verified(tmp_path, f"{spec}        pass\n", [("a", "read", None, 1)], header)[1]

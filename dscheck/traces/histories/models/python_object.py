@@ -11,7 +11,7 @@ import pickle
 import re
 import sys
 import traceback
-from collections import deque
+from collections import OrderedDict, deque
 from collections.abc import (
     Callable,
     Hashable,
@@ -22,7 +22,9 @@ from collections.abc import (
     MutableSequence,
     MutableSet,
     Sequence,
+    ValuesView,
 )
+from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from decimal import Decimal
 from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType
@@ -31,8 +33,9 @@ from typing import Any, NoReturn
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy
+from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy, lossy_example
 from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
+from dscheck.traces.events.typed_values import first_unpaired
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
     Call,
@@ -58,7 +61,7 @@ class _Method:
     Attributes:
         signature: its parameters, without `self`.
         is_void: it is annotated as returning None, so that an acknowledgement is its only valid result.
-        hidden: the parameters `key` and `caller`, if a decorator has removed them from the signature.
+        hidden: the parameters `key` and `caller`, if a decorator or an override has removed them from the signature.
     """
 
     name: str
@@ -116,18 +119,26 @@ def _methods_of(model: type) -> dict[str, _Method]:
         if isinstance(function, FunctionType) and not name.startswith("_"):
             signature = inspect.signature(function)
             without_self = signature.replace(parameters=list(signature.parameters.values())[1:])
-            inner = {*_wrapped_parameters(inspect.unwrap(function), name)} - signature.parameters.keys()
+            forwards = any(one.kind is one.VAR_KEYWORD for one in signature.parameters.values())
+            inherited = [vars(base).get(name) for base in model.__mro__ if forwards]
+            inner = {*_wrapped_parameters([function, *inherited], name)} - signature.parameters.keys()
             hidden = tuple(sorted(inner & {"key", "caller"}))
             methods[name] = _Method(name, without_self, signature.return_annotation in (None, "None"), hidden)
     return methods
 
 
-def _wrapped_parameters(function: Any, name: str) -> Iterator[str]:
-    """Yield the parameters of the function that a decorator without `functools.wraps` has replaced."""
-    for cell in getattr(function, "__closure__", None) or ():
-        with suppress(ValueError):  # The cell may be empty.
-            if isinstance(inner := cell.cell_contents, FunctionType) and inner.__name__ == name:
-                yield from inspect.signature(inner).parameters
+def _wrapped_parameters(todo: list[Any], name: str) -> Iterator[str]:
+    """Yield the parameters of some methods, and of those that decorators without `functools.wraps` have replaced."""
+    seen = set()
+    while todo:
+        if isinstance(function := todo.pop(), FunctionType) and function not in seen:
+            seen.add(function)
+            parameters = list(inspect.signature(function).parameters)
+            if function.__name__ == name or parameters[:1] == ["self"]:
+                yield from parameters
+            for cell in function.__closure__ or ():
+                with suppress(ValueError):  # The cell may be empty.
+                    todo.append(cell.cell_contents)
 
 
 def _call(method: _Method, operation: Operation) -> Call:
@@ -200,13 +211,21 @@ def _matches(returned: Any, recorded: Hashable) -> bool:
     if isinstance(value, float) and isinstance(recorded, str):
         return recorded in NOT_FINITE and json.dumps(value) == recorded
     if isinstance(value, frozenset) and isinstance(recorded, tuple):
-        return len(recorded) == len(value) and frozenset(recorded) == value
-    parts = plain(returned)  # A file lists a `bytearray`.
+        listed = frozenset(recorded)
+        unlisted = [part for part in returned if frozen(part) not in listed]
+        surplus = [entry for entry in recorded if entry not in value]
+        return len(recorded) == len(value) and first_unpaired(unlisted, surplus, _matches) is None
+    parts: Any = list(returned) if isinstance(returned, ValuesView) else plain(returned)  # A file lists a `bytearray`.
     if isinstance(parts, list | tuple) and isinstance(recorded, tuple):
         return len(parts) == len(recorded) and all(map(_matches, parts, recorded))
     if isinstance(value, Map) and isinstance(recorded, Map) and value.keys() == recorded.keys():
         return all(_matches(entry, recorded[frozen(key)]) for key, entry in parts.items())
     return False
+
+
+def _loses_order(part: object) -> bool:
+    """Whether a collection may have an order that `_matches` ignores, like the keys of a dict or a sorted set."""
+    return isinstance(part, OrderedDict | AbstractSet) and not isinstance(part, set | frozenset) and len(part) > 1
 
 
 class PythonObject(ObjectType):
@@ -225,7 +244,7 @@ class PythonObject(ObjectType):
         self.functions = frozenset(self._named)
         self.updates = frozenset(name for name, method in self._named.items() if method.is_void)
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
-        self.lossy_value: str | None = None  # describes something that the class has received in another form
+        self.lossy_value: str | None = None  # describes something that the class receives or returns in another form
         self._model = model
         self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
         self._shared: list[Any] = []  # the class attributes whose contents are watched
@@ -298,7 +317,11 @@ class PythonObject(ObjectType):
         if method.is_void and returned is not None:
             raise ModelError(f"{name} is annotated with `-> None` but returned a value. Correct the annotation.")
         is_legal = call.result is Unknown.RESULT or _matches(returned, call.result)
+        if not is_legal and isinstance(returned, Iterator):
+            raise ModelError(f"{name} returned an iterator, which equals no recorded result. Return a list.")
         if is_legal and call.result is not Unknown.RESULT:
+            if self.lossy_value is None and (example := lossy_example([returned], _loses_order)):
+                self.lossy_value = f"the result {example}, in any order"
             for form, class_name in classes_in(returned):
                 self.result_classes.setdefault(form, set()).add(class_name)
         return is_legal
@@ -339,7 +362,7 @@ class PythonObject(ObjectType):
         for operation in operations:
             method = self._named[operation.function.lower()]
             for name in method.hidden:
-                yield f"A decorator of `{method.name}` hides its parameter `{name}`; use `functools.wraps`."
+                yield f"A wrapper of `{method.name}` hides its parameter `{name}`; use `functools.wraps`."
             if self._is_keyed and operation.key is not None and "key" not in method.signature.parameters:
                 yield f"`{method.name}` does not receive its `key`, and all keys share one object."
             key = method.signature.parameters.get("key")

@@ -9,7 +9,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Set, Value
+from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, Value
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Parameter, System
 from dscheck.model.values import show
@@ -17,7 +17,7 @@ from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.evaluate import Failed
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.recorded_values import Truth, frozen, text_of
+from dscheck.traces.events.recorded_values import frozen, text_of
 from dscheck.traces.events.typed_values import TypedValues
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
@@ -226,10 +226,13 @@ class _SpecObject(ObjectType):
         if assumed.value is None and assumed.given and [type(domain) for domain in self._domains] == [Optional]:
             self._initial_note = "The initial value null replaces the header's `init`." if self._initial else ""
             return (None,)
-        is_collection = len(self._slots) == 1 and isinstance(self._domains[0], Set | Bag | List | Map)
+        kinds = Set | Bag | List | Map | Record if assumed.value else Set | Bag | List | Map
+        is_collection = len(self._slots) == 1 and isinstance(self._domains[0], kinds)
         names = {*self._slots, *self._full_names}
         if is_collection and isinstance(assumed.value, Mapping) and names.isdisjoint(assumed.value):
             assumed = replace(assumed, value={self._slots[0]: assumed.value or []})  # Its keys are not variables.
+        elif isinstance(assumed.value, Mapping) and "value" not in assumed.value and self._has_entries("value"):
+            self._initial_note = "The initial value sets variables, not the entries of `value`."
         if assumed.given and frozen(assumed.value) in (None, {}):
             self._initial_note = f"The initial value {text_of(assumed.value)} sets no variable."
         if assumed.value is None and self._initial:
@@ -248,6 +251,9 @@ class _SpecObject(ObjectType):
             values = [self._given(assumed, given, slot, value) for slot, value in enumerate(first)]
             states[tuple(values)] = None
         return next(iter(states)) if len(states) == 1 else _AnyOf(tuple(states))
+
+    def _has_entries(self, name: str) -> bool:
+        return name in self._slots and isinstance(_inner(self._domains[self._slots.index(name)]), Map | Record)
 
     def _given(self, assumed: Assumptions, given: Mapping[str, Any], slot: int, value: Value) -> Value:
         name = self._full_names[slot] if self._full_names[slot] in given else self._slots[slot]
@@ -331,8 +337,8 @@ def _result(action: SpecAction, operation: Operation, clients: _Numbered) -> Has
     if operation.outcome != "ok":
         return Unknown.RESULT
     domain = action.result.domain
-    if isinstance(domain, Bool) and recorded is not Truth.FALSE and recorded in (None, operation.argument):
-        return (True,)  # An acknowledgement means success.
+    if isinstance(domain, Bool) and recorded in (None, operation.argument):
+        return clients.typed.values(recorded, domain) or (True,)  # An acknowledgement means success.
     if recorded is None and not isinstance(domain, Optional):
         return Unknown.RESULT
     matches = clients.typed.values(recorded, domain)
