@@ -107,8 +107,8 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
         notes = (*notes, *_zone_notes(bases))
     notes = (*notes, *_calendar_notes(bases, (int(times.min()), int(times.max()))))
     is_mixed = bool((sizes != sizes[0]).any())
-    if (every or is_mixed) and declared is None and marks_of(events, "time_error").any():
-        if parser.defaults.unit is None:
+    if (every or is_mixed) and declared in (None, "ns") and marks_of(events, "time_error").any():
+        if declared or parser.defaults.unit is None:  # A header that names no unit declares nanoseconds.
             notes = (*notes, f"`ts_err` is read in {unit}, the unit of the trace.")
         else:
             events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))

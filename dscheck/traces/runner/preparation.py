@@ -29,6 +29,9 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     if _unit_may_be_wrong(trace, has_options=bool(with_units)):
         note = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
         trace = replace(trace, notes=(*trace.notes, note))
+    has_count = any(in_unit(duration, "ns") for duration in durations.values() if not has_unit(duration))
+    if has_count and trace.header.unit == "ns" and any(base.scale for base in trace.time_bases.values()):
+        trace = replace(trace, notes=(*trace.notes, "A duration without a unit is read in ns, the unit of the trace."))
     if trace.has_header and (given := options.reading.times.unit) not in (None, trace.header.unit):
         note = f"The unit {given} is not used, because the header declares {trace.header.unit}."
         trace = replace(trace, notes=(*trace.notes, note))
