@@ -238,6 +238,8 @@ def _validate_steps(
             )
         if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
             notes.append("assumed that a message is `signed` or `said` from its step on, even if it is never sent")
+        if problem.sends_only and any(channel.has_ghosts for channel in matcher.channels.values()):
+            notes.append("assumed that a delivery may bring the causal past of any equal message, even an unsent one")
         if bounds := [f"`{declared.name}`" for declared in system.properties if declared.kind == "bound"]:
             notes.append(f"cost bounds are not checked: {listed_values(bounds, 3)}")
         if formulas := [f"`{declared.name}`" for declared in system.properties if declared.kind == "temporal"]:

@@ -3,8 +3,9 @@
 A state holds only the contents of messages. Tags record which of them a recorded send produced, and follow them
 through deliveries, losses, duplications and resets. A delivery with an id must consume a message with its ticket.
 
-A FIFO channel has one entry for each position. An unordered channel has one for each tagged copy. A persistent message
-outside the channels is identified by its content, so it has one entry with the tags of all its sends.
+A FIFO channel has one entry for each position. An unordered channel has one for each tagged copy, or, if its messages
+carry a causal past, for all copies in the order of sending. A persistent message outside the channels is identified by
+its content, so it has one entry with the tags of all its sends.
 """
 
 from collections.abc import Iterator, Sequence
@@ -34,7 +35,11 @@ _tags_of = itemgetter(1)
 
 
 class MessageTags:
-    """Updates the tags of messages as the spec takes steps and events are matched."""
+    """Updates the tags of messages as the spec takes steps and events are matched.
+
+    Attributes:
+        ordered: the slots of the channels in which the order of sending tells equal messages apart.
+    """
 
     def __init__(self, system: System, *, flags_ids: bool) -> None:
         """With `flags_ids`, remember every message that has an id, even if no delivery names it."""
@@ -42,6 +47,7 @@ class MessageTags:
         self._flags = frozenset((_HAS_ID,)) if flags_ids else _UNTAGGED
         self._channels = channels_of(system)
         self._queues = {channel.slot for channel in self._channels.values() if channel.is_fifo}
+        self.ordered = self._queues | {channel.slot for channel in self._channels.values() if channel.has_ghosts}
         self._reads_channel = tuple(map(_reads_channel, system.rules))
         self._repeatable = persistent_kinds(system)
 
@@ -94,7 +100,7 @@ class MessageTags:
         return self._route(*ends_of(note), note.message)
 
     def _entries(self, way: _Routes, route: _Route, before: State | None) -> tuple[_Entry, ...]:
-        if route in way or before is None or route[2] not in self._queues:
+        if route in way or before is None or route[2] not in self.ordered:
             return way.get(route, ())
         return tuple([(self._route(*route[:2], message)[1], _UNTAGGED) for message in before[route[2]]])
 
@@ -129,6 +135,10 @@ class MessageTags:
             positions = [0 if is_delivery else next(entry.value for entry in step.bindings if entry.name == "place")]
         else:
             positions = [at for at, (other, _) in enumerate(entries) if other == content]
+            if route[2] in self.ordered:  # The causal past of a sender only grows, so its size ranks the copies.
+                equal = (one for one in before[route[2]] if one[: len(content)] == content)
+                ranked = sorted(equal, key=lambda one: sum(map(len, one[len(content) :])))
+                positions = [at for at, one in zip(positions, ranked, strict=False) if one == note.message]
         copies = 2 if kind == "duplicated" else int(self._rules[step.rule].fault_variant == "repeat")
         for at in {entries[at][1]: at for at in positions}.values():
             if delivery is None or self._admits(delivery, content, entries[at][1]):
@@ -137,7 +147,7 @@ class MessageTags:
                     taken = (route[0], route[1], _TAKEN)
                     after[taken] = (*way.get(taken, ()), entries[at])
                 yield after
-        may_be_untagged = route[2] not in self._queues and (delivery is None or not delivery.tickets)
+        may_be_untagged = route[2] not in self.ordered and (delivery is None or not delivery.tickets)
         if may_be_untagged and len(positions) < sum(one[: len(content)] == content for one in before[route[2]]):
             yield way
 
@@ -172,7 +182,7 @@ class MessageTags:
         kept = []
         for route, entries in way.items():
             if any(map(_tags_of, entries)):
-                kept.append((route, entries if route[2] in self._queues else tuple(filter(_tags_of, entries))))
+                kept.append((route, entries if route[2] in self.ordered else tuple(filter(_tags_of, entries))))
         kept.sort()  # Routes differ, so entries are never compared.
         return tuple(kept)
 

@@ -302,11 +302,11 @@ class Moves:
         if not event.is_broadcast:
             matching = [one for one in matching if one.receiver in receivers] or matching
         for at, one in enumerate(matching):
-            # Equal messages are matched in order. Only their positions in a FIFO channel can tell them apart.
+            # Equal messages are matched in order. Only FIFO positions or causal pasts can tell them apart.
             is_repeated = any(
                 other.message == one.message and other.receiver == one.receiver for other in matching[:at]
             )
-            if is_repeated and not (self._follows_ids and self.tags.is_fifo):
+            if is_repeated and not (self._follows_ids and self.tags.ordered):
                 continue
             if event.is_broadcast:
                 choices = self.matcher.broadcasts(item.actor, one, matching)

@@ -36,11 +36,13 @@ class Channel:
     Attributes:
         widths: for each message kind that it carries, the length of a message without its ghost fields, which change
             in flight.
+        has_ghosts: its messages have such fields, which hold their causal past.
     """
 
     slot: int
     is_fifo: bool
     widths: dict[str, int]
+    has_ghosts: bool
 
 
 def channels_of(system: System) -> dict[tuple[Process, Process], Channel]:
@@ -49,11 +51,10 @@ def channels_of(system: System) -> dict[tuple[Process, Process], Channel]:
     for slot, (variable, indices) in enumerate(layout_of(system).slots):
         if variable.role == "channel":
             sender, receiver = ((of.process, index) for of, index in zip(variable.indices, indices, strict=True))
-            widths = {
-                kind.name: 1 + sum(not name.startswith("·") for name, _ in kind.fields)
-                for kind in messages_of(variable).kinds
-            }
-            channels[sender, receiver] = Channel(slot, isinstance(variable.domain, List), widths)
+            kinds = messages_of(variable).kinds
+            widths = {kind.name: 1 + sum(not name.startswith("·") for name, _ in kind.fields) for kind in kinds}
+            has_ghosts = any(widths[kind.name] <= len(kind.fields) for kind in kinds)
+            channels[sender, receiver] = Channel(slot, isinstance(variable.domain, List), widths, has_ghosts)
     return channels
 
 

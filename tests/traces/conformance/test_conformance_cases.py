@@ -154,6 +154,33 @@ REPLYING = (
     .replace("        heard = 0", "        send Done to Voter")
     .replace("    action ping", "    on Ack:\n        pass\n\n    on Done:\n        pass\n\n    action ping")
 )
+CAUSAL = """
+protocol Causal
+
+message Ping
+
+process Writer:
+    action ping:
+        send Ping to Reader
+
+    action write:
+        event wrote
+
+process Reader:
+    var got: bool = false
+
+    on Ping:
+        got = true
+        event seen
+
+network:
+    duplicate up to 1
+    loss up to 1
+
+invariant informed: Reader.got implies wrote -> seen
+
+check all: expect holds
+"""
 CRASHES = "crash up to 1 of Reader\n    recover up to 1 of Reader\n    crash up to 1 of Writer"
 SPECS = {
     "pipe": PIPE,
@@ -224,6 +251,8 @@ SPECS = {
     "choosy pipe": PIPE.replace("Put(v):", "Put(w):").replace("last = v", "choose v in {0}:\n            last = v"),
     "optional pipe": PIPE.replace("    var n:", "    var value: 0..2? = 1\n    var owner: 0..2? = 1\n    var n:"),
     "ordered poll": POLL.replace("Voter[2]", "Voter[2] ordered"),
+    "causal": CAUSAL,
+    "oblivious": CAUSAL.replace("Reader.got implies wrote -> seen", "not (wrote -> seen)"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -983,3 +1012,21 @@ def test_every_value_in_a_service_log_is_compared(tmp_path, line, outcome):
     (result,) = dscheck.verify(log, spec).traces
     assert result.outcome == outcome
     assert all("except by conformance" in note for note in result.notes if "`owner`" in note)
+
+
+@pytest.mark.parametrize("spec", ["causal", "oblivious"])
+@pytest.mark.parametrize("ids", ["ab", "a-", "-b", "a-b-", "-a-b"])
+@pytest.mark.parametrize("writes", [(1,), (0, 1), (1, 2)])
+def test_delivery_brings_the_causal_past_of_its_own_send(spec, ids, writes):
+    records = [TOTAL]
+    for at, msg in enumerate(ids):
+        records += [act("write")] * (at in writes) + [act("ping") if msg == "-" else send(msg, action="ping")]
+    for msg in ids.replace("-", ""):
+        is_informed = ids.index(msg) >= max(at for at in writes if at < len(ids))
+        outcome = "accepted" if is_informed == (spec == "causal") else "rejected"
+        assert verdict(spec, [*records, recv(msg)]).outcome == outcome
+
+
+def test_acceptance_by_sends_alone_says_that_equal_messages_may_swap_their_causal_pasts():
+    records = [TOTAL, send("a", action="ping"), act("write"), act("ping"), act("on Ping", "Reader")]
+    assert "causal past of any equal message" in verdict("causal", records, sends_only=True).reason
