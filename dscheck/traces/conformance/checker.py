@@ -49,6 +49,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
+_DECLARED_ROLES = ("variable", "shared")
 _RECORDED_KINDS = ("internal", "send", "recv")
 _MAX_UNREAD = 8  # in the note; the data of the finding lists all
 _NO_STEPS = TraceFinding(NAME, TraceOutcome.NOT_ASKED, "the trace records no step of any process")
@@ -293,8 +294,11 @@ def _with_coverage(
 
 
 def _names_of_values(system: System) -> frozenset[str]:
-    """Return the unqualified names of the declared variables, the parameters and the message fields."""
-    variables = (one.name.rpartition(".")[2] for one in system.variables if one.role in ("variable", "shared"))
+    """Return the names of the declared variables, alone and with a process, the parameters and the message fields."""
+    variables = []
+    for process, _, name in (one.name.rpartition(".") for one in system.variables if one.role in _DECLARED_ROLES):
+        owners = (system.process_name(process, index) for index in range(system.processes.get(process, 0)))
+        variables += [name, *(f"{owner}.{name}" for owner in owners)]
     parameters = (name for rule in system.rules if rule.process for name in argument_names(rule))
     kinds = (kind for messages in messages_between(system).values() for kind in messages.kinds)
     return frozenset((*variables, *parameters, *(name for kind in kinds for name, _ in kind.fields)))

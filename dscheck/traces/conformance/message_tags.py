@@ -209,6 +209,22 @@ class MessageTags:
             )
         return self._frozen(way)
 
+    def ahead_of(
+        self, sender: Process, recorded: Sequence[SentMessage], sent: Sequence[SentMessage]
+    ) -> list[SentMessage]:
+        """Return the messages of a step that no event can record after the `recorded` ones.
+
+        Events follow the order of sending in a FIFO channel, and among messages that differ only in their causal past.
+        """
+        if not self.ordered:
+            return []
+
+        def lane(one: SentMessage) -> object:
+            return one.receiver if self.is_fifo else self._route(sender, one.receiver, one.message)
+
+        numbers = {lane(one): one.number for one in recorded}
+        return [one for one in sent if one.number < numbers.get(lane(one), 0)]
+
     def unmarked(self, tags: Tags, sender: Actor) -> Tags:
         """Remove the marks of a process, because no more events can record the messages of its last step."""
         way = dict(tags)

@@ -313,8 +313,7 @@ class Moves:
             else:
                 choices = list(self._multicasts(one, matching, link)) if len(receivers) > 1 else [[one]]
             for recorded in choices:
-                # Events record the messages of a FIFO channel in order, so no later one can record those ahead.
-                skipped = _ahead_of(recorded, sent) if self.tags.is_fifo and not item.is_interrupted else []
+                skipped = [] if item.is_interrupted else self.tags.ahead_of(item.actor, recorded, sent)
                 named = self.tags.named(tags, item.actor, skipped, None) if skipped else tags
                 if named and (named := self.tags.named(named, item.actor, recorded, link)) is None:
                     continue
@@ -371,12 +370,6 @@ def delivery_of(item: RecordedStep) -> Link | None:
 
 def _sends(step: Transition) -> list[EvaluatedNote]:
     return [note for note in step.notes if note.note.kind in SENT_KINDS]
-
-
-def _ahead_of(recorded: Collection[SentMessage], sent: _Sent) -> list[SentMessage]:
-    """Return the messages that a step sends before some `recorded` one with the same receiver."""
-    numbers = {one.receiver: one.number for one in recorded}
-    return [one for one in sent if one.number < numbers.get(one.receiver, 0)]
 
 
 def _with(others: Unrecorded, actor: Actor, mine: _Sent) -> Unrecorded:

@@ -61,6 +61,7 @@ class StepMatcher:
         self.flat_fields: dict[str, None] = {}  # those that were compared, as `vars.x` or `args.x`
         self.system = system
         self.names = names
+        self._actors = {**{system.process_name(*process): process for process in names.ids}, **names.actors}
         self.ignored: dict[str, None] = {}
         self.recorded = TypedValues(names, system.singletons, self._ignore)
         self.agrees = self.recorded.agrees
@@ -262,8 +263,8 @@ class StepMatcher:
             short = without_module(name)
             if list(map(without_module, recorded)).count(short) == 1:
                 slot = self._slot(actor, short)
-            if slot is None and name in self.names.actors and isinstance(value, Mapping):
-                yield from self._values(self.names.actors[name], value)
+            if slot is None and name in self._actors and isinstance(value, Mapping):
+                yield from self._values(self._actors[name], value)
             elif slot is None and (observations := self._by_process(short, value)):
                 yield from observations
             elif slot is None and short in self._owners:
@@ -282,10 +283,7 @@ class StepMatcher:
             return self._slots[name, ()]
         owner, dot, rest = name.replace(" honest", ".honest").rpartition(".")
         if dot:
-            found = self.names.actors.get(owner)
-            written = (key for key in self.names.ids if self.system.process_name(*key) == owner)
-            actor = found or next(written, None)
-            name = rest
+            actor, name = self._actors.get(owner), rest
         if actor is None:  # without a process, the name must be unique
             alone = [slot for key, slot in self._slots.items() if key[0].partition(".")[2] == name and not dot]
             return alone[0] if len(alone) == 1 else None
@@ -385,7 +383,7 @@ class StepMatcher:
         """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
         width = 1 + sum(not name.startswith(("@", "·")) for name, _ in self.kinds[sent.message[0]].fields)
         copies = {sent.receiver: sent}
-        for other in others:
+        for other in sorted(others, key=lambda one: one.message != sent.message):  # Prefer the same causal past.
             if other.message[:width] == sent.message[:width]:
                 copies.setdefault(other.receiver, other)
         return list(copies.values())

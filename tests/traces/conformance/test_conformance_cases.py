@@ -253,6 +253,9 @@ SPECS = {
     "ordered poll": POLL.replace("Voter[2]", "Voter[2] ordered"),
     "causal": CAUSAL,
     "oblivious": CAUSAL.replace("Reader.got implies wrote -> seen", "not (wrote -> seen)"),
+    "bursts": CAUSAL.replace("event wrote", "send Ping to Reader\n        event wrote\n        send Ping to Reader")
+    .replace("process Reader", "process Reader[2]")
+    .replace("Reader.got implies wrote -> seen", "forall r in Reader: r.got implies wrote -> seen(r)"),
     "free": FREE,
     "busy": FREE.replace("invariant alone", "process Clock:\n    action tick:\n        pass\n\ninvariant alone"),
 }
@@ -1030,3 +1033,27 @@ def test_delivery_brings_the_causal_past_of_its_own_send(spec, ids, writes):
 def test_acceptance_by_sends_alone_says_that_equal_messages_may_swap_their_causal_pasts():
     records = [TOTAL, send("a", action="ping"), act("write"), act("ping"), act("on Ping", "Reader")]
     assert "causal past of any equal message" in verdict("causal", records, sends_only=True).reason
+
+
+@pytest.mark.parametrize("peer", ["*", "Reader[1]"])
+@pytest.mark.parametrize(
+    ("ids", "delivered", "outcome"), [("ab", "a", "rejected"), ("ab", "b", "accepted"), ("b", "b", "accepted")]
+)
+def test_equal_messages_of_one_step_have_their_causal_pasts_in_order(peer, ids, delivered, outcome):
+    records = [TOTAL, act("write", step=1), *(send(msg, peer=peer, step=1) for msg in ids)]
+    assert verdict("bursts", [*records, recv(delivered, "Reader[1]")]).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("fields", "outcome"),
+    [
+        ({"Reader.last": 0}, "accepted"),
+        ({"Reader.last": 1}, "unknown"),
+        ({"vars": {"Reader": {"last": 0}}}, "accepted"),
+        ({"vars": {"Reader": {"last": 1}}}, "rejected"),
+    ],
+)
+def test_variable_of_a_process_without_events_is_compared(fields, outcome):
+    finding = verdict("pipe", [act("put", **fields)])
+    assert finding.outcome == outcome
+    assert "not compared" not in finding.reason
