@@ -196,7 +196,7 @@ class StepMatcher:
             is_state = slot is not None and name in ("role", "term")  # These describe the node, not its message.
             is_argument = name in declared and not is_state
             if name in variables or (is_argument and name in arguments):
-                if value not in (variables.get(name), arguments.get(name)):
+                if value not in [known[name] for known in (variables, arguments) if name in known]:
                     self._ignore(f"the plain field `{name}` of some events")
             elif value is None and (is_argument or slot is None or not self._may_be_none(slot)):
                 self._ignore(f"the plain field `{name}` where it is null")

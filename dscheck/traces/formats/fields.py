@@ -388,7 +388,7 @@ class EventBuilder:
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
         fields = f"{', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}"
-        return (f"No check reads {fields}, except conformance where the spec has the name.",) if descriptions else ()
+        return (f"No check reads {fields}, except conformance as a variable or argument.",) if descriptions else ()
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)

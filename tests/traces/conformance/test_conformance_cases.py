@@ -1057,3 +1057,8 @@ def test_variable_of_a_process_without_events_is_compared(fields, outcome):
     finding = verdict("pipe", [act("put", **fields)])
     assert finding.outcome == outcome
     assert "not compared" not in finding.reason
+
+
+def test_acceptance_lists_a_plain_null_beside_a_variable_of_that_name():
+    finding = verdict("optional pipe", [act("put", owner=None, vars={"owner": 1})])
+    assert "the plain field `owner` of some events" in finding.reason
