@@ -124,9 +124,22 @@ class _Graph:
         )
         self.complete = len(self.parent_edge) <= limit
 
-    def walk_to(self, rules: Collection[str]) -> None:
+    def unfired(self) -> tuple[str, ...]:
+        """Return the rules that no transition fires. In an incomplete graph, omit those that are known not to."""
+        fired = set(dict(self.steps_at_start())).union(*(edge.fired for edge in self.edges()))
+        return tuple(
+            dict.fromkeys(
+                name
+                for name, rule in zip(self.names, self.runs.system.rules, strict=True)
+                if name not in fired
+                and rule.name not in self._left_out
+                and (self.complete or (not rule.torn and constant_truth(rule.guard) is not False))
+            )
+        )
+
+    def walk(self) -> None:
         """Extend an incomplete graph by random walks of growing length, until all rules fire or the budget is spent."""
-        missing = set(rules).difference(dict(self.steps_at_start()), *(edge.fired for edge in self.edges()))
+        missing = set(self.unfired())
         frontier = [state for state in self.parent_edge if state not in self.out]
         random = Random(0)  # noqa: S311 - generated tests must be reproducible
         budget = _WALK_STEPS_PER_STATE * max(self._limit, MAX_STATES)
@@ -250,13 +263,8 @@ def cover_actions(
         TooLarge: spontaneous steps alone lead from one state to more than `limit` states.
     """
     graph = _Graph(runs, limit, spontaneous, left_out)
-    wanted = dict.fromkeys(
-        name
-        for name, rule in zip(graph.names, runs.system.rules, strict=True)
-        if rule.name not in left_out and (graph.complete or (not rule.torn and constant_truth(rule.guard) is not False))
-    )
     if not graph.complete:
-        graph.walk_to(wanted)
+        graph.walk()
     first: dict[str, Edge] = {}
     for edge in graph.edges():
         for rule in sorted(edge.fired):
@@ -270,10 +278,8 @@ def cover_actions(
             cases.append(_case(rule, graph.steps(path), sorted(fired - covered)))
             covered |= fired
     cases += graph.start_case(covered)
-    covered.update(dict(graph.steps_at_start()))
-    unreachable = tuple(name for name in wanted if name not in covered)
-    coverage = _covering(graph, cases, unreachable)
-    return coverage if unreachable else replace(coverage, unsettled=())
+    coverage = _covering(graph, cases)
+    return coverage if coverage.unreachable else replace(coverage, unsettled=())
 
 
 def cover_transitions(
@@ -312,7 +318,7 @@ def cover_transitions(
             del uncovered[onward]
         texts = [edge.label.text for edge in covers]
         cases.append(_case(f"{len(cases) + 1} {texts[-1]}", graph.steps(path), texts))
-    coverage = _covering(graph, cases or graph.start_case(), ())
+    coverage = _covering(graph, cases or graph.start_case())
     assert coverage.edges == total
     return coverage
 
@@ -322,7 +328,7 @@ def _case(name: str, steps: tuple[str, ...], covers: list[str]) -> Case:
     return Case("_".join(words).lower(), steps, tuple(covers))
 
 
-def _covering(graph: _Graph, cases: list[Case], unreachable: tuple[str, ...]) -> Covering:
+def _covering(graph: _Graph, cases: list[Case]) -> Covering:
     edges = sum(len(out) for out in graph.out.values())
     several = len(graph.runs.initial()) > 1
     states = len(graph.parent_edge)
@@ -330,7 +336,7 @@ def _covering(graph: _Graph, cases: list[Case], unreachable: tuple[str, ...]) ->
         _with_distinct_names(cases),
         states,
         edges,
-        unreachable,
+        graph.unfired(),
         several,
         graph.complete,
         (*graph.unsettled,),

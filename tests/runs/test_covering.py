@@ -78,6 +78,7 @@ def test_spontaneous_steps_are_listed_after_the_step_that_causes_them():
         )
     ]
     assert found.unreachable == ("leave_some_day", "on Asked")
+    assert cover_transitions(runs, spontaneous=arrivals, left_out=["tell"]).unreachable == found.unreachable
     steps = {step for case in cover_transitions(runs, spontaneous=arrivals).cases for step in case.steps}
     assert {step.split()[1] for step in steps} == {"request", "leave", "tell", "on"}
 
