@@ -10,6 +10,7 @@ import pytest
 
 import dscheck
 from dscheck.cli import commands
+from dscheck.integrations.pytest_support.expected_trace import WrongSidecar, expected_of
 from dscheck.report.exports.junit import report_as_junit
 
 PLUGIN = "dscheck.integrations.pytest_plugin"
@@ -455,3 +456,23 @@ def test_an_expectation_without_a_format_is_an_error_on_any_line(run, pytester, 
     events = '{"node":"a","role":"leader","term":1}\n{"node":"b","role":"follower","term":1}\n'
     (pytester.path / "a.trace.jsonl").write_text(f'{before}{{"expect":"rejected"}}\n{events}')
     run().stdout.fnmatch_lines(["*a.trace.jsonl:2 expects a rejection, but is not a header*"])
+
+
+def test_a_dotted_key_of_a_sidecar_table_is_one_name(pytester, put):
+    trace = put("lock_passed_on.jsonl", "a.trace.jsonl")
+    tables = '[set]\nnetwork.loss = 1\n[nodes]\n10.0.0.1 = "P"\n[words]\nlock.take = "enter"\n'
+    (pytester.path / "a.trace.toml").write_text(tables)
+    question = expected_of(trace, trace).question
+    assert question.constants == {"network.loss": "1"}
+    assert question.processes == {"10.0.0.1": "P"}
+    assert question.words == {"lock.take": "enter"}
+
+
+@pytest.mark.parametrize(
+    ("text", "phrase"), [('[set]\n"a.b" = 1\na.b = 2', "twice"), ('[nodes]\nn1 = ["P"]', "not a name")]
+)
+def test_an_invalid_entry_of_a_sidecar_table_is_refused(pytester, put, text, phrase):
+    trace = put("lock_passed_on.jsonl", "a.trace.jsonl")
+    (pytester.path / "a.trace.toml").write_text(text)
+    with pytest.raises(WrongSidecar, match=phrase):
+        expected_of(trace, trace)

@@ -253,7 +253,22 @@ def _sidecar(path: Path, shown: Path) -> dict[str, Any]:
         table = tomllib.loads(path.read_text("utf-8-sig"))
     except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
         raise WrongSidecar(f"{shown} is not valid TOML: {error}") from None
+    for name in _TABLES:
+        if isinstance(table.get(name), dict):
+            table[name] = _with_dotted_names(table[name], shown)
     return _checked(table, shown)
+
+
+def _with_dotted_names(table: Mapping[str, Any], shown: Path) -> dict[str, Any]:
+    """Undo the nesting that TOML gives a name with dots, such as `network.loss` or an IP address."""
+    entries: dict[str, Any] = {}
+    for outer, value in table.items():
+        inner = _with_dotted_names(value, shown) if isinstance(value, dict) else {}
+        own = {f"{outer}.{name}": part for name, part in inner.items()} or {outer: value}
+        if repeated := own.keys() & entries.keys():
+            raise WrongSidecar(f"{shown}: `{min(repeated)}` is given twice; remove one")
+        entries |= own
+    return entries
 
 
 def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
@@ -290,6 +305,8 @@ def _check_renamings(table: str, renamings: Mapping[str, Any], shown: Path) -> N
         is_name = isinstance(value, str) and re.fullmatch(r"[^\W\d][\w\[\]]*", value)
         if name in KEYS and (not is_name or value in _SETTING_VALUES.get(name, ())):
             raise _below_table(name, table, shown)
+        if isinstance(value, list | dict):
+            raise WrongSidecar(f"{shown}: `{name}` of [{table}] is {value!r}, which is not a name")
 
 
 def _refuse_renamed_check(table: Mapping[str, Any], specs_of_headers: set[str], shown: Path) -> None:
