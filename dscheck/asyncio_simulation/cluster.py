@@ -284,8 +284,10 @@ class SimulatedWorld:
 
         Raises:
             ValueError: the name is already in use, or both `finishes` and `server` are set.
-            TypeError: `main` is not callable.
+            TypeError: `name` is not a string, or `main` is not callable.
         """
+        if not isinstance(name, str):
+            raise TypeError(f"the name of a node must be a string: pass {str(name)!r}")
         if name in self._cluster.running:
             raise ValueError(f"there is already a node called {name!r}")
         if not callable(main):

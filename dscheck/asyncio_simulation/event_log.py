@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Callable, Mapping
+from functools import partial
 from hashlib import sha256
 from itertools import count
 from typing import Any
@@ -9,12 +10,15 @@ from typing import Any
 from dscheck.asyncio_simulation.isolation import escape, with_user_frames
 from dscheck.asyncio_simulation.journal import Journal
 from dscheck.asyncio_simulation.network import Host, Packet
+from dscheck.traces.checks.claims import field_value
 from dscheck.traces.events.event import GROUP_NAMES
+from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.snapshots import Snapshots
 
 Record = dict[str, Any]
 Describe = Callable[[bytes], Mapping[str, Any] | None]
 Frame = Callable[[bytes], int]
+CRASH_EFFECT = "(crashed)"  # the action that keeps the end of a role or a lock from being a step of the spec
 _MAX_LABEL_BYTES = 24
 
 
@@ -56,19 +60,26 @@ class EventLog:
 
     def add(self, host: Host, /, **fields: Any) -> None:
         """Record an event of a host."""
+        if fields.get("node", host.name) != host.name:
+            self.caveats.add("a node that `record(node=…)` names, which is one node whoever records, and never crashes")
         self.records.append({"node": host.name, **fields})
 
     def node_crashed(self, host: Host) -> None:
         """Record a crash and the restart. The crash ends the node's role in each group, and its use of locks."""
         own = [event for event in self.records if event["node"] == host.name]
         self.add(host, action="crash")
+        if self._needs_messages:
+            add = partial(self.add, host, action=CRASH_EFFECT)
+        else:
+            add = partial(self.add, host)
+            own = [_variables_as_fields(event) | event for event in own]
         uses = {str(event["lock"]): event for event in own if "lock" in event and event.get("hold") is not None}
         for event in uses.values():
             if event["hold"]:
-                self.add(host, lock=event["lock"], hold=False)
+                add(lock=event["lock"], hold=False)
         groups = [{name: event[name] for name in GROUP_NAMES if name in event} for event in own if "role" in event]
         for group in {repr(group): group for group in groups}.values():
-            self.add(host, role="follower", **group)
+            add(role="follower", **group)
         self.add(host, action="recover")
 
     def message_sent(self, source: Host, target: Host, data: bytes) -> tuple[str, ...]:
@@ -119,6 +130,14 @@ def is_simulated_id(message_id: object) -> bool:
     """Return whether a message id has the form that `EventLog.message_sent` gives it."""
     _, mark, number = str(message_id).rpartition("#")
     return bool(mark) and number.isdecimal()
+
+
+def _variables_as_fields(event: Record) -> Record:
+    """Return the variables of an event that the checks read as a role, its group or the use of a lock."""
+    variables = event["vars"] if isinstance(event.get("vars"), Mapping) else {}
+    fields = {name: field_value(name, plain(variables.get(name))) for name in ("role", "lock", "hold")}
+    fields |= {name: plain(variables.get(name)) for name in GROUP_NAMES}
+    return {name: value for name, value in fields.items() if value is not None}
 
 
 def _call_decoder(name: str, decoder: Callable[[bytes], Any], data: bytes) -> Any:

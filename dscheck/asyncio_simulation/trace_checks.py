@@ -10,12 +10,13 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
+from itertools import filterfalse
 
-from dscheck.asyncio_simulation.event_log import Record, is_simulated_id
+from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, Record, is_simulated_id
 from dscheck.record import record
 from dscheck.traces.checks import CONFORMANCE, chosen_checks, mutual_exclusion
 from dscheck.traces.events.confused_values import ConfusedValues
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers.json_lines import read_records
@@ -33,6 +34,7 @@ _SPEC_FIELDS = {"action", *_STATE_FIELDS}
 _STEP_FIELDS = {"node", "args", *_SPEC_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
+_INJECTED_ACTIONS = ("crash", "recover", CRASH_EFFECT)
 _CLOCK_FIELDS = {"lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
 _UNCLOCKED_MESSAGES = (
     "Recorded clocks are not compared with the simulated messages. "
@@ -53,7 +55,7 @@ class Verdict:
 def _is_protocol_step(event: Record) -> bool:
     """Return whether an event shows the code's behaviour. The crashes that the simulation injects do not."""
     has_state = not _STATE_FIELDS.isdisjoint(event)
-    return event.get("kind") == "send" or has_state or event.get("action") not in (None, "crash", "recover")
+    return event.get("kind") == "send" or has_state or event.get("action") not in (None, *_INJECTED_ACTIONS)
 
 
 def _is_message(event: Record) -> bool:
@@ -68,13 +70,15 @@ def _clocked_messages(records: list[Record]) -> set[str]:
     return {str(event.get("msg")) for event in clocked if _is_message(event)}
 
 
-def _without_messages(records: list[Record], kept: set[str]) -> Iterator[Record]:
-    """Omit the messages whose ids are not `kept`, except for a role, a term or a lock that is recorded with one."""
+def _without_messages(records: list[Record], kept: set[str], claims: set[str]) -> Iterator[Record]:
+    """Omit the messages whose ids are not `kept`, except for a role, a term, a lock or the fields `claims`."""
     for event in records:
         if not _is_message(event) or str(event.get("msg")) in kept:
             yield event
         elif event.keys() & _EXCLUSION_FIELDS:
             yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
+        elif event.keys() & claims:
+            yield {name: value for name, value in event.items() if name in ("node", *claims, *GROUP_NAMES)}
 
 
 def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
@@ -138,11 +142,13 @@ class TraceChecks:
             verdict = self._cached(partial(self._conformance, has_steps=any(map(_is_protocol_step, steps))), steps)
             if verdict != Verdict():
                 return verdict
-        local = list(_without_messages(records, clocked))
-        remaining = [event for event in local if not self._is_step(event, has_conditions=has_conditions)]
-        if self.options.checks == (CONFORMANCE,) or not remaining:
+        # Without a spec, variables can name a role or a lock. Those of a message need not, so they demand no check.
+        claims = {REPORTED_LEADER} if self.has_spec else {REPORTED_LEADER, *_STATE_FIELDS}
+        local = list(_without_messages(records, clocked, claims))
+        is_step = partial(self._is_step, has_conditions=has_conditions)
+        if self.options.checks == (CONFORMANCE,) or all(map(is_step, local)):
             return Verdict()
-        self._example = remaining[0]
+        self._example = next(filterfalse(is_step, _without_messages(records, clocked, set())), self._example)
         # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
         return self._cached(self._built_in, [*others, *local])
@@ -191,6 +197,8 @@ class TraceChecks:
             header["delivery"] = ["duplicates"]
         if self.has_spec:
             header |= {"spec": options.spec, "sends_only": True, "hidden": list(options.hidden)}
+        if any(event.get("action") == CRASH_EFFECT for event in records):
+            header["ignore"] = [CRASH_EFFECT]
         settings = {"check": options.spec_check, "set": dict(options.constants), "model": options.model}
         header |= {name: value for name, value in settings.items() if value}
         if options.initial is not UNSET:

@@ -947,3 +947,59 @@ def test_a_pass_says_that_the_operations_of_a_fault_injector_are_not_checked():
         world.node("nemesis", lambda node: node.operation("cas", [7, 8], asyncio.sleep(0, True)))
 
     assert "`nemesis` is taken for a fault injector" in str(assert_explored(scenario, initial=1, samples=0))
+
+
+def explore_events(events, spec=None, **options):
+    """Let each node record its events, one per second."""
+
+    async def main(node):
+        for event in events[node.name]:
+            node.record(**event)
+            await asyncio.sleep(1)
+
+    def scenario(world):
+        for name in events:
+            world.node(name, main, restart=True)
+
+    return assert_explored(scenario, spec, samples=0, **options)
+
+
+@pytest.mark.parametrize("kind", ["send", "recv"])
+@pytest.mark.parametrize(
+    ("first", "second", "error"),
+    [
+        (LEADER, {"vars": LEADER}, SimulationFailure),
+        ({"lock": "L", "hold": True}, {"vars": {"lock": "L", "hold": True}}, SimulationFailure),
+        (LEADER, {"vars_before": LEADER}, (SimulationFailure, SimulationUnknown)),
+        ({"kind": "send"}, {"vars": {"term": 1, "x": 1}}, None),
+    ],
+)
+def test_the_variables_of_a_recorded_message_can_claim_a_role_or_a_lock(kind, first, second, error):
+    with pytest.raises(error) if error else nullcontext():
+        explore_events({"a": [first], "b": [{"kind": kind, "msg": "m", **second}]}, bound=0)
+
+
+def test_a_crash_releases_a_lock_that_is_recorded_in_variables():
+    events = [{"vars": {"lock": "L", "hold": hold}} for hold in (True, False)]
+    assert explore_events({"a": events}, crash=1).checks == ("mutual-exclusion",)
+
+
+@pytest.mark.second_tier
+def test_the_end_of_a_role_in_a_crash_is_no_step_of_the_spec(tmp_path):
+    spec = tmp_path / "win.dsc"
+    spec.write_text(
+        "protocol Win\nprocess A:\n    var role: follower | leader = follower\n"
+        "    action win when role == follower:\n        role = leader\n"
+        "faults:\n    crash up to 1 of A\n    recover up to 1 of A\n"
+    )
+    result = explore_events({"A": [{"action": "win", **LEADER}]}, spec, crash=1)
+    assert result.checks == ("conformance", "single-leader")
+
+
+def test_a_pass_says_that_an_event_names_another_node():
+    assert "record(node=" in str(explore_events({name: [{**LEADER, "node": "x"}] for name in "ab"}, bound=0))
+
+
+def test_a_node_needs_a_string_as_its_name():
+    with pytest.raises(TypeError, match="pass '1'"):
+        explore_events({1: []})
