@@ -16,7 +16,7 @@ from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, Record, is_simula
 from dscheck.record import record
 from dscheck.traces.checks import CONFORMANCE, chosen_checks, mutual_exclusion
 from dscheck.traces.events.confused_values import ConfusedValues
-from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER, Trace
+from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers.json_lines import read_records
@@ -36,6 +36,7 @@ _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
 _INJECTED_ACTIONS = ("crash", "recover", CRASH_EFFECT)
 _CLOCK_FIELDS = {"lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
+_FIELDS_WITH_GAPS = {"seq", *_MESSAGE_FIELDS, *_CLOCK_FIELDS}  # They would refer to the omitted messages.
 _UNCLOCKED_MESSAGES = (
     "Recorded clocks are not compared with the simulated messages. "
     "Record each send and recv with `kind`, `msg` and its clock."
@@ -77,8 +78,8 @@ def _without_messages(records: list[Record], kept: set[str], claims: set[str]) -
             yield event
         elif event.keys() & _EXCLUSION_FIELDS:
             yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
-        elif event.keys() & claims:
-            yield {name: value for name, value in event.items() if name in ("node", *claims, *GROUP_NAMES)}
+        elif not claims.isdisjoint(map(str.lower, event)):
+            yield {name: value for name, value in event.items() if name not in _FIELDS_WITH_GAPS}
 
 
 def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
@@ -143,7 +144,7 @@ class TraceChecks:
             if verdict != Verdict():
                 return verdict
         # Without a spec, variables can name a role or a lock. Those of a message need not, so they demand no check.
-        claims = {REPORTED_LEADER} if self.has_spec else {REPORTED_LEADER, *_STATE_FIELDS}
+        claims = {REPORTED_LEADER, *_EXCLUSION_FIELDS, *(() if self.has_spec else _STATE_FIELDS)}
         local = list(_without_messages(records, clocked, claims))
         is_step = partial(self._is_step, has_conditions=has_conditions)
         if self.options.checks == (CONFORMANCE,) or all(map(is_step, local)):

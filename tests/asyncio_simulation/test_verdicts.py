@@ -971,7 +971,9 @@ def explore_events(events, spec=None, **options):
         (LEADER, {"vars": LEADER}, SimulationFailure),
         ({"lock": "L", "hold": True}, {"vars": {"lock": "L", "hold": True}}, SimulationFailure),
         (LEADER, {"vars_before": LEADER}, (SimulationFailure, SimulationUnknown)),
-        ({"kind": "send"}, {"vars": {"term": 1, "x": 1}}, None),
+        (LEADER, {"Role": "leader", "Term": 2}, SimulationUnknown),
+        ({"lock": "L", "hold": True}, {"observes": True, "vars": {"lock": "L", "hold": False}}, None),
+        ({"kind": "send"}, {"vars": {"term": 1, "x": 1}, "seq": 5, "lc": 3}, None),
     ],
 )
 def test_the_variables_of_a_recorded_message_can_claim_a_role_or_a_lock(kind, first, second, error):
