@@ -110,7 +110,7 @@ class Cluster:
 
     def start(self, host: Host, program: Program) -> Incarnation:
         """Start or restart a node."""
-        table = SocketTable(host, self.network, self.log, reuses_descriptors=not self.early_timers)
+        table = SocketTable(host, self.network, self.log, early_timers=self.early_timers)
         loop = SteppedLoop(table, self._thread_calls, self.assertions, self._seed, early_timers=self.early_timers)
         incarnation = Incarnation(program, loop)
         self.running[host.name] = incarnation

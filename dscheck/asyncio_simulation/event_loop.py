@@ -46,26 +46,33 @@ class _Selector(selectors.SelectSelector):
             escape("a real socket or file descriptor")
         key = super().register(fileobj, events, data)
         self._watched[key.fd] = self._table.sockets[key.fd]
+        if not self._table.early_timers and self._ready_events(key):  # epoll notices it only now.
+            self._watched[key.fd].ready_since = next(self._table.network.serials)
         return key
 
     def modify(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:
         key = self.get_key(fileobj)
-        if events != key.events and self._watched[key.fd].fileno() < 0:
+        sock = self._watched[key.fd]
+        if events != key.events and sock.fileno() < 0:
             escape("a socket that was closed while the event loop watched it")
-        return super().modify(fileobj, events, data)
+        was_ready, place = self._ready_events(key), sock.ready_since
+        key = super().modify(fileobj, events, data)
+        if was_ready:
+            sock.ready_since = place
+        return key
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         if not self._table.alive:
             return []
-        sockets = self._table.sockets
-        ready = []
-        for key in self.get_map().values():
-            if (sock := self._watched[key.fd]) is sockets.get(key.fd):
-                readable = selectors.EVENT_READ if sock.readable or sock.is_hung_up else 0
-                writable = selectors.EVENT_WRITE if sock.writable else 0
-                if events := key.events & (readable | writable):
-                    ready.append((key, events))
-        return sorted(ready, key=lambda entry: sockets[entry[0].fd].ready_since)
+        ready = [(key, events) for key in self.get_map().values() if (events := self._ready_events(key))]
+        return sorted(ready, key=lambda entry: self._watched[entry[0].fd].ready_since)
+
+    def _ready_events(self, key: selectors.SelectorKey) -> int:
+        if (sock := self._watched[key.fd]) is not self._table.sockets.get(key.fd):
+            return 0
+        readable = selectors.EVENT_READ if sock.readable or sock.is_hung_up else 0
+        writable = selectors.EVENT_WRITE if sock.writable else 0
+        return key.events & (readable | writable)
 
 
 class _Task(WatchedTask):
@@ -134,13 +141,14 @@ class SteppedLoop(BaseSelectorEventLoop):
         self._deadlines: dict[float, float] = {}
         self._rounded_down: set[float] = set()  # deadlines that may end a duration early
         self._clock_resolution = CLOCK_RESOLUTION
+        self._generator_hooks: tuple[Any, Any] = (self._asyncgen_firstiter_hook, self._asyncgen_finalizer_hook)
         self.set_debug(False)
         self._thread_id = threading.get_ident()
         self.set_task_factory(_Task)
 
     def turn(self) -> None:
         """Run one iteration: poll the sockets, collect the timers that are due, and run the ready callbacks."""
-        sys.set_asyncgen_hooks(self._asyncgen_firstiter_hook, self._asyncgen_finalizer_hook)
+        sys.set_asyncgen_hooks(*self._generator_hooks)
         self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(self.time()))
         if not self._early_timers:
             self._reach_due_timers()
@@ -154,6 +162,7 @@ class SteppedLoop(BaseSelectorEventLoop):
             if not self._early_timers:
                 self._drop_finished()
         finally:
+            self._generator_hooks = sys.get_asyncgen_hooks()
             asyncio._set_running_loop(None)
 
     def _drop_finished(self) -> None:
@@ -299,7 +308,9 @@ class SteppedLoop(BaseSelectorEventLoop):
     def call_later(  # type: ignore[override]
         self, delay: float, callback: Any, *args: Any, context: Context | None = None
     ) -> asyncio.TimerHandle:
-        when = self.time() + delay if self._early_timers else self.table.network.deadline(self.table.host, delay)
+        when = self.time() + delay
+        if when < self.table.network.deadline(self.table.host, delay):
+            self._rounded_down.add(when)
         return self._set_timer(when, callback, args, context)
 
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
@@ -327,9 +338,10 @@ class SteppedLoop(BaseSelectorEventLoop):
             escape("a timer whose deadline is NaN")
         self.table.log.journal.add(self.table.host.name, "set a timer for", when - self.table.host.origin)
         # A real clock advances between two calls, so equal delays expire in order. The timer heap is not stable.
-        previous = self._deadlines.get(when)
-        self._deadlines[when] = when if previous is None else math.nextafter(previous, math.inf)
-        timer = super().call_at(self._deadlines[when], callback, *args, context=context)
+        moment = when if self._early_timers else round(when, 9)  # Rounding errors must not decide the order.
+        previous = self._deadlines.get(moment)
+        self._deadlines[moment] = when if previous is None else max(when, math.nextafter(previous, math.inf))
+        timer = super().call_at(self._deadlines[moment], callback, *args, context=context)
         if is_job_thread(self.table):
             self._unannounced_timers.append(timer)
         return timer

@@ -9,10 +9,11 @@ import asyncio
 import ctypes
 import math
 import threading
+import time
 from _thread import LockType
 from collections import deque
 from collections.abc import Callable, Iterator
-from concurrent.futures import CancelledError, InvalidStateError, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import field
 from functools import partial, wraps
@@ -29,11 +30,7 @@ DEFAULT_WORKERS = 32  # the most that asyncio's default executor has on any mach
 _MIN_DEFAULT_WORKERS = 5  # on a machine with one core
 REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the simulation
 UNLIMITED = object()  # an executor that starts a thread whenever none is idle
-# `run_in_executor` translates these exceptions of a job, whereas anyio does not.
-_ASYNCIO_ERRORS: dict[type, type[BaseException]] = {
-    CancelledError: asyncio.CancelledError,
-    InvalidStateError: asyncio.InvalidStateError,
-}
+_translated = asyncio.futures._convert_future_exc  # type: ignore[attr-defined]
 _MAX_IDLE_SECONDS = 10  # after which anyio ends a spare thread
 _POLL_SECONDS = 0.1
 _MAX_UNWINDINGS = 50
@@ -157,6 +154,7 @@ class _Job:
     is_pure: bool  # whether it is one of our own functions, which needs no thread
     name: str = ""  # that of the packet which brings it to its pool
     latest: float = 0.0  # the time until which its result can be delayed
+    is_cancellation_known: bool = False  # The executor learns of it from a callback, one iteration later.
 
 
 @mutable
@@ -195,10 +193,14 @@ class Jobs:
         if 0 < pool.max_backlog <= pool.unfinished - pool.size:
             escape("waiting for an executor whose queue is full")
         pool.unfinished += 1
-        job = _Job(partial(function, *args), future, isinstance(function, Redirected))
+        job = _Job(partial(function, *args), future, isinstance(function, Redirected) and function is not time.sleep)
+        if self._table.early_timers:
+            job.is_cancellation_known = True
+        else:
+            future.add_done_callback(lambda _: setattr(job, "is_cancellation_known", True))
         lane: object = None
         if pool.size == 1:  # Nodes can share an executor object, as they do a global, but each has its own queue.
-            lane = executor if active_run().early_timers else (self, executor)
+            lane = executor if self._table.early_timers else (self, executor)
         packet = self._send(partial(self._arrive, pool, job), lane=lane)
         job.name, job.latest = packet.name, packet.latest
 
@@ -240,7 +242,7 @@ class Jobs:
 
     def _choose(self, job: _Job, what: str, *verbs: str) -> str:
         """Let the schedule choose within the step of a job. The first verb is the default."""
-        if not self._table.alive or job.is_pure or active_run().early_timers:
+        if not self._table.alive or job.is_pure or self._table.early_timers:
             return verbs[0]
         verb: str = active_run().choose([(verb, f"{what} {job.name}") for verb in verbs])[0]
         return verb
@@ -274,8 +276,8 @@ class Jobs:
                 _initialize(pool.initialize)
             result = job.function()
         except BaseException as error:  # noqa: BLE001 - it belongs to the task that awaits the job
-            counterpart = None if pool is self._unlimited else _ASYNCIO_ERRORS.get(type(error))
-            finish = partial(self._finish, job.future, None, error if counterpart is None else counterpart(*error.args))
+            # `run_in_executor` translates some exceptions, whereas anyio does not.
+            finish = partial(self._finish, job.future, None, error if pool is self._unlimited else _translated(error))
         else:
             finish = partial(self._finish, job.future, result, None)
         pool.unfinished -= 1
@@ -298,7 +300,7 @@ class Jobs:
 
     def _start_next(self, pool: _Pool) -> None:
         """Pass the place of a finished job to the oldest waiting one, so that no later job overtakes it."""
-        while pool.backlog and pool.backlog[0].future.cancelled():
+        while pool.backlog and pool.backlog[0].future.cancelled() and pool.backlog[0].is_cancellation_known:
             pool.backlog.popleft()
             pool.unfinished -= 1
         if pool.backlog:

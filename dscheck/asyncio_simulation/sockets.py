@@ -82,10 +82,12 @@ class SocketTable:
         alive: false after a crash or the end of the run, when the node can neither send nor record.
         signal_handlers: the handlers that the node has installed, by signal number.
         undecoded: whether a stream was closed in the middle of a message.
-        free_descriptors: a heap of those of closed sockets; None for the saved schedules that reuse none.
+        free_descriptors: a heap of those of closed sockets.
+        early_timers: as in `Schedule`.
     """
 
-    def __init__(self, host: Host, network: Network, log: EventLog, *, reuses_descriptors: bool = True) -> None:
+    def __init__(self, host: Host, network: Network, log: EventLog, *, early_timers: bool = False) -> None:
+        self.early_timers = early_timers
         self.host = host
         self.network = network
         self.log = log
@@ -93,7 +95,7 @@ class SocketTable:
         self.alive = True
         self.signal_handlers: dict[int, Any] = {}
         self.undecoded = False
-        self.free_descriptors: list[int] | None = [] if reuses_descriptors else None
+        self.free_descriptors: list[int] = []
 
     def require_current(self, what: str) -> None:
         """Refuse a live node's use of an object of this incarnation if that has ended. It would have no effect."""
@@ -312,7 +314,7 @@ class Socket:
     def close(self) -> None:
         self._table.undecoded |= bool(self.unframed)
         self.release()
-        if self._table.sockets.pop(self._descriptor, None) and self._table.free_descriptors is not None:
+        if self._table.sockets.pop(self._descriptor, None) and not self._table.early_timers:
             heappush(self._table.free_descriptors, self._descriptor)
         self._descriptor = -1
 
@@ -598,6 +600,8 @@ class StreamSocket(Socket):
                 escape("shutdown() of a socket that listens or connects")
             raise os_error(errno.ENOTCONN)
         if how != socket.SHUT_WR:
+            if not self._table.early_timers:
+                self._mark_ready()
             self._read_closed = True
         if how != socket.SHUT_RD:
             self._send_end()

@@ -42,6 +42,62 @@ async def callback_order():
     return order
 
 
+async def timers_with_one_duration():
+    loop = asyncio.get_running_loop()
+    order = []
+    for number in range(4):  # The rounding of a deadline depends on the time.
+        loop.call_later(0.01, order.append, number)
+        loop.call_at(loop.time() + 0.01, order.append, None)
+        await asyncio.sleep(0.013)
+    return order
+
+
+async def generator_hooks():
+    async def numbers():
+        yield 1
+
+    started = []
+    sys.set_asyncgen_hooks(firstiter=started.append)
+    await asyncio.sleep(0)
+    return [number async for number in numbers()], len(started)
+
+
+async def sockets_that_are_ready_before_they_are_watched(writes):
+    loop = asyncio.get_running_loop()
+    order = []
+
+    def serve(name, sock):
+        order.append((name, sock.recv(1)))
+        loop.remove_reader(sock)
+        loop.remove_writer(sock)
+
+    with socket.socket(type=socket.SOCK_DGRAM) as early, socket.socket(type=socket.SOCK_DGRAM) as late:
+        for sock in (early, late):
+            sock.bind(("127.0.0.1", 0))
+            sock.sendto(b"x", sock.getsockname())
+            await asyncio.sleep(0.01)
+        loop.add_reader(late, serve, "late", late)
+        (loop.add_writer if writes else loop.add_reader)(early, serve, "early", early)
+        loop.add_writer(late, int)  # It keeps its place.
+        await asyncio.sleep(0.01)
+    return order
+
+
+async def sockets_that_a_shutdown_makes_readable():
+    loop = asyncio.get_running_loop()
+    order = []
+    with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket() as first, socket.socket() as second:
+        for number, sock in enumerate((first, second)):
+            sock.settimeout(0)
+            await loop.sock_connect(sock, listener.getsockname())
+            loop.add_reader(sock, lambda sock=sock, number=number: (order.append(number), loop.remove_reader(sock)))
+        second.shutdown(socket.SHUT_RD)
+        first.shutdown(socket.SHUT_RD)
+        await asyncio.sleep(0.01)
+        listener.accept()[0].close()
+    return order
+
+
 async def half_close():
     async def echo(reader, writer):
         writer.writelines([await reader.read(), b"!"])
@@ -333,6 +389,8 @@ async def forgotten_reader():
         *(partial(ended_connection, "reset"), partial(ended_connection, "close")),
         *(partial(accepted_connection, how) for how in ("abort", "shut", "misuse", "rebind", "reuse")),
         *(partial(localhost_connection, "127.0.0.1"), partial(localhost_connection, "127.0.1.1")),
+        *(timers_with_one_duration, generator_hooks, sockets_that_a_shutdown_makes_readable),
+        *(partial(sockets_that_are_ready_before_they_are_watched, writes) for writes in (False, True)),
         *(partial(socket_methods, socket.SOCK_STREAM), partial(socket_methods, socket.SOCK_DGRAM)),
     ],
 )

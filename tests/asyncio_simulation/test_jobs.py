@@ -7,7 +7,7 @@ import queue
 import threading
 import time
 import weakref
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import InvalidStateError, ThreadPoolExecutor
 from contextlib import nullcontext, suppress
 from functools import partial
 
@@ -291,6 +291,51 @@ def test_a_late_result_stays_within_the_delay():
         await asyncio.wait_for(asyncio.to_thread(int), 1.5)
 
     explore_node(main, delay=1, bound=3, samples=0)
+
+
+def test_a_queued_job_can_start_until_the_loop_has_passed_its_cancellation_on():
+    async def main(node):
+        events = []
+        loop = asyncio.get_running_loop()
+        pool = ThreadPoolExecutor(1)
+        first = loop.run_in_executor(pool, lambda: (time.sleep(2), events.append("first")))
+        second = loop.run_in_executor(pool, events.append, "second")
+        await asyncio.sleep(1)
+        second.cancel()
+        events.append("cancel")
+        await first
+        await asyncio.sleep(1)
+        outcomes.add(tuple(events))
+
+    outcomes = set()
+    explore_node(main, pause=2, bound=1, samples=0)
+    assert {("cancel", "first"), ("cancel", "first", "second")} <= outcomes
+
+
+@pytest.mark.parametrize("kind", [TimeoutError, InvalidStateError, OSError])
+def test_the_exception_of_a_job_is_replaced_if_asyncio_replaces_it(kind):
+    async def outcome():
+        def fail():
+            raise kind from KeyError()
+
+        try:
+            await asyncio.to_thread(fail)
+        except (OSError, asyncio.InvalidStateError) as error:
+            return type(error), type(error.__cause__)
+
+    async def main(node):
+        assert await outcome() == expected
+
+    expected = asyncio.run(outcome())
+    explore_node(main)
+
+
+def test_a_mocked_sleep_can_be_a_job(monkeypatch):
+    async def main(node):
+        await asyncio.get_running_loop().run_in_executor(None, time.sleep, 1)
+
+    monkeypatch.setattr(time, "sleep", lambda seconds: None)
+    assert explore_node(main).unfinished == ()
 
 
 def test_a_job_that_is_cancelled_before_it_starts_may_or_may_not_run():
