@@ -72,7 +72,8 @@ class PossibleSends:
         if not self._has_version[delivery]:
             return remaining
         events = self._columns.events
-        return [send for send in remaining if not _lacks_version(events[delivery], events[send])] or remaining
+        fitting = [send for send in remaining if not _lacks_version(events[delivery], events[send])] or remaining
+        return list(dict.fromkeys((remaining[0], *fitting)))  # Versions order no events, so they prove no later copy.
 
     def by_times(self, delivery: int, *, assumed: bool) -> list[int]:
         """Return those whose timestamps also fit the bounds on delays; if `assumed`, by clocks that agree."""

@@ -5,11 +5,11 @@ it holds for every sender. An acceptance is repeated with one sender for each de
 hold there. If another copy may have been sent without an id or in a gap, a rejection is repeated.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
 from heapq import heapify, heappop, heappush
 from itertools import pairwise
+from operator import itemgetter
 
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import (
@@ -41,7 +41,8 @@ def confirmed_for_some_senders(
         cycle_kind: the kind of the rejection if all choices of senders are cyclic; None makes that unknown.
     """
     finding = check(trace)
-    is_open = finding.outcome in (TraceOutcome.ACCEPTED, TraceOutcome.NOT_ASKED)
+    may_be_cyclic = cycle_kind is not None and finding.outcome is TraceOutcome.NOT_ASKED
+    is_open = finding.outcome is TraceOutcome.ACCEPTED or may_be_cyclic
     if not is_open or None not in matching_of(trace).ambiguous.values():
         return finding
     chosen = _with_senders(trace)
@@ -51,7 +52,8 @@ def confirmed_for_some_senders(
             core = tuple(witness(trace.events[at]) for at in chosen.cycle)
             return rejected(finding.check, Fault(cycle_kind, chosen.reason, core), finding.counts, {})
     elif (repeated := check(chosen)).outcome is TraceOutcome.ACCEPTED:
-        return finding if finding.outcome is TraceOutcome.ACCEPTED else repeated
+        has_omissions = repeated.evidence is not None and repeated.evidence.omissions
+        return repeated if may_be_cyclic or has_omissions else finding
     else:
         reason = (
             f"Several nodes send one id, and no senders were found that fit its deliveries. {_REMEDY}\n"
@@ -151,24 +153,38 @@ def has_relative_bounds(trace: Trace) -> bool:
 def _timely_sends(
     trace: Trace, events: Sequence[Event], fitting: Mapping[int, Sequence[int]]
 ) -> dict[int, Sequence[int]]:
-    """Give each delivery the oldest unused send whose timestamp is nearest to the bounds on delays."""
+    """Give each delivery the oldest send whose timestamp is nearest to the bounds on delays.
+
+    Sends without a delivery are preferred, unless another delivery of the id at that node then has none that fits.
+    """
     least, most = trace.header.delay_min or 0, trace.header.delay_max
     edges = matching_of(trace).edges()
     used = set(edges.values())
     heard = {(events[got].node, events[got].msg, events[sent].node) for got, sent in edges.items()}
 
-    def rank(got: Event, at: int) -> tuple[bool, int, bool, int]:
+    def rank(got: Event, senders: Container[str], avoided: Container[int], at: int) -> tuple[bool, int, bool, int, int]:
         sent = events[at]
         delay = least if got.time is None or sent.time is None else got.time - sent.time
         excess = max(least - delay, 0 if most is None else delay - most, 0)
-        return (got.node, got.msg, sent.node) in heard, excess, at in used, -delay
+        return sent.node in senders or (got.node, got.msg, sent.node) in heard, excess, at in avoided, -delay, at
 
-    timely: dict[int, Sequence[int]] = {}
+    def choice(deliveries: Sequence[int], avoided: Container[int]) -> tuple[tuple[int, int], list[int]]:
+        """Return the number of repeated senders and the total excess, and the sends."""
+        senders: set[str] = set()
+        ranks = []
+        for got in deliveries:
+            ranks.append(min(rank(events[got], senders, avoided, at) for at in fitting[got]))
+            senders.add(events[ranks[-1][-1]].node)
+        return (sum(one[0] for one in ranks), sum(one[1] for one in ranks)), [one[-1] for one in ranks]
+
+    groups: dict[tuple[str, str | None], list[int]] = {}
     for got in sorted(fitting, key=lambda at: events[at].time or 0):
-        sent = min(fitting[got], key=partial(rank, events[got]))
-        timely[got] = [sent]
-        used.add(sent)
-        heard.add((events[got].node, events[got].msg, events[sent].node))
+        groups.setdefault((events[got].node, events[got].msg), []).append(got)
+    timely: dict[int, Sequence[int]] = {}
+    for deliveries in groups.values():
+        _, sends = min(choice(deliveries, used), choice(deliveries, ()), key=itemgetter(0))
+        timely.update((got, [sent]) for got, sent in zip(deliveries, sends, strict=True))
+        used.update(sends)
     return timely
 
 

@@ -213,6 +213,9 @@ class _Versions:
             stored = tuple(self._sibling(entry, key) for entry in event.siblings)
             had = [HeldVersions(cause, (entry,)) for entry, cause in seen]
             complete = not self._gaps and (write or sent is not None)
+            if complete and not write and version and any(at_most(version, entry) for entry in stored):
+                # The delivery's own version is kept. It brings nothing that was not sent.
+                arriving = arriving if _is_merge(version, [entry for entry, _ in seen]) else []
             contexts = not self._gaps or all(self._is_written(entry, key) for entry in event.siblings)
             fault = sibling_fault(event, stored, [*had, *arriving], complete=complete, contexts=contexts)
             if fault is not None:
@@ -401,6 +404,12 @@ def _include(maximal_versions: list[tuple[Version, Event]], version: Version, ca
     """Add a version unless another includes it, and drop those that it supersedes."""
     if not any(at_most(version, other) for other, _ in maximal_versions):
         maximal_versions[:] = [*(pair for pair in maximal_versions if not at_most(pair[0], version)), (version, cause)]
+
+
+def _is_merge(version: Version, parts: Sequence[Version]) -> bool:
+    """Return whether some versions together include the dot of another or, if it has none, all its writes."""
+    writes = [version.dot] if version.dot else version.vector.items()
+    return all(any(part.knows(write) for part in parts) for write in writes if write[1])
 
 
 def _version(event: Event) -> Version | None:

@@ -14,7 +14,14 @@ from typing import Any
 from dscheck.limits import LimitReached
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, message_cycle
+from dscheck.traces.causality.happens_before import (
+    HappensBefore,
+    NoOrder,
+    happens_before,
+    matching_of,
+    message_cycle,
+    with_messages,
+)
 from dscheck.traces.causality.history_order import IF_LINES_ARE_ORDERED, order_by_lines
 from dscheck.traces.causality.known_order import (
     DECLARE_SKEW,
@@ -45,7 +52,8 @@ CHECK = "causality"
 EFFECT_FIRST = "effect before cause"
 TOO_LARGE = "too large"
 _CLOCKS = "clocks"
-_DOUBTS = (UNRECORDED, _CLOCKS)  # the kinds of fault that make the result unknown
+_AMBIGUOUS = "ambiguous send"
+_DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault that make the result unknown
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
@@ -192,7 +200,7 @@ def _clock_fault(
     for name, verbs, right, (fault, count) in (
         ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
         ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
-        ("versions", ("keeps", "keep"), "the rules for writes and siblings", _versions(trace, columns, matching, {})),
+        ("versions", ("keeps", "keep"), "the rules for writes and siblings", _versions_of_any_copy(trace)),
     ):
         if count:
             counts[name] = count
@@ -228,45 +236,75 @@ def logical_clocks_allow(trace: Trace, copies: SendOf, *, assumed: bool) -> bool
     """Apply `PossibleSends.allow_together`, and require that the arrival of the copies leaves valid versions valid."""
 
     def are_valid(arrived: Mapping[int, int]) -> bool:
-        fault, _ = _versions(trace, columns_of(trace), matching_of(trace), arrived)
+        fault, _ = _versions(trace, arrived)
         return fault is None or fault.kind in _DOUBTS
 
     return possible_sends(trace).allow_together(copies, assumed=assumed) and (are_valid(copies) or not are_valid({}))
 
 
-def _versions(
-    trace: Trace, columns: Columns, matching: Matching, arrived: Mapping[int, int]
-) -> tuple[Fault | None, int]:
+def _versions_of_any_copy(trace: Trace) -> tuple[Fault | None, int]:
+    """Check the versions with the first copies that can have arrived. Doubt a fault that later ones explain."""
+    fault, count = _versions(trace, {})
+    if fault is None or fault.kind in _DOUBTS:
+        return fault, count
+    resent = (got for got, sent in matching_of(trace).ambiguous.items() if sent is not None)
+    copies = SendOf.of({got: _copy_shown_by(trace, got) for got in resent})
+    if copies and possible_sends(trace).allow_together(copies, assumed=False) and not _versions(trace, copies)[0]:
+        reason = f"{fault.reason}. However, a later copy of a message may have arrived. Give each send its own id."
+        return replace(fault, kind=_AMBIGUOUS, reason=reason), count
+    return fault, count
+
+
+def _copy_shown_by(trace: Trace, delivery: int) -> int:
+    """Return the last possible copy whose version a delivery shows, or else the first."""
+    got = trace.events[delivery]
+    sends = possible_sends(trace).by_times(delivery, assumed=False)
+    if got.siblings is None:
+        return sends[0 if got.version is None else -1]
+    for at in reversed(sends):
+        sent = trace.events[at]
+        if all(version in got.siblings for version in sent.siblings or (sent.dot or sent.version,)):
+            return at
+    return sends[0]
+
+
+def _versions(trace: Trace, arrived: Mapping[int, int]) -> tuple[Fault | None, int]:
     if not any(marks_of(trace.events, name).any() for name in _VERSION_FIELDS):
         return None, 0
-    copies = {}
+    columns, matching = columns_of(trace), matching_of(trace)
+    copies, alike = {}, {}
     for got, sends in matching.candidates.items():
-        if all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:]):
-            copies[got] = sends[0]  # It does not matter which one arrived.
-        elif matching.ambiguous[got] is not None:
-            copies[got] = arrived.get(got, possible_sends(trace).by_times(got, assumed=False)[0])
-    edges = matching.send_of.followed_by(SendOf.of(copies))
+        if matching.ambiguous[got] is not None:
+            copies[got] = arrived[got] if got in arrived else possible_sends(trace).by_times(got, assumed=False)[0]
+        elif all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:]):
+            alike[got] = sends[0]  # It does not matter whose arrived.
+    edges = matching.send_of.followed_by(SendOf.of(copies | alike))
     certain = certain_order(trace)
     invocations = _invocations(trace)
+    before = partial(_before, trace, SendOf.of(copies), invocations)
     first_fault = partial(version_fault, columns, edges, invocations=invocations, gaps=trace.header.gaps)
-    fault, count = first_fault(_before(trace, certain, invocations))
+    fault, count = first_fault(before(certain))
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
-        fault, _ = first_fault(_before(trace, assumed, invocations))
+        fault, _ = first_fault(before(assumed))
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
     if fault is None and (by_lines := order_by_lines(trace)) is not None:
-        fault, _ = first_fault(_before(trace, by_lines, invocations))
+        fault, _ = first_fault(before(by_lines))
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_LINES_ARE_ORDERED}")
     return fault, count
 
 
-def _before(trace: Trace, order: KnownOrder | NoOrder, invocations: dict[int, int]) -> Callable[[int, int], bool]:
-    """Return a test of whether an event precedes a write.
+def _before(
+    trace: Trace, copies: SendOf, invocations: dict[int, int], order: KnownOrder | NoOrder
+) -> Callable[[int, int], bool]:
+    """Return a test of whether an event precedes a write, if these copies of retransmitted messages arrive.
 
     A write that is recorded by its completion may have happened at any time since its invocation.
     """
     if isinstance(order, NoOrder):
         order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
+    elif isinstance(causal := with_messages(order.causal, copies), HappensBefore) and causal is not order.causal:
+        order = replace(order, causal=causal, times=order.times and order.times.narrowed(causal))
     is_total = is_declared_total(trace)
     is_completion = kinds_of(trace.events, ("ok", "info"))
 

@@ -18,7 +18,7 @@ from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.causality.unknown_senders import unless_a_copy_is_unrecorded
+from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
 from dscheck.traces.checks.mutual_exclusion import unrecorded_holders, with_operations_noted
@@ -129,10 +129,11 @@ def _unexplained_copies(
     """Yield an omission unless the bounds also hold with one particular send for each delivery that has several.
 
     Only one choice is tried: the sends whose delays, by a solution of the other bounds, are nearest to the limits.
+    If senders are unknown, this is left to the repetition with the senders that all checks share.
     """
     model = clock_model(trace)
     matching = matching_of(trace)
-    if not matching.ambiguous or (model.delay_max is None and None not in matching.ambiguous.values()):
+    if not matching.ambiguous or model.delay_max is None or None in matching.ambiguous.values():
         return
 
     def excess(delivery: int, send: int) -> int:
@@ -141,7 +142,7 @@ def _unexplained_copies(
         return max(model.delay_min * system.scale - delay, too_long, 0)
 
     copies = {got: min(possible_sends(trace).by_causes(got), key=partial(excess, got)) for got in matching.candidates}
-    resent = SendOf.of({got: sent for got, sent in copies.items() if matching.ambiguous[got] not in (None, sent)})
+    resent = SendOf.of({got: sent for got, sent in copies.items() if matching.ambiguous[got] != sent})
     is_too_slow = isinstance(time_system(trace, model, released, copies=copies).solved(), NegativeCycle)
     if is_too_slow or (resent and not logical_clocks_allow(trace, resent, assumed=False)):
         worst = trace.events[max(copies, key=lambda got: excess(got, copies[got]))]
@@ -213,7 +214,7 @@ def _describe_offsets(offsets: list[dict[str, Any]], unit: str) -> str:
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
-    finding = unless_a_copy_is_unrecorded(trace, check)
+    finding = unless_a_copy_is_unrecorded(trace, partial(confirmed_for_some_senders, check=check))
     if finding.evidence is None or clock_model(trace).lease is None:
         return finding
     if not (used := [trace.events[at] for at in acquires_and_releases(trace)]):

@@ -82,6 +82,22 @@ def drifting_relay():
     return [header("causal", "duplicates", clock=DRIFT, delay={"max": 100}), *sender, *others]
 
 
+def read_between_copies(*between, **entries):
+    """The second copy follows a read of writes that follow the deliveries."""
+    return [send("c", ts=0), *between, event("c", f="get", **version(**entries)), send("c", ts=101)]
+
+
+def bare_copy(time, **fields):
+    """The delivery lacks the version of the first copy, and the second has none."""
+    sends = [put("a", a=1), send("a", ts=0, **version(a=1)), send("a", ts=time)]
+    return [header("duplicates", **fields), *sends, recv("b", ts=5, **version())]
+
+
+def delivered_with(own, *siblings):
+    writes = [put("a", a=1), put("b", b=1), put("z", z=1)]
+    return [*writes, send("a", **version(a=1)), recv("b", vv=own, siblings=list(siblings))]
+
+
 EXACT, DRIFT = {"skew": 0}, {"drift_ppm": 100}
 FIFO = header("fifo", "duplicates")
 OVERTAKEN = [FIFO, *two_versions(send("a", "n")), recv("b", "n")]
@@ -90,7 +106,39 @@ LOSSLESS = [header("lossless"), *two_versions()]
 GOSSIP = [send("a", ts=3), send("b", ts=0), recv("c", ts=4), recv("c", ts=8)]
 CONTEXT = [put("a", a=1), send("a", key="x", vv_context={"a": 1}), recv("b")]
 REPLACED = [header(gaps=True), put("b", b=1), event("a", **stored(b=1)), event("a", key="x", siblings=[["c", 1]])]
+WRITE = [recv("b", ts=102), put("b", b=1)]
+SKEWED = header("duplicates", clock={"skew": 10}, delay={"max": 5})
+MULTICAST = [send("a", ts=0), send("b", ts=2), recv("c", ts=1), recv("d", ts=4), recv("d", ts=7)]
 VERDICTS = {
+    "the delay proves a read of a later write": ([SKEWED, *read_between_copies(b=1), *WRITE], 1),
+    "the delay proves a stale read": ([SKEWED, *read_between_copies(), *WRITE], 0),
+    "order needs a read of a later write": (
+        [FIFO, *read_between_copies(send("c", "n"), b=1), recv("b", "n"), *WRITE],
+        1,
+    ),
+    "a send is lost or reads a later write": (
+        [header("lossless"), *read_between_copies(b=1, d=1), *WRITE, recv("d"), put("d", d=1)],
+        3,
+    ),
+    "the copy without the version is too late": (bare_copy(9, clock=EXACT), 1),
+    "it is too late if the clocks agree": (bare_copy(9), 3),
+    "only siblings show a later copy": ([header("duplicates"), *two_versions(), recv("b", **stored(a=2))], 3),
+    "another sender hides a chain of late copies": ([*two_hops(1), send("z", ts=-1000)], 3),
+    "another sender is harmless": ([*two_hops(10), send("z", ts=-1000)], 0),
+    "a delivery adds its own version": (delivered_with({"z": 1}, {"a": 1}, {"b": 1}, {"z": 1}), 1),
+    "a delivery records its merge": (delivered_with({"a": 1, "b": 1}, {"a": 1, "b": 1}), 0),
+    "a multicast reaches a second node": ([header(clock=EXACT, delay={"max": 5}), *MULTICAST], 0),
+    "senders fit clocks with unrelated origins": (
+        [
+            header(clock=DRIFT),
+            send("a", ts=0),
+            recv("b", ts=9000),
+            send("b", ts=9001),
+            recv("c", ts=50),
+            recv("c", ts=60),
+        ],
+        0,
+    ),
     "the clock rules out the copy in order": (three_copies(5), 1),
     "the clock names the copy in order": (three_copies(3), 0),
     "drift rules out the copy in order": (round_trip(2, clock=DRIFT), 1),
