@@ -8,7 +8,14 @@ of clocks and messages to report.
 from collections.abc import Iterator
 
 from dscheck.traces.causality.columns import columns_of, once_per_trace
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of, with_messages
+from dscheck.traces.causality.happens_before import (
+    HappensBefore,
+    NoOrder,
+    happens_before,
+    matching_of,
+    may_receive,
+    with_messages,
+)
 from dscheck.traces.causality.known_order import declares_causes_first, timestamp_orders
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_ranks
@@ -41,6 +48,7 @@ class PossibleSends:
             if (by_time := next(timestamp_orders(trace, assumed=assumed), None)) is not None
         }
         self._vector_rows = np.flatnonzero(has_vector & (isinstance(order, HappensBefore) or bool(order.cycle)))
+        self._merges = np.append(0, may_receive(trace)[columns.index].cumsum())  # in the rows before each row
 
     def _bounded_counters(self, trace: Trace) -> Iterator[Intervals]:
         """Yield the range of each number that must increase from a send to its delivery."""
@@ -120,14 +128,33 @@ class PossibleSends:
         last = rows.searchsorted(sent, "right") - 1
         is_known = (last >= 0) & (columns.node[rows[last]] == columns.node[sent])
         fits: Marks = ~is_known | (vectors[last] <= vectors[after]).all(axis=1)
-        is_first = got == columns.starts[node]
-        if rows[after] == got and (is_first or (after and rows[after - 1] == got - 1)):
-            before = np.zeros_like(vectors[after]) if is_first else vectors[after - 1]
+        is_first = not after or rows[after - 1] < columns.starts[node]
+        start = columns.starts[node] if is_first else rows[after - 1] + 1
+        before = np.zeros_like(vectors[after]) if is_first else vectors[after - 1]
+        is_complete = not self._gaps or (rows[after] == start and vectors[after, node] == before[node] + 1)
+        if is_complete and self._merges[rows[after] + 1] - self._merges[start] == 1:  # Only this delivery adds to it.
             learned = vectors[after] > before
             learned[node] = False
-            if not self._gaps or vectors[after, node] == before[node] + 1:
-                fits &= (rows[last] != sent) | (vectors[last] >= vectors[after])[:, learned].all(axis=1)
+            fits &= (self._greatest_vectors(sent, last, is_known) >= vectors[after])[:, learned].all(axis=1)
         return fits
+
+    def _greatest_vectors(self, sent: Numbers, last: Numbers, is_known: Marks) -> Numbers:
+        """Bound the clocks of some rows by those around them. Where `is_known`, `last` is their node's last one."""
+        columns, rows, vectors = self._columns, self._vector_rows, self._columns.recorded_vectors
+        node = columns.node[sent]
+        start = np.where(is_known, rows[last] + 1, columns.starts[node])
+        most: Numbers = vectors[last] * is_known[:, None]
+        own = np.arange(len(sent)), node
+        counted = most[own] + np.minimum(sent + 1 - start, FOREVER - most[own])
+        most[self._merges[sent + 1] > self._merges[start]] = FOREVER
+        most[own] = counted
+        following = np.minimum(last + 1, len(rows) - 1)
+        is_bounded = (rows[following] > sent) & (columns.node[rows[following]] == node)
+        limit = vectors[following]
+        limit[own] -= 1
+        np.minimum(most, limit, out=most, where=is_bounded[:, None])
+        most[(start <= sent) & self._gaps] = FOREVER
+        return most
 
 
 @once_per_trace

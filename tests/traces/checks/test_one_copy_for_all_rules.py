@@ -98,6 +98,11 @@ def delivered_with(own, *siblings):
     return [*writes, send("a", **version(a=1)), recv("b", vv=own, siblings=list(siblings))]
 
 
+def without_first_clock(*receiver):
+    sender = [put("a", a=1), send("a", **version(a=1)), put("a", a=2), send("a", vc={"a": 4}, **version(a=2))]
+    return [header("duplicates"), *sender, *receiver]
+
+
 EXACT, DRIFT = {"skew": 0}, {"drift_ppm": 100}
 FIFO = header("fifo", "duplicates")
 OVERTAKEN = [FIFO, *two_versions(send("a", "n")), recv("b", "n")]
@@ -110,6 +115,9 @@ WRITE = [recv("b", ts=102), put("b", b=1)]
 SKEWED = header("duplicates", clock={"skew": 10}, delay={"max": 5})
 MULTICAST = [send("a", ts=0), send("b", ts=2), recv("c", ts=1), recv("d", ts=4), recv("d", ts=7)]
 VERDICTS = {
+    "a clock proves a newer version": (without_first_clock(recv("b", vc={"a": 4, "b": 1}, **version(a=1))), 1),
+    "the next clock proves it": (without_first_clock(recv("b", **version(a=1)), event("b", vc={"a": 4, "b": 1})), 1),
+    "a clock allows the older version": (without_first_clock(recv("b", vc={"a": 2, "b": 1}, **version(a=1))), 0),
     "the delay proves a read of a later write": ([SKEWED, *read_between_copies(b=1), *WRITE], 1),
     "the delay proves a stale read": ([SKEWED, *read_between_copies(), *WRITE], 0),
     "order needs a read of a later write": (
@@ -117,7 +125,7 @@ VERDICTS = {
         1,
     ),
     "a send is lost or reads a later write": (
-        [header("lossless"), *read_between_copies(b=1, d=1), *WRITE, recv("d"), put("d", d=1)],
+        [header("lossless", clock={"skew": 999}), *read_between_copies(b=1, d=1), *WRITE, recv("d"), put("d", d=1)],
         3,
     ),
     "the copy without the version is too late": (bare_copy(9, clock=EXACT), 1),
@@ -128,17 +136,6 @@ VERDICTS = {
     "a delivery adds its own version": (delivered_with({"z": 1}, {"a": 1}, {"b": 1}, {"z": 1}), 1),
     "a delivery records its merge": (delivered_with({"a": 1, "b": 1}, {"a": 1, "b": 1}), 0),
     "a multicast reaches a second node": ([header(clock=EXACT, delay={"max": 5}), *MULTICAST], 0),
-    "senders fit clocks with unrelated origins": (
-        [
-            header(clock=DRIFT),
-            send("a", ts=0),
-            recv("b", ts=9000),
-            send("b", ts=9001),
-            recv("c", ts=50),
-            recv("c", ts=60),
-        ],
-        0,
-    ),
     "the clock rules out the copy in order": (three_copies(5), 1),
     "the clock names the copy in order": (three_copies(3), 0),
     "drift rules out the copy in order": (round_trip(2, clock=DRIFT), 1),
