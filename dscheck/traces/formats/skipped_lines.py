@@ -31,6 +31,14 @@ _OTHER_FIELD = lazy_pattern(
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
+_DETAIL_KEYWORD = lazy_pattern(r"lc\b|v[cv]\b|vars\.|call\b")  # a cheap filter for the expression below
+_DETAIL = lazy_pattern(
+    rf"{_FIELD_START}(?:lc{ASSIGNED}\d|(?:vc|vv|hlc){ASSIGNED}[\[{{]|vars\.\w++="
+    rf"|call{ASSIGNED}\d.{{0,500}}\breturn{ASSIGNED}\d)"
+)
+_ACTION = lazy_pattern(r"""(?<![\w.-])action(?:=|["']:) *+["']?\w++(?!=)""")
+# The keys of a step. Prose uses some of them too.
+STEP_KEY = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|["']: ?)""")
 # Loggers and collectors word their losses in many ways, so any such verb next to a number of lines counts.
 _LOST = "(?:dropped|discarded|suppressed|lost|missed)"
 _LINES = r"(?:log (?:line|message|record|entr|event)\w*+|messages?|lines?|logs\b)"
@@ -57,6 +65,16 @@ _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
 def resembles_event(text: str) -> bool:
     """Return whether unparsed text seems to record a leader, a lock, a message, an operation or a step."""
     return records_step(text) or bool(_KEYWORD.search(text.lower()) and _OTHER_FIELD.search(text))
+
+
+def has_event_detail(text: str) -> bool:
+    """Return whether text seems to record a logical clock, a variable or a whole operation."""
+    return bool(_DETAIL_KEYWORD.search(text) and _DETAIL.search(text))
+
+
+def may_hold_event(text: str) -> bool:
+    """Like `resembles_event`, for text that is known to be broken, in which any key of a step counts."""
+    return resembles_event(text) or has_event_detail(text) or STEP_KEY.search(text) is not None
 
 
 def records_step(text: str, read: Container[str] = ()) -> bool:
@@ -121,6 +139,7 @@ class SkippedLines:
     Attributes:
         first_problem: a sentence about the first line that may have been an event; empty if there is none.
         has_colours: colour codes were removed from a line.
+        has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
     """
 
@@ -138,6 +157,7 @@ class SkippedLines:
         self._previous_text = ""
         self._previous_parts: dict[Hashable, str] = {}  # by writer
         self.has_colours = False
+        self.has_spec = False
         self.translated: Callable[[str], str] = str
 
     def add(self, line: int) -> None:
@@ -155,15 +175,20 @@ class SkippedLines:
     def add_stack_trace(self, line: int, text: str, *, matches: bool = False) -> None:
         """Count a line of a stack trace. One that looks like an event, or `matches` the user's pattern, is quoted."""
         self.add(line)
-        if not self._exception_note and (matches or resembles_event(self.translated(text))):
+        if not self._exception_note and (matches or may_hold_event(self.translated(text))):
             self._exception_note = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
+
+    def names_action(self, text: str) -> bool:
+        """Return whether text seems to give an action that a spec would have to explain."""
+        return self.has_spec and "action" in text and _ACTION.search(text) is not None
 
     def watch_for_loss(self, line: int, text: str) -> None:
         """Report a line which says that others were discarded, or which stands for several steps."""
         lower = text.lower()
         repetition = _REPETITION.search(text) if "repeated" in text else None
+        repeated = repetition and self.translated(self._previous_text if repetition[1] else text)
         if (_LOSS_KEYWORD.search(lower) and _LOSS.search(lower)) or (
-            repetition and records_step(self.translated(self._previous_text if repetition[1] else text))
+            repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
         self._previous_text = text
@@ -172,7 +197,7 @@ class SkippedLines:
         """Report an event in a line that a container runtime or a collector has split, wherever the cut is."""
         previous = self._previous_parts.pop(writer, "")
         joined = previous + text
-        if (is_continued or previous) and resembles_event(self.translated(joined)):
+        if (is_continued or previous) and may_hold_event(self.translated(joined)):
             self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
         elif is_continued:  # one report is enough
             self._previous_parts[writer] = joined[-_MAX_OVERLAP:]

@@ -16,6 +16,7 @@ from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, may_abbreviate, zone_named
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 TimeUnit = Literal["ns", "us", "ms", "s"]
 TIME_UNITS: tuple[TimeUnit, ...] = ("ns", "us", "ms", "s")
@@ -210,6 +211,17 @@ def parse_unix_time(text: str) -> Timestamp | None:
 _NUMBER = re.compile(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
+# The parts of a date that have a second reading. Each group is named after a key of `_USUAL_READINGS`.
+_OPEN_PART = lazy_pattern(
+    r"(?<=\d[T ])(?P<hour>24):|\A[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z"
+    r"|(?:[A-Z]{3}(?! [+-])|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?|[+-]\d+)\Z"
+)
+_USUAL_READINGS = {
+    "hour": "is assumed to be on the next day",  # Java's `kk` and JavaScript's Intl write 24 for 0
+    "year": "is assumed to end with its year",  # and not with a process id
+    "zone": "is assumed to be in the first of its zones",
+    "order": "is assumed to order day and month like the dates before it",
+}
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40
@@ -282,6 +294,7 @@ class TimestampParser:
         self._day_first: bool | None = None
         self._open_day = ""
         self._first_unread = ""
+        self._first_open: dict[str, str] = {}  # by the keys of `_USUAL_READINGS`
         self._mixes_resolutions = False
 
     @property
@@ -353,6 +366,7 @@ class TimestampParser:
             notes.append(
                 f"Dates whose zone is missing, unknown or ambiguous are assumed to be in {self.defaults.zone}."
             )
+        notes += [f"The timestamp {text} {_USUAL_READINGS[part]}." for part, text in self._first_open.items()]
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
         if self._first_step_back:
@@ -417,6 +431,8 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
+        if part := _OPEN_PART.search(text):
+            self._first_open.setdefault(str(part.lastgroup), text)
         return found
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
@@ -448,6 +464,8 @@ class TimestampParser:
             day_first = True
         elif max(int(one), int(other)) > _MONTHS:
             day_first = int(one) > _MONTHS
+        elif day_first is not None and int(one) != int(other):
+            self._first_open.setdefault("order", local[0])
         if day_first is None or self._day_first not in (None, day_first) or len(year) != len("2024"):
             raise TimestampError("in which the order of day and month is ambiguous", f"write it as {_SHOWN}")
         self._day_first = day_first

@@ -34,7 +34,13 @@ from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events
 from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
-from dscheck.traces.formats.skipped_lines import SkippedLines, records_step, resembles_event
+from dscheck.traces.formats.skipped_lines import (
+    SkippedLines,
+    has_event_detail,
+    may_hold_event,
+    records_step,
+    resembles_event,
+)
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser
@@ -82,7 +88,7 @@ class MappedReader:
         fields = {*(rule.name for rule in self.mapping.rules), *(field for _, field in columns)}
         self._value_is_result = bool(columns) and "result" not in fields
         self._ambiguities = Ambiguities(self.mapping, self._spellings)
-        has_spec = self.mapping.names_a_spec or "other" not in options.unread
+        has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._reading = GuessedReading(self.mapping, has_spec=has_spec)
         self._file = file
         self._options = options
@@ -250,11 +256,13 @@ class MappedReader:
             return True
         text = message_text(entry.logged)
         rest = uninterpreted_text(entry.logged, (FILE,)) if self.mapping.is_partial else text
-        if (self.mapping.is_partial or "role" in self.mapping.fields) and resembles_event(rest):
-            shown = text if resembles_event(text) else rest
+        is_skipped = self.mapping.is_partial and EVENT_FIELDS.isdisjoint(entry.native)
+        has_detail = is_skipped and (has_event_detail(rest) or self.skipped.names_action(text))
+        if has_detail or ((self.mapping.is_partial or "role" in self.mapping.fields) and resembles_event(rest)):
+            shown = text if may_hold_event(text) else rest
             self.skipped.doubt(entry.place.line, f"looks like an event but was not understood: {shortened(shown)}")
         if self.mapping.is_partial and (kind := unread_kind(entry.logged, entry.native)):
-            self.skipped.doubt(entry.place.line, f"may be part of an operation, but its `kind` is {shortened(kind)}")
+            self.skipped.doubt(entry.place.line, f"may be an event, but its `kind` is {shortened(kind)}")
         if not EVENT_FIELDS.isdisjoint(entry.native):
             return True
         # A JSON record that only has a node is an event without details, as in the native format.

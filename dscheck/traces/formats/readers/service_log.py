@@ -9,13 +9,14 @@ from typing import Any
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.field_mapping import ABSENT, FieldMapping
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, plain_lines
 from dscheck.traces.formats.service_logs.log_fields import (
+    EVENT_FIELDS,
     add_known_spellings,
     is_from_logger,
     is_timed_history,
@@ -24,7 +25,15 @@ from dscheck.traces.formats.service_logs.log_fields import (
     prefer_date_to_duration,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, parse_line
-from dscheck.traces.formats.skipped_lines import ASSIGNED, SkippedLines, is_truncated, resembles_event
+from dscheck.traces.formats.skipped_lines import (
+    ASSIGNED,
+    STEP_KEY,
+    SkippedLines,
+    has_event_detail,
+    is_truncated,
+    may_hold_event,
+    resembles_event,
+)
 from dscheck.traces.formats.sources import Source
 
 NAME = "log"
@@ -36,7 +45,9 @@ _CUT_ENDING = re.compile(
     r"|=\S+ (?:t|te|ter|term)\Z|\bhold=(?:t|tr|tru|f|fa|fal|fals)\Z|\brole=(?i:le|lea|lead|leade)\Z"
 )
 _ENDING_LENGTH = 1000
-_MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++)"""
+_STEP_NAME = re.compile(r"\b(?:action|f)=")
+_NODE_MEMBER = re.compile(r"""node["']:""")
+_MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""
 
 
 def has_logger_records(head: str) -> bool:
@@ -79,7 +90,7 @@ class _MappedMembers:
             (rule, path, re.compile(rf"(?<![\w-]){re.escape(path.rpartition('.')[2])}{ASSIGNED}{_MEMBER_VALUE}"))
             for rule in deepcopy(mapping.rules)  # Rules remember what they matched, for notes about records.
             for path in rule.paths
-            if rule.name in ("role", "hold", "kind") and not path.startswith("@")
+            if rule.name in ("role", "hold", "kind", "lc", "vc", "f", "action") and not path.startswith("@")
         ]
 
     def fields_in(self, text: str, parsed_keys: Container[str] = ()) -> str:
@@ -88,8 +99,18 @@ class _MappedMembers:
         for rule, path, member in self.members:
             if path not in parsed_keys and rule.lines[0].path not in parsed_keys:
                 with suppress(ValueError):
-                    pairs += [f"{rule.name}={rule.value({path: value}, '')}" for value in member.findall(text)]
+                    values = (rule.value({path: value}, "") for value in member.findall(text))
+                    pairs += [f"{rule.name}={value}" for value in values if value is not ABSENT]
         return " ".join(pairs)
+
+    def hides_event(self, text: str, record: TextRecord) -> bool:
+        """Return whether a line has a mapped event outside its pairs, or a step in an object that does not parse."""
+        if self.members and (resembles_event(fields := self.fields_in(text, record)) or has_event_detail(fields)):
+            return True
+        if not record.unparsed or not EVENT_FIELDS.isdisjoint(record):
+            return False
+        is_native = bool(_NODE_MEMBER.search(record.unparsed) and STEP_KEY.search(record.unparsed))
+        return is_native or _STEP_NAME.search(self.fields_in(record.unparsed, record)) is not None
 
 
 def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader) -> None:
@@ -118,7 +139,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             skipped.add_damaged(*damaged)
             damaged = None
         skipped.watch_for_loss(number, text)
-        if "\0" in text and resembles_event(skipped.translated(text.replace("\0", ""))):
+        if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
             skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
         if stack_traces.includes(text, prefix.get(CONTAINER)):
             skipped.add_stack_trace(number, text)
@@ -134,7 +155,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         place = Place(source.name, number)
         _watch_for_header(record, number, reader)
         add_known_spellings(record, mapped_keys)
-        if mapped.members and isinstance(record, TextRecord) and resembles_event(mapped.fields_in(text, record)):
+        if isinstance(record, TextRecord) and mapped.hides_event(text, record):
             skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
         if reader.mapping.is_partial:
             if str(record.get("format")).startswith(FORMAT_FAMILY) and lines is not _array_elements:

@@ -18,7 +18,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     normalized,
     resembles_time,
 )
-from dscheck.traces.formats.service_logs.log_lines import LogRecord
+from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.formats.service_logs.unread_times import beside_time
 from dscheck.traces.formats.spellings import Spellings
@@ -35,6 +35,10 @@ _LEADER = lazy_pattern("lead|master|primary", re.IGNORECASE)
 _NUMBER = lazy_pattern(r"#?\d+(?!\S)")
 # What JavaScript prints for any object, and what loggers print for a value that they withhold.
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
+# A field that is almost a pair: `key = x`, `key=  x`, `key: x` or `put:key=x`. Quoted strings are passed over.
+_NEAR_PAIR = lazy_pattern(
+    r""""(?:[^"\\]++|\\.)*+"?|(?<![\w.-])(?=(([\w.]++)( ?=> ?| ?= ?|:) *+[^\s=]{1,200}+(?!=)))\w"""
+)
 _NAMES = ("node", "client", "key", "lock")
 _IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
 _TIMES = ("ts", "call", "return")
@@ -53,6 +57,11 @@ class Ambiguities:
         self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
         self._kind_keys = _paths_of(mapping, "kind") or ["kind"]
         self._time_keys = _paths_of(mapping, *_TIMES) or _TIMES
+        self._keys = {
+            field: _paths_of(mapping, field) or ([field] if mapping.is_partial else [])
+            for field in ("lc", "peer", "key", "value", "result")
+        }
+        self._action_keys = _paths_of(mapping, "action") or ["action"]
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
         self._cut_name = ""
         self._cut_time = ""
@@ -83,14 +92,21 @@ class Ambiguities:
                     self._repeated_keys[key] = None
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"
+            is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
+            if is_step and any(key in logged.repeated for key in self._action_keys):
+                return "may be two events, because it gives their action twice"
             if problem := self._cut_value(logged, native, place):
                 return problem
             if logged.line and not self._cut_time:
                 self._examine_time(logged, native, place)
         if "f" in native and (hidden := _PLACEHOLDER.search(str([*map(native.get, ("key", "value", "result"))]))):
             return f"has {shortened(hidden[0])}, which may stand for any value"
+        if native.get("kind") == "invoke" and native.get("value", logged.get("value")) is not None:
+            self._take_arguments.add(str(native.get("f")))
         if self._is_partial and (problem := self._second_result(logged, native)):
             return problem
+        if TEXT in logged and (pair := self._near_pair(logged, native)):
+            return f"has a field that was not understood: {shortened(pair)}"
         if self._reads_terms and _LEADER.search(role := str(native.get("role", ""))) and is_role(role):
             return _other_term(logged, native.get("term"))
         return ""
@@ -118,12 +134,30 @@ class Ambiguities:
         if (value := logged.get("value")) is None or not self._mapped_keys.isdisjoint(("value", "result")):
             return ""
         function = str(native.get("f"))
-        if native.get("kind") == "invoke":
-            self._take_arguments.add(function)
-        elif "result" in logged and function not in self._take_arguments and "f" in native:
+        if "result" in logged and function not in self._take_arguments and "f" in native:
             one, other = str(value), str(logged["result"])
             if one != other and "value" in aliases_in(logged):
                 return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
+            if logged["result"] is None and native.get("kind") == "ok":
+                self._repeated_keys["result"] = None
+        return ""
+
+    def _near_pair(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+        """Find a field that an event lacks in the text outside its pairs."""
+        kind, text = native.get("kind"), str(logged[TEXT])
+        fields = ["lc"]
+        if kind in ("send", "recv", "invoke"):  # A completion has the key of its invocation.
+            fields.append("key" if kind == "invoke" else "peer")
+        if kind == "ok" and "value" not in native and str(native.get("f")) not in self._take_arguments:
+            fields += ("value", "result")
+        wanted = {key: field for field in fields if field not in native for key in self._keys[field] if key in text}
+        if wanted or (self._is_partial and text.count("vars.") > len(native.get("vars", ()))):
+            for pair, key, sign in _NEAR_PAIR.findall(text):
+                field = wanted.get(key) or (key.startswith("vars.") and "vars")
+                # Prose names peers after a colon, and `_cut_value` compares the words after an empty value.
+                is_padded = sign == "= " and field not in ("value", "result")
+                if field and (field, sign[0]) != ("peer", ":") and (key not in logged or is_padded):
+                    return str(pair)
         return ""
 
     def _cut_value(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:

@@ -10,7 +10,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, StackTraces, leading_time, split_prefix
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
 
@@ -46,10 +46,19 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     if TIME in prefix:
         stream = (prefix.get(CONTAINER), line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line)
         skipped.watch_for_split(number, text, is_continued=_is_part(line, text), writer=stream)
+    if CONTAINER in prefix and ("| " in text or "[pod/" in text) and _has_prefix_like(prefix[CONTAINER], text):
+        skipped.doubt(number, "names a second container, as if a line end was lost")
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
         skipped.has_colours = True
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
     return number, _without_delay(envelope | prefix, text), text
+
+
+def _has_prefix_like(container: str, text: str) -> bool:
+    """Return whether a text has an event and the prefix of another replica of a container."""
+    stem = re.escape(container.rstrip("0123456789"))
+    names = re.findall(rf"({stem}\d++) ++\| |\[pod/([^/\]\s]++)/", text)
+    return any(container not in pair for pair in names) and may_hold_event(text)
 
 
 def _is_part(line: str, text: str) -> bool:

@@ -98,8 +98,10 @@ def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> 
 
 
 def unread_kind(record: Mapping[str, Any], native: Mapping[str, Any]) -> str:
-    """Return a `kind` such as `return` that was not read, if the record has a key or value like an operation's."""
+    """Return a `kind` such as `return` that was not read, if other keys fit an operation or a message."""
     kind = str(record.get("kind", ""))
+    if kind.lower().startswith("deliver") and "kind" not in native:
+        return kind if any(normalized(key) in _ALIASES["msg"] for key in record) else ""
     has_value = not record.keys().isdisjoint(("key", "value", "result", "op"))
     is_like_operation = KIND_SYNONYMS.get(kind.lower()) in OPERATION_KINDS or kind.lower().startswith(_ENDINGS)
     return kind if has_value and is_like_operation and "kind" not in native else ""

@@ -6,14 +6,16 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 """
 
 import ast
+import json
 import re
 import warnings
 from collections.abc import Callable, Container, Mapping
+from contextlib import suppress
 from functools import cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
-from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.json_text import DECODER, object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
 from dscheck.traces.formats.skipped_lines import resembles_event
 from dscheck.traces.formats.tagged_values import encode
@@ -43,6 +45,7 @@ _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
 _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
 _FIELD_WITH_COLON = lazy_pattern(r"_?(?:role|state|hold|kind):\s*+\w++(?!=)", re.IGNORECASE)
 _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
+_DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
@@ -51,6 +54,7 @@ _STACK_LINE = lazy_pattern(
     r"|During handling of the above exception|The above exception was the direct cause"
 )
 _CASE_SENSITIVE = frozenset({"node", "lock", "key", "value", "result", "group"})
+_STRUCTURED = frozenset({"args", "vars", "vars_before", "vc", "hlc", "vv", "dot", "vv_context", "siblings"})
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
 
@@ -63,6 +67,7 @@ class LogRecord(dict[str, Any]):
         repeated: the keys of several pairs, even if their values are equal.
         line: the text of the record, unless all of it is an object.
         own_time: the timestamp at the start of that text, which a collector's may have replaced.
+        unparsed: the rest of that text from the start of an object that could not be parsed.
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
@@ -70,6 +75,7 @@ class LogRecord(dict[str, Any]):
     repeated: Container[str] = ()
     line = ""
     own_time = ""
+    unparsed = ""
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
@@ -186,16 +192,33 @@ def parse_line(line: str) -> LogRecord:
 
 def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
     start = _OBJECT_START.search(text) if "{" in text else None
-    if start and (record := _object(text[start.start() :])) is not None:
-        before = _text_record(preamble, text[: start.start()].rstrip())
+    head, rest = (text[: start.start()], text[start.start() :]) if start else (text, "")
+    key, is_pair, _ = head.rpartition(" ")[2].partition("=") if rest else ("", "", "")
+    if is_pair and _DATA_KEY.fullmatch(key):  # value=v1:{"id": 7}
+        rest = ""
+    if rest and (record := _object(rest)) is not None:
+        before = _text_record(preamble, head.rstrip())
         record.conflicts = {**before.conflicts, **record.conflicts}
-        record.following = before.following
+        record.following, record.repeated = before.following, before.repeated
         for key, value in before.items():
-            record.add_default(key, value)
+            record.add_default(key, _as_member(key, value))
         return record
     if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
         raise DamagedLine
-    return _text_record(preamble, text)
+    record = _text_record(preamble, text)
+    record.unparsed = rest
+    return record
+
+
+def _as_member(key: str, text: str | None) -> Any:
+    """Return the value of a pair for a record with types. A text that JSON would write differently stays a string."""
+    if text is not None and not key.startswith("@"):
+        with suppress(ValueError, RecursionError):
+            value = DECODER.decode(text)
+            is_exact = json.dumps(value, ensure_ascii=False, default=str).replace(" ", "") == text.replace(" ", "")
+            if is_exact and (type(value) is int or _DATA_KEY.fullmatch(key) or key in _STRUCTURED):
+                return value
+    return text
 
 
 def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:

@@ -12,7 +12,7 @@ from dscheck.traces.formats.mapping.field_mapping import ABSENT, FieldMapping, p
 from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_mapping_text
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim
 from dscheck.traces.formats.service_logs.log_fields import ROLE_WORDS
-from dscheck.traces.formats.skipped_lines import resembles_event
+from dscheck.traces.formats.skipped_lines import STEP_KEY, resembles_event
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line
@@ -20,7 +20,6 @@ LINE = "line"  # the group in which the pattern of a named mapping captures the 
 _ROLE_FIELD = lazy_pattern(rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
 _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
 _MAX_TIMES = 8  # that are examined in one line
-_STEP_FIELD = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|": ?)""")
 
 
 @cache
@@ -36,7 +35,7 @@ def recognized_mappings(head: str) -> list[str]:
 def covers(name: str, head: str) -> bool:
     """Return whether a named mapping knows every line at the start of a log that looks like an event."""
     lines = head.split("\n")[:-1]
-    return not _STEP_FIELD.search(head) and not any(is_overlooked(_named_mapping(name), line) for line in lines)
+    return not STEP_KEY.search(head) and not any(is_overlooked(_named_mapping(name), line) for line in lines)
 
 
 def joins_two_events(mapping: FieldMapping, line: str) -> bool:

@@ -26,7 +26,7 @@ _TIME_KEY = lazy_pattern(
     re.IGNORECASE,
 )
 _YEAR_OR_HALF_OF_DAY = r"(?:(?:19|20)\d\d|(?i:[ap]\.? ?m|vorm|nachm))\b|[上下]午|午[前後]|오[전후]"
-_OFFSET = r"(?:[+\u2212\u2013]\s?|-)\d[\d:]*+"
+_OFFSET = r"(?:[+\u2212\u2013]\s?|-|(?:plus|minus) |offset \+?-?)\d[\d:]*+"
 _UNIT = r"(?:(?:[nµum]?s|milli|micro|nano)(?:ec|sec)?(?:ond)?s?)"
 _ZONE = rf"DST|Daylight|S[ou]mmer\w*|{ZONE_PATTERN}"
 _CLOCK = r"(?<![^\WT])(?<![.:+-])(?:[+-]?\d\d?:\d\d[\d:.]*+|1\d{9}(?:\d{3})*+\b)"
@@ -36,6 +36,7 @@ _AFTER_TIME = lazy_pattern(
     rf"""[\s"'()\[\]|,;]*+({_OFFSET}|{_YEAR_OR_HALF_OF_DAY}|(?:{_UNIT}|{_ZONE})\b(?![=.-]))"""
     rf"|(?:[^\s={{]*+\s++){{0,5}}?[^\s={{]*?({_CLOCK})"
 )
+_LATER_CLOCK = lazy_pattern(r"\s[^\s=\"']*?(?<![\d:])(\d\d:\d\d:\d\d)")  # as after a lost line end
 _DIGIT_GROUP = lazy_pattern(r" (\d{3})\b")
 _NEAR = 120  # characters
 
@@ -49,6 +50,8 @@ def beside_time(logged: LogRecord, key: str) -> str:
     else:
         before, _, after = line.partition(logged.own_time) if logged.own_time else ("", "", line)
     match = _AFTER_TIME.match(after, 0, _NEAR) or _DIGIT_GROUP.match(after) or _BEFORE_TIME.search(before[-_NEAR:])
+    if match is None and key == TIME and after.count(":") > 1:
+        match = _LATER_CLOCK.search(after.partition(' {"')[0])
     return match[1] or match[2] if match else ""
 
 
