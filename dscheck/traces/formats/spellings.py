@@ -16,6 +16,7 @@ from dscheck.traces.formats.service_logs.log_lines import TEXT
 
 _FRACTION = re.compile(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
 _VALUE = re.compile(r'(?<![\w.-])(?:value|result)=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)')
+_KEY = re.compile(r'(?<![\w.-])key=("?\w++"?)')
 _ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
 
@@ -66,6 +67,8 @@ class Spellings:
             whole = _VALUE.findall(str(cells[TEXT])) if TEXT in cells else [cells.get("value")]
             if len(whole) == 1 and whole[0] is not None:
                 self.problem(_ANY_TEXT, frozen(native.get("value")), str(whole[0]), place)
+            if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):
+                self.problem(_ANY_TEXT, ("key", frozen(native.get("key"))), key[1], place)
         for field, noun in _TYPED_FIELDS.items():
             value = native.get(field)
             if value.__class__ is int and (problem := self.problem(noun, value, str(value), place)):

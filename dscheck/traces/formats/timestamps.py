@@ -213,7 +213,7 @@ _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadshe
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
 # The parts of a date that have a second reading. Each group is named after a key of `_USUAL_READINGS`.
 _OPEN_PART = lazy_pattern(
-    r"(?<=\d[T ])(?P<hour>24):|\A[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z"
+    r"(?P<hour>24:(?:(?<=[^\d:]24:)|(?<=\d{4}:24:))|T24)|\A[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z"
     r"|(?:[A-Z]{3}(?! [+-])|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?|[+-]\d+)\Z"
 )
 _USUAL_READINGS = {

@@ -236,7 +236,7 @@ class MappedReader:
                 self._reading.add(logged, native)
             else:
                 continue
-            is_parsed = translates_values or isinstance(logged, TextRecord)
+            is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
             if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
                 self.skipped.doubt(line, problem)
             yield entry

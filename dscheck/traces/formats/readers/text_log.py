@@ -13,6 +13,7 @@ from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, system_lines
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
@@ -75,7 +76,7 @@ def _records(
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
     fields = {*expression.groupindex, *reader.mapping.fields}
-    reads_events = reader.mapping.detect is None and not fields.isdisjoint(("role", "hold", "kind", "f", "action"))
+    reads_events = reader.mapping.detect is None and not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     for number, prefix, line in lines(source, skipped):
         if not line or line.isspace():

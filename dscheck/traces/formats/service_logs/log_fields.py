@@ -219,7 +219,8 @@ def _alias_candidates(keys: tuple[str, ...]) -> list[tuple[str, str]]:
 
 def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     """Return the native fields of a record. All other keys are kept under `other`."""
-    untyped = isinstance(record, TextRecord)
+    is_text = isinstance(record, TextRecord)
+    pairs = record.following if isinstance(record, LogRecord) else ()  # Those before a JSON object have no types.
     aliases = aliases_in(record)
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     native: dict[str, Any] = {}
@@ -234,6 +235,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             elif not (key in FIELDS or _is_native(key, renamed) or _may_be_operation(record)):
                 other[key] = None
             continue
+        untyped = is_text or (aliases.get(key, key) in pairs and isinstance(written, str))
         if key == "group" or not _is_native(key, renamed):  # a group is typed like any other key
             fields = native if key == "group" else other
             fields[key] = typed("value", written) if untyped and written.isdecimal() else written

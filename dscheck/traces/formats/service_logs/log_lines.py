@@ -6,16 +6,14 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 """
 
 import ast
-import json
 import re
 import warnings
 from collections.abc import Callable, Container, Mapping
-from contextlib import suppress
 from functools import cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
-from dscheck.traces.formats.json_text import DECODER, object_or_none, repeated_keys
+from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
 from dscheck.traces.formats.skipped_lines import resembles_event
 from dscheck.traces.formats.tagged_values import encode
@@ -54,7 +52,6 @@ _STACK_LINE = lazy_pattern(
     r"|During handling of the above exception|The above exception was the direct cause"
 )
 _CASE_SENSITIVE = frozenset({"node", "lock", "key", "value", "result", "group"})
-_STRUCTURED = frozenset({"args", "vars", "vars_before", "vc", "hlc", "vv", "dot", "vv_context", "siblings"})
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
 
@@ -201,24 +198,13 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         record.conflicts = {**before.conflicts, **record.conflicts}
         record.following, record.repeated = before.following, before.repeated
         for key, value in before.items():
-            record.add_default(key, _as_member(key, value))
+            record.add_default(key, value)
         return record
     if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
         raise DamagedLine
     record = _text_record(preamble, text)
     record.unparsed = rest
     return record
-
-
-def _as_member(key: str, text: str | None) -> Any:
-    """Return the value of a pair for a record with types. A text that JSON would write differently stays a string."""
-    if text is not None and not key.startswith("@"):
-        with suppress(ValueError, RecursionError):
-            value = DECODER.decode(text)
-            is_exact = json.dumps(value, ensure_ascii=False, default=str).replace(" ", "") == text.replace(" ", "")
-            if is_exact and (type(value) is int or _DATA_KEY.fullmatch(key) or key in _STRUCTURED):
-                return value
-    return text
 
 
 def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:

@@ -69,6 +69,7 @@ def test_whole_operation_that_does_not_parse(verified):
         (write_and_read('value=v:{"id":1}', 'value=v:{"id":2}'), "rejected"),
         (write_and_read("value=5", "value=5", end=' {"a":1}'), "accepted"),
         (write_and_read("value=[5,1.5]", "value=[5,1.5]", end=' {"a":1}'), "accepted"),
+        (write_and_read("value=1.1", "value=1.10", end=' {"a":1}'), "unknown"),
         (write_and_read("value=5", "value=nil", "key=  1", "key=1"), "unknown"),
         (write_and_read("value=5", "value=nil", "put:key=x"), "unknown"),
         (write_and_read("value=5", "value=5", "key = x", "key = y"), "unknown"),
@@ -79,6 +80,14 @@ def test_whole_operation_that_does_not_parse(verified):
 )
 def test_fields_of_operations(verified, lines, expected):
     assert verified(*lines).outcome == expected
+
+
+def test_quoted_key_is_noted(verified):
+    assert "assumed to be equal" in " ".join(verified(*write_and_read("value=5", "value=5", 'key="1"', "key=1")).notes)
+
+
+def test_pattern_that_matches_two_clocks(verified):
+    assert verified("T a 5", "T a 6 T a 3", pattern=r"(?<node>[a-z]) (?<lc>\d)").outcome == "unknown"
 
 
 def test_null_result_beside_a_value_is_noted(verified):
@@ -110,6 +119,7 @@ def test_line_of_two_containers(verified, prefix):
         ("04.03.2025 10:00:0{}", "03/04/2025 10:00:0{}", "order day and month"),
         ("Jan 14 10:00:0{} 1987", "Jan 14 10:00:0{} 2003", "end with its year"),
         ("2025-01-14 00:00:0{}", "2025-01-14 24:00:0{}", "on the next day"),
+        ("1/14/2025, 00:00:0{}", "1/14/2025, 24:00:0{}", "on the next day"),
         ("2025-01-14 10:00:0{}Z", "2025-01-14 11:00:0{} GMT BST", "first of its zones"),
         ("2025-01-14 10:00:0{}Z", "2025-01-14 12:00:0{} (UTC) +0200", "first of its zones"),
         ("2025-01-14 10:00:0{}Z", "2025-01-14 12:00:0{} UTC plus 2", "no bearing"),
