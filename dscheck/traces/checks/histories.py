@@ -62,6 +62,7 @@ from dscheck.traces.histories.models.registers import (
 )
 from dscheck.traces.histories.models.transactions import (
     MULTI_REGISTER,
+    appended_keys,
     cells_of,
     has_micro_operations,
     has_other_updates,
@@ -200,6 +201,9 @@ def prepare(
     is_jepsen = _is_jepsen(trace)
     allows_wildcards = is_jepsen and not conventions.strict_null
     assumed = assumptions_of(trace, initial, conventions)
+    if chosen is MULTI_REGISTER and assumed.value is not None and history.failed:
+        # As in the dependency graph, even a failed append shows that a key holds a list.
+        assumed = replace(assumed, list_keys=appended_keys(history.failed))
     drain_caveats = ""
     try:
         if chosen is QUEUE and functions & DRAIN:

@@ -6,6 +6,7 @@ Every acceptance says what was not tested.
 
 import json
 from collections.abc import Hashable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from decimal import MAX_PREC, Context, localcontext
 from functools import partial
@@ -72,9 +73,13 @@ def is_built_in(name: str) -> bool:
 
 
 def _detected(trace: Trace, options: VerifyOptions) -> str | None:
-    """Return the workload that the operations reveal, if it has all of them."""
-    names = {name.lower() for name in operation_names(trace.events, conventions_of(trace, options).words)}
-    candidates = (_named(workload) for name, workload in _BY_OPERATION.items() if name in names)
+    """Return the workload that the operations reveal, if it has all that may have taken effect."""
+    words = conventions_of(trace, options).words
+    names = {name.lower() for name in operation_names(trace.events, words)}
+    candidates = [_named(workload) for name, workload in _BY_OPERATION.items() if name in names]
+    if any(names - one.updates - one.queries for one in candidates):
+        with suppress(HistoryError):
+            names = {name.lower() for name in history_of(trace.events, words).effective.functions()}
     return next((one.name for one in candidates if names <= one.updates | one.queries), None)
 
 
@@ -126,7 +131,8 @@ def _in_real_time(trace: Trace, options: VerifyOptions, *, last_read_is_known: b
     if not reason and is_stale and order_is_uncertain(trace) and (known := in_known_order(trace)) is not None:
         # The stale read may really have been the last one.
         repeated = _check(known, options)
-        if repeated.outcome is TraceOutcome.REJECTED or repeated.kind == NOT_CONVERGED.name:
+        is_violated = repeated.outcome is TraceOutcome.REJECTED or repeated.kind == "gaps"
+        if is_violated or any(map(repeated.data.get("observations", {}).get, (NOT_CONVERGED.name, "no count"))):
             reason = f"{repeated.reason}\n{_CLOCKS}"
     return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts) if reason else finding
 

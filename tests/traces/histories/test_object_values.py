@@ -125,3 +125,12 @@ def test_transactions_with_different_keys_are_accepted_with_a_caveat():
 def test_key_that_is_read_only_as_an_empty_list_is_a_list_unless_it_is_compared_with_a_string(last, outcome):
     appended = "a" if outcome is ACCEPTED else ""
     assert check(sequential_trace(("p", "get", None, []), ("p", "append", appended, None), last)).outcome is outcome
+
+
+@pytest.mark.parametrize(("function", "outcome"), [("append", "accepted"), ("w", "rejected")])
+def test_failed_append_shows_that_an_empty_list_may_be_read_as_null(function, outcome):
+    steps = [[function, "x", 1]], [["r", "x", None]]
+    lines = [
+        ("a", kind, "txn", one) for one, end in zip(steps, ("fail", "ok"), strict=True) for kind in ("invoke", end)
+    ]
+    assert check(history_trace(*lines), initial={"x": []}).outcome == outcome

@@ -98,7 +98,10 @@ CASES = [
     ("counter", None, [("read", None), *ADDS, ("read", 3)], "accepted", {}),
     ("counter", None, [*CANCELLING, ("read", None), ("read", 0)], "unknown", {"no count": [None]}),
     ("counter", 0, [("read", None), *ADDS, ("read", 3)], "unknown", {"no count": [None]}),
-    ("eventual-counter", None, [*CANCELLING, ("read", None), ("read", 0)], "accepted", {}),
+    ("eventual-counter", None, [*CANCELLING, ("read", None), ("read", 0)], "accepted", {"stale": [None]}),
+    ("eventual-counter", None, [*ADDS, ("read", None), ("read", 3)], "accepted", {"stale": [None]}),
+    ("eventual-counter", 5, [("add", -5), *ADDS, ("read", None), ("read", 3)], "unknown", {"no count": [None]}),
+    ("counter", None, [("add", 0), ("read", None)], "unknown", {"no count": [None]}),
     ("eventual-counter", None, [*CANCELLING, ("read", 0), ("read", None)], "unknown", {"no count": [None]}),
     ("eventual-counter", None, [*ADDS, ("read", 2), ("read", 3)], "accepted", {"stale": [2]}),
     ("eventual-counter", None, [*ADDS, ("read", 3), ("read", 2)], "rejected", {"too low": [2]}),
@@ -127,6 +130,12 @@ BANK = [TRANSFER, ("read", [2, 8]), ("read", [2, 8])]
         (BANK, {"checks": ("linearizability",)}, {"linearizability": "unknown"}),
         (BANK, {"model": "register"}, {"linearizability": "unknown"}),
         ([*BANK, ("audit", 1)], {}, {"linearizability": "unknown"}),
+        ([*BANK, ("audit", 1, "fail")], {}, {"workload": "accepted"}),
+        (
+            [(*TRANSFER, "fail"), ("audit", 1, "fail"), ("read", [-1, 11])],
+            {"initial": [-1, 11]},
+            {"linearizability": "accepted", "workload": "rejected"},
+        ),
         ([("generate", 1), ("generate", 1)], {}, {"workload": "rejected"}),
         ([*ADDS, ("read", [2]), ("read", [1, 2])], {}, {"linearizability": "rejected"}),
         ([*ENQUEUES, ("drain", [2, 1])], {}, {"linearizability": "rejected", "workload": "accepted"}),
@@ -300,7 +309,7 @@ def test_overlapping_final_reads_that_disagree_are_unknown(workload, partial, wh
     assert (finding.outcome, finding.kind) == ("unknown", "not converged")
 
 
-def outcomes_with_times(tmp_path, workload, calls, skew):
+def outcomes_with_times(tmp_path, workload, calls, skew, header=()):
     """Check calls `(node, function, value, start, end)`."""
     events = [
         {
@@ -314,7 +323,8 @@ def outcomes_with_times(tmp_path, workload, calls, skew):
         for kind, ts in zip(("invoke", "ok"), times, strict=True)
     ]
     path = tmp_path / "history.jsonl"
-    path.write_text("".join(f"{json.dumps(event)}\n" for event in sorted(events, key=lambda event: event["ts"])))
+    events.sort(key=lambda event: event["ts"])
+    path.write_text("".join(f"{json.dumps(line)}\n" for line in (*header, *events)))
     [result] = dscheck.verify(path, workload=workload, skew=skew).traces
     return [finding.outcome for finding in result.answered if finding.check == "workload"]
 
@@ -338,6 +348,20 @@ def test_final_reads_that_disagree_are_unknown_if_either_may_be_the_last(
     reads = [(node, "read", result(seen), *times) for node, (seen, *times) in (("b", first), ("c", second))]
     calls = [("a", "add", 1, 0, 0), ("a", "add", 2, 1, 1), *reads]
     assert outcomes_with_times(tmp_path, workload, calls, skew) == [outcome]
+
+
+@pytest.mark.parametrize(("last", "outcome"), [(11, "unknown"), (20, "accepted")])
+def test_null_read_of_a_counter_is_unknown_if_it_may_be_the_last(tmp_path, last, outcome):
+    calls = [("a", "add", 1, 0, 0), ("a", "add", -1, 1, 1), ("b", "read", None, 10, 10), ("c", "read", 0, last, last)]
+    assert outcomes_with_times(tmp_path, "eventual-counter", calls, "2s") == [outcome]
+
+
+@pytest.mark.parametrize(("workload", "result"), [("set", list), ("eventual-counter", sum)])
+def test_gaps_do_not_excuse_a_stale_read_that_may_be_the_last(tmp_path, workload, result):
+    reads = [("b", "read", result([2]), 10, 10), ("c", "read", result([1, 2]), 11, 11)]
+    calls = [("a", "add", 1, 0, 0), ("b", "add", 2, 9, 9), *reads]
+    header = [{"format": "dscheck-trace/1", "gaps": True}]
+    assert outcomes_with_times(tmp_path, workload, calls, "2s", header) == ["unknown"]
 
 
 @pytest.mark.parametrize(("name", "outcome"), [("remove", "unknown"), ("add", "accepted"), ("store_item", "accepted")])

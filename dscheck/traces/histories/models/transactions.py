@@ -105,6 +105,12 @@ def steps_in(value: Hashable) -> list[MicroOperation]:
     return _parse(value, None) if _has_transaction_shape(value) else []
 
 
+def appended_keys(transactions: OperationTable) -> frozenset[Hashable]:
+    """Return the keys that the invocations of some transactions append to."""
+    steps = (step for first in transactions.distinct.representatives for step in steps_in(first.argument))
+    return frozenset(key for function, key, _ in steps if function == "append")
+
+
 def has_other_updates(completed: Hashable, invoked: Hashable) -> bool:
     """Whether a completion updates some key more often, with other values or in another order than its invocation."""
     announced = {key: iter(updates) for key, updates in _updates_by_key(invoked).items()}
@@ -305,7 +311,8 @@ class MultiRegister(ObjectType):
             given = dict(_initial(assumed))
             spelled = {key: initial_value_of(key, given) for key in {key for _, key, _ in steps}}
             # For a key that is appended to, all empty values mean the same.
-            spelled |= {key: initial_cell(spelled[key]) for function, key, _ in steps if function == "append"}
+            extended = assumed.list_keys | {key for function, key, _ in steps if function == "append"}
+            spelled |= {key: initial_cell(spelled[key]) for key in extended & spelled.keys()}
             initial = given | {key: value for key, value in spelled.items() if value is not None or key in given}
         return replace(assumed, value=initial, list_keys=lists)
 

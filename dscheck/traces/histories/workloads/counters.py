@@ -8,6 +8,7 @@ from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from itertools import accumulate
+from math import inf
 from typing import Any
 
 from dscheck.traces.events.history import Operation
@@ -61,6 +62,7 @@ class BoundedCounter(Workload):
         calls = [(update.call, amount) for update, amount in updates]
         returns = sorted((update.returned, amount) for update, amount in updates if update.returned is not None)
         attempted, acknowledged = _Sums(calls), _Sums(returns)
+        first_return = returns[0][0] if returns else inf
         reads = self.answers(operations)
         is_disputed = False  # a read that overlaps the last one is up to date
         for read in reads:
@@ -71,22 +73,24 @@ class BoundedCounter(Workload):
             must_rise, must_fall = acknowledged.before(read.call)
             low, high = start + must_rise + may_fall, start + may_rise + must_fall
             overlaps_last = (read.returned or 0) > reads[-1].call
+            # A counter with an initial value was never unwritten, so no delay explains null.
+            stale = NO_COUNT if read.result is None and initial is not None else STALE
             if low <= value <= high:
                 is_disputed |= overlaps_last
-                follows_update = (must_rise or must_fall) and (overlaps_last or not self._allows_stale_reads)
-                if read.result is None and (follows_update or initial is not None):
-                    yield Observation(NO_COUNT, None, (read,))
+                if read.result is None and (initial is not None or first_return < read.call):
+                    may_lag = self._allows_stale_reads and not overlaps_last
+                    yield Observation(stale if may_lag else NO_COUNT, None, (read,))
                 continue
             may_be_stale = self._allows_stale_reads and start + may_fall <= value <= start + may_rise
             if self._allows_stale_reads and read is not reads[-1]:
                 low, high = start + may_fall, start + may_rise
-            stale = NOT_CONVERGED if overlaps_last else STALE
+            stale = NOT_CONVERGED if overlaps_last else stale
             category = TOO_LOW if value < low else TOO_HIGH if value > high else stale
             expected = f"expected {low}" if low == high else f"expected {low} to {high}"
             yield Observation(
                 category, read.result, (read,), expected, may_be_stale and is_disputed and read is reads[-1]
             )
-        if reads and (not returns or reads[-1].call < returns[0][0]):
+        if reads and reads[-1].call < first_return:
             yield Observation(NO_FINAL_READ, reads[-1].result, (reads[-1],))
         elif reads:
             for update, _ in updates:
