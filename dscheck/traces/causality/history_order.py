@@ -233,6 +233,17 @@ def order_by_lines(trace: Trace) -> KnownOrder | None:
     return KnownOrder(causal, times.narrowed(causal))
 
 
+def order_of_operations(trace: Trace) -> KnownOrder | None:
+    """Return what is known of the order of a history's events; None if they have no order."""
+    if trace.overlap:
+        return None
+    order = known_order(trace)
+    # Clocks are not assumed to agree against causes, or against the lines that order the untimed operations.
+    if isinstance(order, KnownOrder) and (order.contradiction is not None or not _is_timed(trace)):
+        order = certain_order(trace)
+    return None if isinstance(order, NoOrder) or order.contradiction is not None else order
+
+
 @once_per_trace
 def in_known_order(trace: Trace) -> Trace | None:
     """Return a history in which an operation precedes another only if that is known; None if there is no order.
@@ -240,13 +251,7 @@ def in_known_order(trace: Trace) -> Trace | None:
     Each invocation moves to just before the first return that is not known to precede it. Operations of one process
     may then overlap, which only allows more.
     """
-    if trace.overlap:
-        return None
-    order = known_order(trace)
-    # Clocks are not assumed to agree against causes, or against the lines that order the untimed operations.
-    if isinstance(order, KnownOrder) and (order.contradiction is not None or not _is_timed(trace)):
-        order = certain_order(trace)
-    if isinstance(order, NoOrder) or order.contradiction is not None:
+    if (order := order_of_operations(trace)) is None:
         return None
     columns = order.columns
     ranked = order.linear_extension

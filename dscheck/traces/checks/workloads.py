@@ -15,11 +15,12 @@ from itertools import chain, islice
 from dscheck.host.terminal import shell_command
 from dscheck.spelling import hint
 from dscheck.traces.causality.history_order import (
-    in_known_order,
     invocations_may_be_swapped,
     order_is_uncertain,
+    order_of_operations,
     why_unordered,
 )
+from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, words_of
 from dscheck.traces.checks.histories import (
@@ -37,6 +38,7 @@ from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
     INDETERMINATE,
+    NEVER,
     HistoryError,
     Operation,
     OperationTable,
@@ -49,7 +51,14 @@ from dscheck.traces.histories.linearizability.formatting import describe_with_lo
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS
 from dscheck.traces.histories.models.containers import READ
 from dscheck.traces.histories.models.object_type import format_value, ignored_argument
-from dscheck.traces.histories.workloads.workload import NOT_CONVERGED, Category, Observation, Severity, Workload
+from dscheck.traces.histories.workloads.workload import (
+    NO_COUNT,
+    NOT_CONVERGED,
+    Category,
+    Observation,
+    Severity,
+    Workload,
+)
 from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.wording import counted, listed
 
@@ -127,13 +136,6 @@ def _in_real_time(trace: Trace, options: VerifyOptions, *, last_read_is_known: b
     reason = why_unordered(trace, accepted=accepted)
     if not reason and not accepted and order_is_uncertain(trace):
         reason = f"{finding.reason}\n{_CLOCKS}"
-    is_stale = accepted and finding.data["observations"].get("stale")
-    if not reason and is_stale and order_is_uncertain(trace) and (known := in_known_order(trace)) is not None:
-        # The stale read may really have been the last one.
-        repeated = _check(known, options)
-        is_violated = repeated.outcome is TraceOutcome.REJECTED or repeated.kind == "gaps"
-        if is_violated or any(map(repeated.data.get("observations", {}).get, (NOT_CONVERGED.name, "no count"))):
-            reason = f"{repeated.reason}\n{_CLOCKS}"
     return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts) if reason else finding
 
 
@@ -165,6 +167,11 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
     try:
         with localcontext(Context(prec=MAX_PREC)):  # The caller's context would round the sums of amounts.
             observations = [seen for operations in by_key.values() for seen in workload.examine(operations, initial)]
+            is_stale = any(one.category.name == "stale" for one in observations)
+            is_valid = all(one.category.severity is Severity.REMARK for one in observations)
+            if is_stale and is_valid and order_is_uncertain(trace) and (order := order_of_operations(trace)):
+                for operations in by_key.values():
+                    observations += _of_other_last_reads(workload, operations, initial, order)
     except ValueError as error:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind="malformed history")
     if not last_read_is_known:
@@ -180,6 +187,26 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
     if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps and workload.uses_real_time:
         return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=f"{finding.reason}\n{_GAPS}", kind="gaps")
     return finding
+
+
+def _of_other_last_reads(
+    workload: Workload, operations: Sequence[Operation], initial: Hashable, order: KnownOrder
+) -> Iterator[Observation]:
+    """Test each client's last read that may really be the last of all, against what is known to precede it."""
+    reads = workload.answers(operations)
+    for read in {one.process: one for one in reads}.values():
+        # Whatever is due for this read is due for the recorded last one, whose result is valid.
+        if read.result == reads[-1].result or order.before(read.returned or 0, reads[-1].call):
+            continue
+        possible = []
+        for one in operations:
+            if one.returned is not None and order.before(one.returned, read.call):
+                possible.append(one)
+            elif one.function.lower() in workload.updates:
+                possible.append(replace(one, returned=None))
+        for seen in workload.examine([*possible, replace(read, call=NEVER - 1, returned=NEVER)], initial):
+            if seen.category.severity is Severity.VIOLATION or seen.category is NO_COUNT:
+                yield Observation(NOT_CONVERGED, seen.value, (read,))
 
 
 def _unread_keys(workload: Workload, by_key: dict[Hashable, list[Operation]]) -> Iterator[Omission]:

@@ -350,6 +350,27 @@ def test_final_reads_that_disagree_are_unknown_if_either_may_be_the_last(
     assert outcomes_with_times(tmp_path, workload, calls, skew) == [outcome]
 
 
+@pytest.mark.parametrize(
+    ("stale", "others", "outcome"),
+    [
+        ((10, 10), [("b", "add", 4, 11, 12)], "unknown"),
+        ((10, 10), [("b", "read", [1, 2], 10.5, 10.5)], "accepted"),
+        ((2, 2), [("b", "add", 4, 11, 12)], "accepted"),
+    ],
+)
+def test_stale_read_may_be_the_last_although_its_client_has_later_operations(tmp_path, stale, others, outcome):
+    calls = [("a", "add", 1, 0, 0), ("a", "add", 2, 1, 1), ("a", "read", [1, 2], 9, 9), ("b", "read", [1], *stale)]
+    assert outcomes_with_times(tmp_path, "set", [*calls, *others, ("c", "read", [1, 2], 11, 11)], "2s") == [outcome]
+
+
+@pytest.mark.parametrize(("writer", "outcome"), [("b", "unknown"), ("d", "accepted")])
+@pytest.mark.parametrize(("workload", "result"), [("set", list), ("eventual-counter", sum)])
+def test_own_update_is_due_in_a_read_despite_clock_skew(tmp_path, workload, result, writer, outcome):
+    reads = [("b", "read", result([1]), 10, 10), ("c", "read", result([1, 2]), 11, 11)]
+    calls = [("a", "add", 1, 8, 8), (writer, "add", 2, 9, 9), *reads]
+    assert outcomes_with_times(tmp_path, workload, calls, "2s") == [outcome]
+
+
 @pytest.mark.parametrize(("last", "outcome"), [(11, "unknown"), (20, "accepted")])
 def test_null_read_of_a_counter_is_unknown_if_it_may_be_the_last(tmp_path, last, outcome):
     calls = [("a", "add", 1, 0, 0), ("a", "add", -1, 1, 1), ("b", "read", None, 10, 10), ("c", "read", 0, last, last)]

@@ -15,6 +15,7 @@ from dscheck.traces.events.history import Operation
 from dscheck.traces.histories.models.containers import DECREMENT, INCREMENT, READ, RETURNS_PREVIOUS
 from dscheck.traces.histories.models.object_type import invalid_result
 from dscheck.traces.histories.workloads.workload import (
+    NO_COUNT,
     NOT_CONVERGED,
     Category,
     Observation,
@@ -28,9 +29,6 @@ TOO_LOW = Category("too low", Severity.VIOLATION, "an increment is lost, or a de
 TOO_HIGH = Category("too high", Severity.VIOLATION, "an increment is unexpected, or a decrement is lost")
 NO_FINAL_READ = Category(
     "no final read", Severity.UNDECIDED, "the last read followed no acknowledged update", "End the test with a read."
-)
-NO_COUNT = Category(
-    "no count", Severity.UNDECIDED, "null is the count only of an unwritten counter", "Record 0 for a count of zero."
 )
 NEVER_READ = Category("never read", Severity.REMARK, "not tested, because no read began after it was acknowledged")
 STALE = Category("stale", Severity.REMARK, "an earlier read that lacks acknowledged updates")

@@ -39,8 +39,11 @@ class Category:
 NOT_CONVERGED = Category(
     "not converged",
     Severity.UNDECIDED,
-    "a read that overlaps the last one lacks an acknowledged update",
+    "a read that may overlap the last one lacks an acknowledged update",
     "End the test with reads after the system has had time to converge.",
+)
+NO_COUNT = Category(
+    "no count", Severity.UNDECIDED, "null is the count only of an unwritten counter", "Record 0 for a count of zero."
 )
 
 
