@@ -95,7 +95,8 @@ class SpanStates:
         self._readings: dict[str, dict[str, str]] = {}  # for each reading, one example of every name
         self._without_role = ""
         self._mapped = frozenset[str]().union(*{span.mapped_keys for span in spans}) - STATE_FIELDS
-        self._resource_keys = sorted(filter(meaning_of, set[str]().union(*{span.resource_keys for span in spans})))
+        of_resources = set[str]().union(*{span.resource_keys for span in spans})
+        self._resource_keys = sorted(key for key in of_resources if meaning_of(key) or key in self._mapped)
         self._span_count = len(spans)
         self._role_keys = {key for span in spans for part in attribute_sets(span) for key in role_attributes(part)}
         if any("role" in span.mapped_fields for span in spans):

@@ -67,11 +67,14 @@ class _Source:
     bases: Collection[TimeBase]
 
 
-def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUnit | None = None) -> Timing:
+def timing_of(
+    events: Sequence[Event], parser: TimestampParser, declared: TimeUnit | None = None, *, errors_in_ns: bool = False
+) -> Timing:
     """Interpret the timestamps that `parser` produced for the events.
 
     Args:
         declared: the unit of the header. Without one, the user's unit or else the magnitude of integers decides.
+        errors_in_ns: `ts_err` is in nanoseconds, whatever the unit of the timestamps.
     """
     timed = marks_of(events, "time")
     if not timed.any():
@@ -107,7 +110,9 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
         notes = (*notes, *_zone_notes(bases))
     notes = (*notes, *_calendar_notes(bases, (int(times.min()), int(times.max()))))
     is_mixed = bool((sizes != sizes[0]).any())
-    if (every or is_mixed) and declared in (None, "ns") and marks_of(events, "time_error").any():
+    if errors_in_ns:
+        events = events.mapped(partial(_with_scaled_error, 1, divisor=size)) if size > 1 else events
+    elif (every or is_mixed) and declared in (None, "ns") and marks_of(events, "time_error").any():
         if declared or parser.defaults.unit is None:  # A header that names no unit declares nanoseconds.
             notes = (*notes, f"`ts_err` is read in {unit}, the unit of the trace.")
         else:
@@ -115,8 +120,9 @@ def timing_of(events: Sequence[Event], parser: TimestampParser, declared: TimeUn
     return Timing(events, unit, bases, notes, is_mixed)
 
 
-def _with_scaled_error(factor: int, event: Event) -> Event:
-    return replace(event, time_error=min(event.time_error * factor, _MAX_TIME)) if event.time_error else event
+def _with_scaled_error(factor: int, event: Event, divisor: int = 1) -> Event:
+    error = event.time_error  # It is a bound, so it is rounded up.
+    return replace(event, time_error=min(-(-error * factor // divisor), _MAX_TIME)) if error else event
 
 
 def _with_zones_of_nodes(

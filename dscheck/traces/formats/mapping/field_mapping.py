@@ -119,11 +119,13 @@ _TIME_FIELDS = ("ts", "call", "return")
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
+_NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _NAME = re.compile(r"[\w-]+")
 _HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
 _JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
+_COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 
 Term = Callable[[Mapping[str, Any], str], Any]
@@ -303,8 +305,13 @@ class FieldMapping:
         native = {name: value for name, value in defaults.items() if name not in self.fields}
         node = str(native.get("node", ""))
         own_parts: dict[str, Any] = {}
+        entries: dict[str, Any] = {}  # the values of the rules such as `vars.x`
+        # A whole operation is an invocation and a completion, which is `ok` by default.
+        is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
         for rule in self.rules:
-            if rule.kind is not None and rule.kind != native.get("kind", "internal"):
+            if rule.kind is not None and rule.kind not in (
+                ("invoke", native.get("kind", "ok")) if is_whole else (native.get("kind", "internal"),)
+            ):
                 continue
             try:
                 value = rule.value(of, node)
@@ -325,6 +332,15 @@ class FieldMapping:
                 if isinstance(part, dict) and part is not own_parts.get(outer):
                     native[outer] = own_parts[outer] = dict(part)  # it may be a constant, or a part of the record
                 put(native, rule.name, value)
+                entries[rule.name] = value
+            elif is_whole and rule.name == "value" and rule.kind not in (None, "invoke"):
+                native["result"] = value
+                native.setdefault("value", value)  # the completion of a write may repeat its argument
+            elif rule.name in _PARTS:
+                native[rule.name] = own_parts[rule.name] = dict(value) if isinstance(value, dict) else value
+                for key, entry in _separate_entries(rule.name, entries, defaults, of).items():
+                    if not isinstance(value, dict) or key not in value:
+                        put(native, f"{rule.name}.{key}", entry)
             else:
                 native[rule.name] = value
                 if rule.name == "node":
@@ -341,13 +357,18 @@ class FieldMapping:
                 found[rule.name] = value
         return header_with(known, found, self.file)
 
-    def unfitted(self, names: Collection[str]) -> tuple[str, ...]:
-        """Return notes on unused rules and fields. `names` are the keys seen in the records."""
+    def unfitted(self, names: Collection[str], *, of_operations: bool = False) -> tuple[str, ...]:
+        """Return notes on unused rules and fields. `names` are the keys seen in the records.
+
+        Args:
+            of_operations: the records are whole operations, where a missing outcome or result has a meaning.
+        """
         if self.detect is not None:  # no log has every message of a system
             return ()
         rules = (*self.rules, *self.header_rules, *self.keep)
         notes = unused_line_notes(self.file, [rule.lines for rule in rules], names)
-        for rule in (rule for rule in self.rules if rule.name in ("role", "hold", "f")):
+        decisive = ("role", "hold", "f", *(("kind", *FIELDS_OF_OPERATIONS) if of_operations else ()))
+        for rule in (rule for rule in self.rules if rule.name in decisive):
             first, *translations = rule.lines
             if first.untranslated is not None and all(line.fits for line in translations):  # otherwise quoted above
                 example = shortened(first.untranslated)
@@ -355,9 +376,11 @@ class FieldMapping:
                     *notes,
                     f"{self.file}:{first.number}: values such as {example} match no translation of `{rule.name}`.",
                 )
-        # Null is a value of a variable. For an operation, it differs from absence only if an earlier rule then applies.
-        values = [rule for rule in self.rules if rule.name == "value"][1:]
-        parts = [rule for rule in self.rules if rule.name.startswith(("vars.", "vars_before.", "args."))]
+        # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
+        values = [rule for rule in self.rules if rule.name == "value"]
+        values = values if self.is_partial and "value" not in self.fields else values[1:]
+        of_spec = ("vars.", "vars_before.", "args.", "other.")
+        parts = [rule for rule in self.rules if rule.name.startswith(of_spec) and rule.name not in _NEVER_NULL]
         if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.lines[0].drops_null):
             notes = (*notes, f"In these lines of {self.file}, null is assumed to mean no value, not `none`: {lines}.")
         for name, keys in (("term", ("term",)), ("group", GROUP_NAMES)):
@@ -377,9 +400,23 @@ class FieldMapping:
         return next((rule.value({}, "") for rule in reversed(self.header_rules) if rule.name == "unit"), None)
 
     @property
+    def has_errors_in_ns(self) -> bool:
+        """Whether `ts_err` comes from `seconds(…)`, which returns nanoseconds."""
+        return any(rule.name == "ts_err" and "= seconds(" in rule.lines[0].text for rule in self.rules)
+
+    @property
     def names_a_spec(self) -> bool:
         """Whether the mapping names a spec, in which case every field of the events may be needed."""
         return any(rule.name == "spec" for rule in self.header_rules)
+
+
+def _separate_entries(
+    name: str, entries: Mapping[str, Any], defaults: Mapping[str, Any], of: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Return the entries of an object such as `vars` that a key of the record or a rule, such as `vars.x`, gives."""
+    default = defaults.get(name)
+    logged = {key: default[key] for key in default if f"{name}.{key}" in of} if isinstance(default, dict) else {}
+    return logged | {key.partition(".")[2]: value for key, value in entries.items() if key.startswith(f"{name}.")}
 
 
 def as_text(value: Any) -> str:
@@ -526,7 +563,7 @@ def _joined(terms: list[Term]) -> Term:
             if value.__class__ is str:
                 text += value
             elif value is ABSENT or value is _NULL:
-                return ABSENT
+                return value
             else:
                 text += as_text(value)
         return text
@@ -550,7 +587,9 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
 
 
 def _own(vector: Any, node: str) -> Any:
-    return vector.get(node, ABSENT) if isinstance(vector, dict) else ABSENT
+    if not isinstance(vector, dict):
+        return _NULL if vector is _NULL else ABSENT
+    return vector.get(node, ABSENT)
 
 
 def _path(text: str, place: Place, line: MappingLine) -> Term:
@@ -582,7 +621,8 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
             else:
                 # logfmt has flat keys with dots in them, and ECS mixes them with objects
                 is_nested = isinstance(found, dict) and not found.keys().isdisjoint(dotted)
-                found = _at_dotted_keys(of, names) if is_nested or not of.keys().isdisjoint(dotted) else ABSENT
+                flat = _at_dotted_keys(of, names) if is_nested or not of.keys().isdisjoint(dotted) else ABSENT
+                found = None if found is None and flat is ABSENT else flat  # as for `leader.id` without a leader
                 break
         return _NULL if found is None else found
 
@@ -615,6 +655,8 @@ def _pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, b
     written = written.strip()
     if not arrow or not pattern:
         raise TraceError(place, f"expected `pattern -> value`, found {shortened(text)}")
+    if _COMMENT.match(written):
+        raise TraceError(place, "a comment needs a line of its own", "if the `#` is part of the value, quote the value")
     regular = len(pattern) > 1 and pattern.startswith("/") and pattern.endswith("/")
     source = pattern[1:-1] if regular else ".*".join(map(re.escape, pattern.split("*")))
     try:

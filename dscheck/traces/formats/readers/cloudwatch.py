@@ -219,6 +219,8 @@ def _csv_events(source: Source) -> _Events:
     rows = csv.reader(io.StringIO(source.text()), delimiter=separator[0] if separator else ",", strict=True)
     try:
         names = next(rows, [])
+        if twice := next((name for at, name in enumerate(names) if name and name in names[:at]), None):
+            raise TraceError(Place(source.name, 1), f"two columns have the same name: {twice}", "remove one of them")
         for row in filter(any, rows):
             yield rows.line_num, dict(zip(names, row, strict=True))
     except (csv.Error, ValueError) as error:

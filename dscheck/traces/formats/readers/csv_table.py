@@ -7,7 +7,7 @@ for `node`. In a table with start and end columns, each row is a whole operation
 
 import csv
 import re
-from collections.abc import Container, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 from typing import Any
@@ -187,7 +187,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
     table = table_in(source.head.split("\n"))
     mapping = mapping_of(options)
-    units = _time_units(table, mapping)
+    units = _time_units(table, mapping, mapping.unit or options.times.unit)
     unit = next((unit for unit in TIME_UNITS if units == [unit] and not mapping.unit), None)
     options = replace(options, times=options.times.over(TimeDefaults(unit=unit)))
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
@@ -207,14 +207,20 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
 
 
-def _time_units(table: Table, mapping: FieldMapping) -> list[str]:
-    """Return the distinct units in the names of the columns that supply the timestamps, as in `start (ms)`."""
+def _time_units(table: Table, mapping: FieldMapping, given: str | None) -> list[str]:
+    """Return the distinct units in the names of the columns that supply the timestamps, as in `start (ms)`.
+
+    The unit that the user has `given` replaces that of the timestamps, but must agree with that of their errors.
+    """
     by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
     columns = [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
     fields = ("call", "return") if any(field == "call" for _, field in columns) else ("ts", "ts_err")
     names = [name for name, field in columns if field in fields]
     prefixes = {unit[1].lower() for name in names if (unit := _TIME_UNIT.search(name))}
-    return sorted({f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes})
+    units = {f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes}
+    if given and any(field == "ts_err" and _TIME_UNIT.search(name) for name, field in columns):
+        units.add(given)
+    return sorted(units)
 
 
 def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
@@ -261,6 +267,8 @@ def _rows(
         raise TraceError(place, f"two columns have the same name: {twice}")
     unnamed = [at for at, name in enumerate(table.names) if not name]
     titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
+    own = frozenset(name.lower() for name in table.names if name)
+    node = dict(zip(table.fields, table.names, strict=True)).get("node", "").lower()
     lines = islice(source.lines(), table.above, None)
     reader = csv.reader(
         (line + "\n" for _, line in lines), delimiter=table.separator, skipinitialspace=True, strict=True
@@ -280,7 +288,7 @@ def _rows(
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
-        if cells and cells[0].lower() in titles and _names_other_columns(cells, titles, table):
+        if _is_header(set(map(str.lower, cells)), titles, own, node) and fields_of(cells) != table.fields:
             source.doubt(start, "names the columns again, in another way")
         if not any(cells):
             continue
@@ -301,9 +309,18 @@ def _rows(
         yield start, TextRecord(row)
 
 
-def _names_other_columns(cells: Sequence[str], titles: Container[str], table: Table) -> bool:
-    """Return whether a row is the header of an appended table, whose columns differ."""
-    return any(cells) and all(cell.lower() in titles for cell in cells) and fields_of(cells) != table.fields
+def _is_header(words: set[str], titles: set[str], own: frozenset[str], node: str) -> bool:
+    """Return whether the cells of a row are the header of an appended table, which may have new columns.
+
+    Args:
+        titles: all known names of columns.
+        own: those of the table.
+        node: that of its nodes, if it is known.
+    """
+    if words <= titles:
+        return any(words)
+    has_names = len(words & own) > 1 and (not node or node in words)
+    return has_names and not any(word[:1].isdigit() or word in ("true", "false") for word in words)
 
 
 def _read_as_fraction(cell: str, place: Place) -> str:

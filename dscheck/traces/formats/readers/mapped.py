@@ -16,7 +16,7 @@ from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
+from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, OPERATIONS_SORTED, SORTED, in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
@@ -155,7 +155,7 @@ class MappedReader:
             *order_notes,
             *clock_notes,
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
-            *self.mapping.unfitted(self._keys()),
+            *self.mapping.unfitted(self._keys(), of_operations=OPERATIONS_SORTED in self._notes),
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
@@ -170,7 +170,7 @@ class MappedReader:
         return self.skipped.attach_to(trace)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
-        timing = timing_of(events, self._times, self.mapping.unit)
+        timing = timing_of(events, self._times, self.mapping.unit, errors_in_ns=self.mapping.has_errors_in_ns)
         if timing.is_mixed and self._is_sorted:
             message = "the events cannot be sorted, because their timestamps are in different units"
             raise TraceError(Place(self._file, 0), message, "use one format for all timestamps")
@@ -343,7 +343,7 @@ class MappedReader:
                 self._unread_times.add(logged, str(native["node"]), place)
             if is_operation(native):
                 if self._value_is_result:
-                    native["result"] = native.get("value")
+                    native.setdefault("result", native.get("value"))
                 operations.append(split_operation(native, place))
             elif not self.mapping.sort:
                 events.append(self._event(native, place))
