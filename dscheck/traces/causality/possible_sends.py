@@ -40,7 +40,7 @@ class PossibleSends:
         self._order = HappensBefore(columns, None, "program order") if isinstance(order, NoOrder) else order
         self._counters = list(self._bounded_counters(trace))
         has_vector = columns.events.marks("vector")[columns.index]
-        if isinstance(order, HappensBefore) and has_vector.any() and not has_vector.all():
+        if isinstance(order, HappensBefore) and has_partial_vectors(trace):
             self._counters += self._bounded_entries(has_vector)
         self._times = {
             assumed: by_time.times.narrowed(self._order)
@@ -71,21 +71,11 @@ class PossibleSends:
 
     def by_causes(self, delivery: int) -> list[int]:
         """Return the sends that happens-before, a declared order of the lines and the logical clocks allow."""
-        sends = np.array(self._candidates[delivery])
-        got, sent = int(self._columns.row[delivery]), self._columns.row[sends]
-        fits = ~self._order.before_all(np.full(len(sends), delivery), sends) & self._fit_vectors(got, sent)
-        for counter in self._counters:
-            fits &= counter.earliest[sent] < counter.latest[got]
-        remaining = _unless_none(sends, fits)
-        if not self._has_version[delivery]:
-            return remaining
-        events = self._columns.events
-        fitting = [send for send in remaining if not _lacks_version(events[delivery], events[send])] or remaining
-        return list(dict.fromkeys((remaining[0], *fitting)))  # Versions order no events, so they prove no later copy.
+        return self._explaining(delivery, self._in_order(delivery))
 
     def by_times(self, delivery: int, *, assumed: bool) -> list[int]:
         """Return those whose timestamps also fit the bounds on delays; if `assumed`, by clocks that agree."""
-        sends = self.by_causes(delivery)
+        sends = self._in_order(delivery)
         row = self._columns.row
         for is_assumed, times in self._times.items():
             if assumed or not is_assumed:
@@ -96,7 +86,7 @@ class PossibleSends:
                         int(times.earliest[row[delivery]]) - self._max_delay, -FOREVER
                     )
                 sends = _unless_none(np.array(sends), fits)
-        return sends
+        return self._explaining(delivery, sends)
 
     def earliest(self, chosen: SendOf, *, assumed: bool) -> SendOf:
         """Replace each chosen copy by the first possible one, if that is later."""
@@ -116,30 +106,60 @@ class PossibleSends:
             (time.earliest[sent] <= time.latest[got]).all() for time in times
         )
 
-    def _fit_vectors(self, got: int, sent: Numbers) -> Marks:
-        """Return a mask of the sends that the receiver's next clock includes, and that explain its growth. By rows."""
-        columns = self._columns
-        rows = self._vector_rows
-        node = columns.node[got]
-        after = int(rows.searchsorted(got))
-        if after == len(rows) or columns.node[rows[after]] != node:
-            return np.ones(len(sent), bool)
-        vectors = columns.recorded_vectors
+    def _in_order(self, delivery: int) -> list[int]:
+        """Return the sends that can precede a delivery."""
+        sends = np.array(self._candidates[delivery])
+        got, sent = int(self._columns.row[delivery]), self._columns.row[sends]
+        fits = ~self._order.before_all(np.full(len(sends), delivery), sends)
+        for counter in self._counters:
+            fits &= counter.earliest[sent] < counter.latest[got]
+        if (after := self._next_vector(got)) is not None:
+            vectors = self._columns.recorded_vectors
+            last, is_known = self._last_vectors(sent)
+            fits &= ~is_known | (vectors[last] <= vectors[after]).all(axis=1)
+        return _unless_none(sends, fits)
+
+    def _explaining(self, delivery: int, sends: list[int]) -> list[int]:
+        """Return those that fit what the receiver learns. This comes last, so that it never overrules the order."""
+        row = self._columns.row
+        sends = _unless_none(np.array(sends), self._explain_growth(int(row[delivery]), row[sends]))
+        if not self._has_version[delivery]:
+            return sends
+        events = self._columns.events
+        fitting = [send for send in sends if not _lacks_version(events[delivery], events[send])] or sends
+        return list(dict.fromkeys((sends[0], *fitting)))  # Versions order no events, so they prove no later copy.
+
+    def _next_vector(self, row: int) -> int | None:
+        """Return the position among the vector clocks of the first one of a node at or after a row."""
+        rows, node = self._vector_rows, self._columns.node
+        after = int(rows.searchsorted(row))
+        return after if after < len(rows) and node[rows[after]] == node[row] else None
+
+    def _last_vectors(self, sent: Numbers) -> tuple[Numbers, Marks]:
+        """Return the positions of the last clocks at or before some rows, and whether they are of the same nodes."""
+        rows, node = self._vector_rows, self._columns.node
         last = rows.searchsorted(sent, "right") - 1
-        is_known = (last >= 0) & (columns.node[rows[last]] == columns.node[sent])
-        fits: Marks = ~is_known | (vectors[last] <= vectors[after]).all(axis=1)
+        return last, (last >= 0) & (node[rows[last]] == node[sent])
+
+    def _explain_growth(self, got: int, sent: Numbers) -> Marks:
+        """Return a mask of the sends that can have brought what the receiver's next clock adds. By rows."""
+        columns, rows = self._columns, self._vector_rows
+        if (after := self._next_vector(got)) is None:
+            return np.ones(len(sent), bool)
+        node, vectors = columns.node[got], columns.recorded_vectors
         is_first = not after or rows[after - 1] < columns.starts[node]
         start = columns.starts[node] if is_first else rows[after - 1] + 1
         before = np.zeros_like(vectors[after]) if is_first else vectors[after - 1]
         is_complete = not self._gaps or (rows[after] == start and vectors[after, node] == before[node] + 1)
-        if is_complete and self._merges[rows[after] + 1] - self._merges[start] == 1:  # Only this delivery adds to it.
-            learned = vectors[after] > before
-            learned[node] = False
-            fits &= (self._greatest_vectors(sent, last, is_known) >= vectors[after])[:, learned].all(axis=1)
+        is_only_source = is_complete and self._merges[rows[after] + 1] - self._merges[start] == 1
+        learned = (vectors[after] > before) & is_only_source
+        learned[node] = False
+        fits: Marks = (self._greatest_vectors(sent) >= vectors[after])[:, learned].all(axis=1)
         return fits
 
-    def _greatest_vectors(self, sent: Numbers, last: Numbers, is_known: Marks) -> Numbers:
-        """Bound the clocks of some rows by those around them. Where `is_known`, `last` is their node's last one."""
+    def _greatest_vectors(self, sent: Numbers) -> Numbers:
+        """Bound the clocks of some rows by those around them."""
+        last, is_known = self._last_vectors(sent)
         columns, rows, vectors = self._columns, self._vector_rows, self._columns.recorded_vectors
         node = columns.node[sent]
         start = np.where(is_known, rows[last] + 1, columns.starts[node])
@@ -161,6 +181,12 @@ class PossibleSends:
 def possible_sends(trace: Trace) -> PossibleSends:
     """Collect what a trace says about the sends of its ambiguous deliveries."""
     return PossibleSends(trace)
+
+
+def has_partial_vectors(trace: Trace) -> bool:
+    """Return whether only some events have vector clocks. These may prove a later copy than happens-before has."""
+    stamped = columns_of(trace).events.marks("vector")
+    return bool(stamped.any() and not stamped.all())
 
 
 def _lacks_version(delivery: Event, send: Event) -> bool:

@@ -33,7 +33,7 @@ from dscheck.traces.causality.known_order import (
     timestamp_orders,
 )
 from dscheck.traces.causality.messages import Matching, SendOf
-from dscheck.traces.causality.possible_sends import possible_sends
+from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
@@ -88,6 +88,11 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
     if finding.outcome is TraceOutcome.ACCEPTED and (fault := _timestamp_fault(trace, assumed=True)) is not None:
         reason = f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, _CLOCKS, finding.counts)
+    if finding.outcome is TraceOutcome.ACCEPTED and matching_of(trace).candidates and has_partial_vectors(trace):
+        sends = possible_sends(trace)
+        if not sends.allow_together(sends.earliest(matching_of(trace).edges(), assumed=False), assumed=True):
+            reason = "The copies that vector clocks prove do not fit other clocks. Give each send its own id."
+            return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind=_AMBIGUOUS, counts=finding.counts)
     return finding
 
 

@@ -29,7 +29,7 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, declares_causes_first, timestamp_orders
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
-from dscheck.traces.causality.possible_sends import possible_sends
+from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.unknown_senders import (
     confirmed_for_some_senders,
     has_relative_bounds,
@@ -230,9 +230,11 @@ def _orders(trace: Trace, *, assumed: bool) -> _Orders:
 
 
 def _with_timely_copies(trace: Trace, *, assumed: bool) -> HappensBefore | NoOrder:
-    """Add to happens-before the later copies that must have arrived, because the earlier ones exceed the delay."""
+    """Add to happens-before the later copies that must have arrived, by the maximum delay or by a vector clock."""
     order, matching = happens_before(trace), matching_of(trace)
-    if not matching.candidates or trace.header.delay_max is None or isinstance(order, NoOrder):
+    if not matching.candidates or isinstance(order, NoOrder):
+        return order
+    if trace.header.delay_max is None and not has_partial_vectors(trace):
         return order
     later = with_messages(order, possible_sends(trace).earliest(matching.edges(), assumed=assumed))
     return later if isinstance(later, HappensBefore) else order  # A cycle is for clock-bounds to report.

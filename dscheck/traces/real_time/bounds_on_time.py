@@ -16,7 +16,7 @@ from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import SendOf
-from dscheck.traces.causality.possible_sends import possible_sends
+from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.time_intervals import truncations
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
@@ -252,7 +252,7 @@ def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, sl
 def _messages(trace: Trace, model: ClockModel, scale: int, copies: Mapping[int, int], *, or_later: bool) -> _Part:
     """Bound the delays. A retransmitted message arrives after its first possible copy, and soon after its last."""
     matching = matching_of(trace)
-    is_bounded = model.delay_min or model.delay_max is not None
+    is_bounded = model.delay_min or model.delay_max is not None or has_partial_vectors(trace)
     fixed = {} if or_later else copies
     retransmitted = (got for got, sent in matching.ambiguous.items() if sent is not None and got not in fixed)
     possible = {got: itemgetter(0, -1)(possible_sends(trace).by_causes(got)) for got in retransmitted if is_bounded}

@@ -103,6 +103,18 @@ def without_first_clock(*receiver):
     return [header("duplicates"), *sender, *receiver]
 
 
+def shown_later(arrival, **fields):
+    """The next clock of the receiver counts the second copy."""
+    sends = [send("a", ts=0, vc={"a": 1}), send("a", ts=50, vc={"a": 2})]
+    return [header("duplicates", **fields), *sends, recv("b", ts=arrival), event("b", vc={"a": 2, "b": 1})]
+
+
+def relayed_without_clock(copy):
+    sends = [send("a", peer="b", vc={"a": 1}), send("a", "x"), send("a", peer="b", vc={"a": 3})]
+    relay = [recv("b"), send("b", "y"), event("b", vc={"a": copy, "b": 1})]
+    return [header("causal", "duplicates"), *sends, *relay, recv("c", "y"), recv("c", "x")]
+
+
 EXACT, DRIFT = {"skew": 0}, {"drift_ppm": 100}
 FIFO = header("fifo", "duplicates")
 OVERTAKEN = [FIFO, *two_versions(send("a", "n")), recv("b", "n")]
@@ -115,6 +127,11 @@ WRITE = [recv("b", ts=102), put("b", b=1)]
 SKEWED = header("duplicates", clock={"skew": 10}, delay={"max": 5})
 MULTICAST = [send("a", ts=0), send("b", ts=2), recv("c", ts=1), recv("d", ts=4), recv("d", ts=7)]
 VERDICTS = {
+    "the next clock proves a copy that is too late": (shown_later(9, clock=EXACT), 1),
+    "that copy is too late if the clocks agree": (shown_later(9), 3),
+    "that copy is on time": (shown_later(60), 0),
+    "the next clock proves a causal chain": (relayed_without_clock(3), 1),
+    "the next clock proves no causal chain": (relayed_without_clock(1), 0),
     "a clock proves a newer version": (without_first_clock(recv("b", vc={"a": 4, "b": 1}, **version(a=1))), 1),
     "the next clock proves it": (without_first_clock(recv("b", **version(a=1)), event("b", vc={"a": 4, "b": 1})), 1),
     "a clock allows the older version": (without_first_clock(recv("b", vc={"a": 2, "b": 1}, **version(a=1))), 0),
