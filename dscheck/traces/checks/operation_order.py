@@ -5,12 +5,15 @@ than any order that the run can have had. An acceptance must also hold where tie
 way that constrains most.
 """
 
+from contextlib import suppress
 from dataclasses import replace
+from itertools import count
 
 from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.definition import RunCheck
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import HistoryError, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.options import VerifyOptions
@@ -62,4 +65,15 @@ def violation_in_known_order(decide: RunCheck, trace: Trace, options: VerifyOpti
         return None
     seconds = options.timeout if options.timeout is not None else _CONFIRMATION_SECONDS
     finding = decide(known, replace(options, timeout=seconds))
+    if finding.kind == "malformed history":  # The operations of a process may now overlap, so they need ids.
+        with suppress(HistoryError):
+            finding = decide(in_known_order(_with_ids(trace)) or known, replace(options, timeout=seconds))
     return finding if finding.outcome is TraceOutcome.REJECTED else None
+
+
+def _with_ids(trace: Trace) -> Trace:
+    """Give each operation an id of its own. Raise `HistoryError` if the events cannot be paired."""
+    history = history_of(trace.events)
+    ids = {at: str(call) for call, end in zip(history.calls.data, history.ends.data, strict=True) for at in (call, end)}
+    positions = count()
+    return replace(trace, events=history.events.mapped(lambda event: replace(event, op=ids.get(next(positions)))))

@@ -470,3 +470,9 @@ def test_counter_says_that_it_rounds(amount, count, is_noted):
 def test_balances_may_be_numpy_numbers():
     reads = [("read", [np.float64(balance)]) for balance in (1.5, 1.5, 2.5)]
     assert observed(findings(reads, workload="bank")["workload"]) == {"wrong total": [2.5]}
+
+
+@pytest.mark.parametrize(("start", "outcome"), [(40, "rejected"), (21, "unknown")])
+def test_violation_is_confirmed_despite_skew_without_operation_ids(tmp_path, start, outcome):
+    calls = [("a", "add", 1, 1, 1), ("b", "add", 2, 2, 2), ("b", "add", 3, 3, 3), ("a", "add", 4, 20, 20)]
+    assert outcomes_with_times(tmp_path, "set", [*calls, ("c", "read", [1, 2, 3], start, start)], "2s") == [outcome]
