@@ -21,7 +21,7 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.joined_traces import Part, joined
-from dscheck.traces.formats.mapping.field_mapping import skips_unmatched
+from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines

@@ -9,7 +9,7 @@ from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.event import GROUP_NAMES, GROUP_SYNONYMS, REPORTED_LEADER, RESIGNED, Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.role_names import ARROW, is_leader
-from dscheck.traces.formats.mapping.field_mapping import as_text
+from dscheck.traces.formats.mapping.expressions import as_text
 
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:

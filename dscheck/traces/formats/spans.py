@@ -21,7 +21,9 @@ from dscheck.traces.events.event import EventKind, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import conflicting_keys
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
@@ -226,7 +228,7 @@ def trace_of_spans(
         spans = _with_replicas_as_nodes(spans)
         states = SpanStates(spans)
     invalid = SkippedLines(file, permitted=options.unmatched == "skip")
-    for problem in mapping.doubts():
+    for problem in mapping_doubts(mapping):
         invalid.doubt(0, problem)
     builder = EventBuilder()
     events = EventList(options.unread)
@@ -246,7 +248,7 @@ def trace_of_spans(
     if is_reordered:
         notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
     if maps_attributes(mapping):
-        notes = (*notes, *mapping.unfitted({"name", *(key for span in spans for key in span.attributes)}))
+        notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
     if repeated:
         was = (
             "1 span was delivered twice and counts"

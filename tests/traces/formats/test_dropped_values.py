@@ -112,9 +112,10 @@ def test_repeated_column_of_cloudwatch_is_an_error(verify):
     assert "two columns have the same name" in report.errors[0].message
 
 
-def test_comment_after_a_translation_is_an_error(verify):
+def test_comment_after_a_translation_makes_the_result_unknown(verify):
     report = verify(ROLES, mapping="keep = action\n  x -> false # a dry run")
-    assert "comment" in report.errors[0].message
+    assert report.outcome == "unknown"
+    assert "give a comment a line of its own" in " ".join(report.text.split())
 
 
 def test_mapped_attribute_of_a_resource_is_called_unread(verify):

@@ -15,7 +15,7 @@ from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.recorded_values import Map, Tuple
 from dscheck.traces.formats.edn import values
 from dscheck.traces.formats.fields import KINDS
-from dscheck.traces.formats.mapping.field_mapping import parse_mapping
+from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.readers import READERS, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source, source_of

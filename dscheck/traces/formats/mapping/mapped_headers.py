@@ -4,7 +4,8 @@ from dataclasses import replace
 
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.formats.mapping.field_mapping import ABSENT, mapping_of
+from dscheck.traces.formats.mapping.expressions import ABSENT
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions
 
 _FOR_READING = ("unit", "nodes", "sort")  # These header fields say how to read the events, so they come too late.

@@ -12,9 +12,9 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.header_fields import GUESSED
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.mapping.field_mapping import mapping_of, with_mapped_settings
 from dscheck.traces.formats.mapping.log_pattern import compiled
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.readers import (
     cloudwatch,

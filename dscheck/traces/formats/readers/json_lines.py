@@ -38,7 +38,7 @@ from dscheck.traces.formats.json_text import (
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.mapping.field_mapping import mapping_of, with_mapped_settings
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice

@@ -17,7 +17,8 @@ from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, OPERATIONS_SORTED, SORTED, in_order_of_time
-from dscheck.traces.formats.mapping.field_mapping import mapping_of
+from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
@@ -122,7 +123,7 @@ class MappedReader:
         events = self._events(self._with_nodes(self._translated(records)))
         if not events:
             self._report_no_events()
-        for problem in self.mapping.doubts():
+        for problem in mapping_doubts(self.mapping):
             self.skipped.doubt(0, problem)
         self._assign_claims()
         claims = [(Place(self._file, line), problem) for line, problem in self._claims.unconfirmed()]
@@ -155,7 +156,7 @@ class MappedReader:
             *order_notes,
             *clock_notes,
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
-            *self.mapping.unfitted(self._keys(), of_operations=OPERATIONS_SORTED in self._notes),
+            *mapping_notes(self.mapping, self._keys(), of_operations=OPERATIONS_SORTED in self._notes),
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)

@@ -20,8 +20,10 @@ from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHead
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping, mapping_of
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
+from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
@@ -137,10 +139,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             traces.append(reader.skipped.attach_to(trace))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
-    for problem in mapping.doubts():
+    for problem in mapping_doubts(mapping):
         between.doubt(0, problem)
     traces[0] = between.attach_to(traces[0])
-    unused = replace(mapping, keep=()).unfitted(list(expression.groupindex))  # ShiViz logs keep every event
+    unused = mapping_notes(replace(mapping, keep=()), list(expression.groupindex))  # ShiViz logs keep every event
     return tuple(replace(trace, notes=with_total_count((*trace.notes, *unused))) for trace in traces)
 
 

@@ -8,8 +8,8 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.formats.mapping.field_mapping import mapping_of
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, system_lines

@@ -12,7 +12,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
-from dscheck.traces.formats.mapping.field_mapping import parse_mapping
+from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,

@@ -8,7 +8,9 @@ import re
 from functools import cache
 from itertools import islice
 
-from dscheck.traces.formats.mapping.field_mapping import ABSENT, FieldMapping, parse_mapping
+from dscheck.traces.formats.mapping.expressions import ABSENT
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_mapping_text
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim
 from dscheck.traces.formats.service_logs.log_fields import ROLE_WORDS

@@ -11,7 +11,7 @@ import pytest
 
 from dscheck.traces.events.event import TraceHeader
 from dscheck.traces.finding import TraceFinding
-from dscheck.traces.formats.mapping.field_mapping import parse_mapping
+from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify

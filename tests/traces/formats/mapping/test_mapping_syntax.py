@@ -4,7 +4,7 @@ import pytest
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
-from dscheck.traces.formats.mapping.field_mapping import parse_mapping
+from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from tests.support.log_mappings import CCF, ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
 from tests.support.log_reading import one, refused
 from tests.support.log_samples import NDJSON, NDJSON_MAPPING

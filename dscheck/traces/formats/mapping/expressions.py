@@ -1,0 +1,232 @@
+"""The expressions of a mapping file: paths, constants, functions, concatenations and translations.
+
+Each is parsed to a function that computes its value for a logged record.
+"""
+
+import json
+import re
+from collections.abc import Callable, Mapping
+from dataclasses import field
+from typing import Any
+
+from dscheck.record import mutable
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.header_fields import (
+    constant,
+)
+from dscheck.traces.formats.json_text import DECODER
+from dscheck.traces.formats.timestamps import (
+    Seconds,
+    date_in_nanoseconds,
+    seconds_in_nanoseconds,
+)
+
+ABSENT: Any = object()
+NULL: Any = object()  # what a path finds where the record has null
+_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
+_FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
+_HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
+_JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
+_SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
+Term = Callable[[Mapping[str, Any], str], Any]
+
+
+@mutable
+class MappingLine:
+    """A line of a mapping file, and whether it has been used.
+
+    Attributes:
+        path: the first key of its path, or empty.
+        fits: it has matched at least one record.
+        untranslated: for a rule, the first value that none of its translations matched.
+        drops_null: for a rule, it has found a null, which it treats as absent.
+        invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
+    """
+
+    number: int
+    text: str
+    path: str = ""
+    fits: bool = field(default=False, compare=False)
+    untranslated: str | None = field(default=None, compare=False)
+    drops_null: bool = field(default=False, compare=False)
+    invalid_json: str = field(default="", compare=False)
+
+
+def as_text(value: Any) -> str:
+    """Return a string unchanged, and any other value as JSON with sorted keys."""
+    return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
+
+
+def expression(text: str, place: Place, line: MappingLine, *, is_time: bool = False) -> Term:
+    """Parse the right side of a rule, which is one term or several that are joined by `+`.
+
+    Args:
+        is_time: the rule gives a timestamp.
+
+    Raises:
+        TraceError: a path is invalid.
+    """
+    function = _FUNCTION.fullmatch(text)
+    if is_time and function and function[1] != "own" and " + " not in text:
+        return _timestamp(function[1], _path(function[2], place, line))
+    return _joined([_term(word.strip(), place, line) for word in text.split(" + ")])
+
+
+def first_key(text: str) -> str:
+    """Return the key at which the first path of an expression begins, or an empty string."""
+    path = _SEGMENT.match(text.partition("(")[2] or text)
+    return path[0].strip(" )") if path else ""
+
+
+def paths_in(text: str) -> list[str]:
+    """Return the paths in the terms of an expression, without quotes. A single string in quotes is a constant."""
+    terms = map(str.strip, text.split(" + "))
+    return [_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms if not re.fullmatch('"[^"]*"', term)]
+
+
+def _timestamp(function: str, look_up: Term) -> Term:
+    """Validate the argument of `date` or `seconds`, but leave it to the reader, which keeps its resolution and zone."""
+
+    def written(of: Mapping[str, Any], node: str) -> Any:
+        found = look_up(of, node)
+        if found is ABSENT or found is NULL:
+            return found
+        if function == "date":
+            date_in_nanoseconds(found)
+            return found
+        seconds_in_nanoseconds(found)
+        return Seconds(found)
+
+    return written
+
+
+def _joined(terms: list[Term]) -> Term:
+    """Concatenate terms as a string. A single term keeps its type."""
+    if len(terms) == 1:
+        return terms[0]
+
+    def joined(of: Mapping[str, Any], node: str) -> Any:
+        text = ""
+        for term in terms:
+            value = term(of, node)
+            if value.__class__ is str:
+                text += value
+            elif value is ABSENT or value is NULL:
+                return value
+            else:
+                text += as_text(value)
+        return text
+
+    return joined
+
+
+def _term(text: str, place: Place, line: MappingLine) -> Term:
+    function = _FUNCTION.fullmatch(text)
+    if function:
+        look_up = _path(function[2], place, line)
+        if function[1] == "own":
+            return lambda of, node: _own(look_up(of, node), node)
+        convert = date_in_nanoseconds if function[1] == "date" else seconds_in_nanoseconds
+        return lambda of, node: found if (found := look_up(of, node)) in (ABSENT, NULL) else convert(found)
+    try:
+        value = DECODER.decode(text)
+    except (ValueError, RecursionError):
+        return _path(text, place, line)
+    return lambda _, __: value
+
+
+def _own(vector: Any, node: str) -> Any:
+    if not isinstance(vector, dict):
+        return NULL if vector is NULL else ABSENT
+    return vector.get(node, ABSENT)
+
+
+def _path(text: str, place: Place, line: MappingLine) -> Term:
+    segments = _SEGMENT.findall(text)
+    if not segments or ".".join(segments) != text:
+        raise TraceError(place, f"invalid path: {shortened(text)}", "write keys joined by dots, such as event.msg.from")
+    try:
+        names = [json.loads(segment) if segment.startswith('"') else segment for segment in segments]
+    except ValueError as error:
+        raise TraceError(place, f"invalid path: {shortened(text)} ({error})") from None
+
+    if len(names) == 1:
+        only = names[0]
+        return lambda of, _: NULL if (found := of.get(only, ABSENT)) is None else found
+
+    dotted = {".".join(names[start:end]) for end in range(len(names) + 1) for start in range(end - 1)}
+
+    def look_up(of: Mapping[str, Any], _: str) -> Any:
+        found: Any = of
+        for name in names:
+            if found.__class__ is str and found.lstrip()[:1] in ("[", "{"):  # JSON in a string or a regex group
+                found = constant(found)
+                if found.__class__ is str and _JSON_OBJECT.match(found) and f'"{name}"' in found:
+                    line.invalid_json = line.invalid_json or found
+            if isinstance(found, dict) and name in found:
+                found = found[name]
+            elif isinstance(found, list) and name.isdecimal() and name.isascii() and int(name[:9]) < len(found):
+                found = found[int(name[:9])]
+            else:
+                # logfmt has flat keys with dots in them, and ECS mixes them with objects
+                is_nested = isinstance(found, dict) and not found.keys().isdisjoint(dotted)
+                flat = _at_dotted_keys(of, names) if is_nested or not of.keys().isdisjoint(dotted) else ABSENT
+                found = None if found is None and flat is ABSENT else flat  # as for `leader.id` without a leader
+                break
+        return NULL if found is None else found
+
+    return look_up
+
+
+def _at_dotted_keys(of: Any, names: list[str]) -> Any:
+    """Return the value at a path, several of whose names may form one key, or ABSENT."""
+    if not names:
+        return of
+    of = constant(of) if isinstance(of, str) else of
+    of = {str(at): element for at, element in enumerate(of)} if isinstance(of, list) else of
+    for at in range(1, len(names) + 1) if isinstance(of, Mapping) else ():
+        if (key := ".".join(names[:at])) in of and (found := _at_dotted_keys(of[key], names[at:])) is not ABSENT:
+            return found
+    return ABSENT
+
+
+def _substituted(found: re.Match[str], written: str) -> Any:
+    """Return the value of a translation with the groups of its match. `hex(…)` reads a hexadecimal number."""
+    text = found.expand(written)
+    number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
+    return constant(text) if number is None else int(number[1], 16)
+
+
+def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bool]:
+    """Split `PATTERN -> VALUE`, and say whether the pattern is written as a regular expression."""
+    pattern, arrow, written = text.rpartition("->")
+    pattern = pattern.strip()
+    written = written.strip()
+    if not arrow or not pattern:
+        raise TraceError(place, f"expected `pattern -> value`, found {shortened(text)}")
+    regular = len(pattern) > 1 and pattern.startswith("/") and pattern.endswith("/")
+    source = pattern[1:-1] if regular else ".*".join(map(re.escape, pattern.split("*")))
+    try:
+        compiled = re.compile(source, re.DOTALL)
+        if regular:
+            re.sub(compiled, written, "")  # raises if the replacement refers to a missing group
+    except (re.error, RecursionError, OverflowError, IndexError) as error:
+        raise TraceError(place, f"the pattern {shortened(pattern)} is invalid: {error}") from None
+    return compiled, written, regular
+
+
+def translation(text: str, place: Place) -> Callable[[str, Any], Any]:
+    """Parse a line of the form `PATTERN -> VALUE`."""
+    compiled, written, regular = pattern_and_value(text, place)
+    value = constant(written)
+
+    def translated(of: str, original: Any) -> Any:
+        if regular:
+            found = compiled.search(of)
+            return ABSENT if found is None else original if written == "=" else _substituted(found, written)
+        if compiled.fullmatch(of) is None:
+            return ABSENT
+        return original if written == "=" else value
+
+    return translated

@@ -1,0 +1,92 @@
+"""Reports what the rules of a mapping file did not match or could not read.
+
+A misspelled path would otherwise disable a check silently.
+"""
+
+import re
+from collections.abc import Collection, Iterable, Iterator
+
+from dscheck.spelling import closest
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
+from dscheck.traces.formats.mapping.expressions import MappingLine
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
+
+_MAX_NOTES = 12
+_NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
+_COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
+
+
+def mapping_notes(mapping: FieldMapping, names: Collection[str], *, of_operations: bool = False) -> tuple[str, ...]:
+    """Return notes on unused rules and fields. `names` are the keys seen in the records.
+
+    Args:
+        of_operations: the records are whole operations, where a missing outcome or result has a meaning.
+    """
+    if mapping.detect is not None:  # no log has every message of a system
+        return ()
+    rules = (*mapping.rules, *mapping.header_rules, *mapping.keep)
+    notes = _unused_line_notes(mapping.file, [rule.lines for rule in rules], names)
+    decisive = ("role", "hold", "f", *(("kind", *FIELDS_OF_OPERATIONS) if of_operations else ()))
+    for rule in (rule for rule in mapping.rules if rule.name in decisive):
+        first, *translations = rule.lines
+        if first.untranslated is not None and all(line.fits for line in translations):  # otherwise quoted above
+            example = shortened(first.untranslated)
+            notes = (
+                *notes,
+                f"{mapping.file}:{first.number}: values such as {example} match no translation of `{rule.name}`.",
+            )
+    # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
+    values = [rule for rule in mapping.rules if rule.name == "value"]
+    values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]
+    of_spec = ("vars.", "vars_before.", "args.", "other.")
+    parts = [rule for rule in mapping.rules if rule.name.startswith(of_spec) and rule.name not in _NEVER_NULL]
+    if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.lines[0].drops_null):
+        notes = (*notes, f"In these lines of {mapping.file}, null is assumed to mean no value, not `none`: {lines}.")
+    for name, keys in (("term", ("term",)), ("group", GROUP_NAMES)):
+        key = next((key for key in keys if key in names), None)
+        if not mapping.is_partial and "role" in mapping.fields and key and name not in mapping.fields:
+            notes = (*notes, f"{mapping.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
+    return notes
+
+
+def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:
+    """Yield what the rules could not read in the records so far, as predicates of sentences about their file."""
+    for line in (rule.lines[0] for rule in (*mapping.rules, *mapping.keep) if rule.lines[0].invalid_json):
+        yield f"has invalid JSON where {mapping.file}:{line.number} reads a string: {shortened(line.invalid_json)}"
+    for line in (line for rule in (*mapping.rules, *mapping.keep) for line in rule.lines[1:] if line.fits):
+        if _COMMENT.match(line.text.rpartition("->")[2].strip()):
+            remedy = "give a comment a line of its own, or quote the value"
+            yield f"gets a value from {mapping.file}:{line.number} that includes the text after `#`; {remedy}"
+
+
+def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], names: Iterable[str]) -> tuple[str, ...]:
+    """Return a note for each line that matched no record.
+
+    Args:
+        rules: for each rule, its own line followed by those of its translations.
+        names: the keys seen in the records, for spelling suggestions.
+    """
+    known = list(names)
+    notes: dict[int, str] = {}
+    for first, *translations in rules:
+        if not first.fits:
+            near = closest(first.path, known) if first.path and first.path not in known else ""
+            hint = f": did you mean `{near}`?" if near else "."
+            also = f" (and lines {translations[0].number} to {translations[-1].number})" if translations else ""
+            notes[first.number] = (
+                f"{file}:{first.number}: no record has a value for `{shortened(first.text)[1:-1]}`{also}{hint}"
+            )
+            continue
+        for translation in translations:
+            if not translation.fits:
+                hint = "" if first.untranslated is None else f"; no translation matches {shortened(first.untranslated)}"
+                notes[translation.number] = (
+                    f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`{hint}."
+                )
+    ordered_notes = [notes[number] for number in sorted(notes)]
+    if len(ordered_notes) > _MAX_NOTES:
+        more = ", ".join(map(str, sorted(notes)[_MAX_NOTES:]))
+        ordered_notes[_MAX_NOTES:] = [f"No record matches these lines of {file} either: {more}."]
+    return tuple(ordered_notes)
