@@ -1,8 +1,7 @@
 """The trace of a simulated run, as records of the native format."""
 
 import sys
-from collections.abc import Callable, Mapping
-from functools import partial
+from collections.abc import Callable, Collection, Mapping
 from hashlib import sha256
 from itertools import count
 from typing import Any
@@ -26,6 +25,7 @@ class EventLog:
     """Collects events, and decodes the bytes that nodes send into messages.
 
     Attributes:
+        digested: the records as a saved schedule hashes them. Its format fixes the effects of a crash.
         payloads: a hash of all bytes sent, for the comparison of repeated runs.
         traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket, and which of
             "tcp" and "udp" have carried data. "listen" and "accept" also appear with the node, as in "listen a".
@@ -37,6 +37,7 @@ class EventLog:
         """`needs_messages` makes the decoders mandatory, because a spec will be matched with their output."""
         self.journal = journal
         self.records: list[Record] = []
+        self.digested: list[Record] = []
         self.operation_ids = count(1)
         self.payloads = sha256()
         self.traffic: set[str] = set()
@@ -63,23 +64,19 @@ class EventLog:
         if fields.get("node", host.name) != host.name:
             self.caveats.add("a node that `record(node=…)` names, which is one node whoever records, and never crashes")
         self.records.append({"node": host.name, **fields})
+        self.digested.append(self.records[-1])
 
     def node_crashed(self, host: Host) -> None:
         """Record a crash and the restart. The crash ends the node's role in each group, and its use of locks."""
         own = [event for event in self.records if event["node"] == host.name]
         self.add(host, action="crash")
-        if self._needs_messages:
-            add = partial(self.add, host, action=CRASH_EFFECT)
-        else:
-            add = partial(self.add, host)
+        self.digested += [{"node": host.name, **end} for end in (*_releases(own), *_resignations(own, ()))]
+        if not self._needs_messages:
             own = [_variables_as_fields(event) | event for event in own]
-        uses = {str(event["lock"]): event for event in own if "lock" in event and event.get("hold") is not None}
-        for event in uses.values():
-            if event["hold"]:
-                add(lock=event["lock"], hold=False)
-        groups = [{name: event[name] for name in GROUP_NAMES if name in event} for event in own if "role" in event]
-        for group in {repr(group): group for group in groups}.values():
-            add(role="follower", **group)
+        uses = [event for event in own if event.get("hold") is not None]
+        action = {"action": CRASH_EFFECT} if self._needs_messages else {}
+        ends = (*_releases(uses), *_resignations(own, GROUP_NAMES))
+        self.records += [{"node": host.name, **action, **end} for end in ends]
         self.add(host, action="recover")
 
     def message_sent(self, source: Host, target: Host, data: bytes) -> tuple[str, ...]:
@@ -90,7 +87,7 @@ class EventLog:
         fields = self._decode(data)
         if fields is None:
             return ()
-        message_id = f"{fields['message']}#{len(self.records)}"
+        message_id = f"{fields['message']}#{len(self.digested)}"
         self.add(source, kind="send", msg=message_id, peer=target.name, **fields)
         return (message_id,)
 
@@ -130,6 +127,18 @@ def is_simulated_id(message_id: object) -> bool:
     """Return whether a message id has the form that `EventLog.message_sent` gives it."""
     _, mark, number = str(message_id).rpartition("#")
     return bool(mark) and number.isdecimal()
+
+
+def _releases(events: list[Record]) -> list[Record]:
+    """Return a release of each lock whose last event holds it."""
+    last = {str(event["lock"]): event for event in events if "lock" in event}
+    return [{"lock": event["lock"], "hold": False} for event in last.values() if event.get("hold")]
+
+
+def _resignations(events: list[Record], names: Collection[str]) -> list[Record]:
+    """Return the end of the role in each group, which the fields `names` identify."""
+    groups = [{name: event[name] for name in names if name in event} for event in events if "role" in event]
+    return [{"role": "follower", **group} for group in {repr(group): group for group in groups}.values()]
 
 
 def _variables_as_fields(event: Record) -> Record:

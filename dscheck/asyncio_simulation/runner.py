@@ -211,7 +211,7 @@ class Runner:
                     cluster.separate_origins()
                 error = _error_of(scheduler.run)
                 # Cleaning up is not part of the run, so everything is copied before it.
-                outcome = (chooser.history, log.records, cluster.network.now, log.payloads.digest())
+                outcome = (chooser.history, log.digested, cluster.network.now, log.payloads.digest())
                 readers = sum(host.has_read_monotonic for host in cluster.network.hosts.values())
                 return Run(
                     schedule=replace(schedule, deviations=tuple(chooser.deviations)),

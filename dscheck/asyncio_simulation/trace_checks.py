@@ -88,7 +88,7 @@ def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
     if event.get("kind") == "recv":
         return others
     if event.get("kind") == "send" and not has_spec:
-        return others - {"args"}
+        return others - {"args"} if is_simulated_id(event.get("msg")) else others
     return set() if has_spec or event.get("action") in ("crash", "recover") else event.keys() & _SPEC_FIELDS
 
 
@@ -140,7 +140,8 @@ class TraceChecks:
         self._note_omissions(records, clocked)
         if self.has_spec:
             steps = [{**event, "msg": None} for event in records if event.get("kind") != "recv"]
-            verdict = self._cached(partial(self._conformance, has_steps=any(map(_is_protocol_step, steps))), steps)
+            validate = partial(self._conformance, has_steps=any(map(_is_protocol_step, steps)))
+            verdict = self._cached(CONFORMANCE, validate, steps)
             if verdict != Verdict():
                 return verdict
         # Without a spec, variables can name a role or a lock. Those of a message need not, so they demand no check.
@@ -152,7 +153,7 @@ class TraceChecks:
         self._example = next(filterfalse(is_step, _without_messages(records, clocked, set())), self._example)
         # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
-        return self._cached(self._built_in, [*others, *local])
+        return self._cached("built-in", self._built_in, [*others, *local])
 
     def _note_omissions(self, records: list[Record], clocked: set[str]) -> None:
         """Remember the recorded fields and the messages that no check sees."""
@@ -214,12 +215,12 @@ class TraceChecks:
             raise ValueError("`node.record` takes an event, not the header of a trace; omit `format`")
         return trace
 
-    def _cached(self, run: Callable[[Trace], Verdict], records: list[Record]) -> Verdict:
+    def _cached(self, name: str, run: Callable[[Trace], Verdict], records: list[Record]) -> Verdict:
         if not records:
             return Verdict()
         try:
             # `repr` can omit fields and abbreviate values. A pickle also shows which objects are the initial one.
-            key = sha256(pickle.dumps((self._initial, records))).digest()
+            key = sha256(pickle.dumps((name, self._initial, records))).digest()
         except (pickle.PicklingError, AttributeError, TypeError):  # as for the instances of a local class
             return run(self.trace(records))
         if key not in self._verdicts:

@@ -986,14 +986,21 @@ def test_a_crash_releases_a_lock_that_is_recorded_in_variables():
     assert explore_events({"a": events}, crash=1).checks == ("mutual-exclusion",)
 
 
+WIN = """protocol Win
+process A:
+    var role: follower | leader = follower
+    action win when role == follower:
+        role = leader
+faults:
+    crash up to 1 of A
+    recover up to 1 of A
+"""
+
+
 @pytest.mark.second_tier
 def test_the_end_of_a_role_in_a_crash_is_no_step_of_the_spec(tmp_path):
     spec = tmp_path / "win.dsc"
-    spec.write_text(
-        "protocol Win\nprocess A:\n    var role: follower | leader = follower\n"
-        "    action win when role == follower:\n        role = leader\n"
-        "faults:\n    crash up to 1 of A\n    recover up to 1 of A\n"
-    )
+    spec.write_text(WIN)
     result = explore_events({"A": [{"action": "win", **LEADER}]}, spec, crash=1)
     assert result.checks == ("conformance", "single-leader")
 
@@ -1005,3 +1012,62 @@ def test_a_pass_says_that_an_event_names_another_node():
 def test_a_node_needs_a_string_as_its_name():
     with pytest.raises(TypeError, match="pass '1'"):
         explore_events({1: []})
+
+
+def test_a_pass_says_that_the_arguments_of_a_recorded_send_need_a_spec():
+    result = explore_events({"a": [LEADER], "b": [{"kind": "send", "args": LEADER}]}, bound=0)
+    assert "compared with no spec: `args`" in str(result)
+
+
+def test_the_verdict_of_conformance_is_not_reused_for_the_other_checks(tmp_path):
+    spec = tmp_path / "tick.dsc"
+    spec.write_text("protocol Tick\nprocess A:\n    var n: 0..1 = 0\n    action tick:\n        n = 1\n")
+
+    async def main(node):
+        if time.time() == 1_700_000_000:  # Only a skewed clock leads to the operations.
+            node.record(action="tick", **LEADER)
+            return
+        for kind, f, value in [("invoke", "write", 1), ("ok", "write", 1), ("invoke", "read", None), ("ok", "read", 2)]:
+            node.record(kind=kind, f=f, value=value, msg=None)
+
+    with pytest.raises(SimulationFailure, match="rejected by linearizability"):
+        assert_explored(lambda world: world.node("A", main), spec, skew=1, samples=0)
+
+
+@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the loop's iterations depend on the version of Python")
+@pytest.mark.parametrize(
+    ("has_spec", "events", "digest"),
+    [
+        (
+            True,
+            [{"action": "win", **LEADER}],
+            "c544189a5d6f1da34f9caebabcde45320e229f76ad686d7d3fd5e8b485a5dcc0",
+        ),
+        (
+            True,
+            [{"action": "win", "lock": "L", "hold": True}],
+            "d178d8047972dc67d681723ca80bce99fa5a082605598f13c049c46b8d7a53c8",
+        ),
+        (
+            False,
+            [{**LEADER, "group": "x"}, {**LEADER, "group": "y"}, {"vars": {"lock": "L", "hold": True}}],
+            "f24c1b3069c0c08cf183271de70262ec6e45f63a70debae26c5b4fcc566a0704",
+        ),
+    ],
+)
+def test_a_released_schedule_with_a_crash_replays_exactly(tmp_path, monkeypatch, has_spec, events, digest):
+    async def main(node):
+        assert not node.disk
+        node.disk["started"] = True
+        for event in events:
+            node.record(**event)
+        await asyncio.sleep(1)
+
+    spec = tmp_path / "win.dsc"
+    spec.write_text(WIN)
+    deviations = '[[[["wait", ""], 1], ["crash", "A"]]]'
+    saved = tmp_path / "old.schedule"
+    saved.write_text(f'{{"format": "dscheck-schedule/1", "seed": 0, "deviations": {deviations}, "digest": "{digest}"}}')
+    monkeypatch.setenv("DSCHECK_REPLAY", str(saved))
+    with pytest.raises(SimulationFailure, match="replayed exactly"):
+        assert_explored(lambda world: world.node("A", main, restart=True), spec if has_spec else None, crash=1)
