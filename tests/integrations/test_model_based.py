@@ -505,3 +505,42 @@ def test_a_start_that_fails_in_the_spec_causes_a_warning(tmp_path):
     spec.write_text(f"protocol Start\nprocess P:\n    var n: 0..1 = 0\n{start}    action tick:\n        n = 1 - n\n")
     with pytest.warns(UserWarning, match="some initial states of Start fail"):
         dscheck.drive(SimpleNamespace(tick=print, observe=lambda: {"P.n": 0}), spec, [])
+
+
+MAIL = """protocol Mail
+message Letter
+process A:
+    var has_sent: bool = false
+    action post when not has_sent:
+        has_sent = true
+        send Letter to B
+process B:
+    var has_read: bool = false
+    on Letter:
+        has_read = true
+network:
+    loss up to 1
+faults:
+    crash up to 1 of A
+    recover up to 1 of A
+"""
+
+
+@pytest.mark.parametrize(
+    ("claim", "steps", "observed", "outcome"),
+    [
+        ("", ["A crashes"], {"A.up": False}, "accepted"),
+        ("", ["A post"], {"B.has_read": False}, "accepted"),
+        ("", ["A post"], {"A.has_sent": False}, "rejected"),
+        ("invariant unread: not B.has_read", ["A post"], {"A.has_sent": True}, "accepted"),
+        ("invariant unread: not B.has_read", ["A post"], {"B.has_read": True}, "rejected"),
+    ],
+)
+def test_a_failure_says_if_verify_does_not_reproduce_it(tmp_path, claim, steps, observed, outcome):
+    spec, saved = tmp_path / "mail.dsc", tmp_path / "saved.jsonl"
+    spec.write_text(f"{MAIL}{claim}\n")
+    adapter = SimpleNamespace(post=print, crash=print, observe=iter([{"A.up": True}, observed]).__next__)
+    with pytest.raises((Deviation, PropertyBroken)) as failure:
+        dscheck.drive(adapter, spec, steps, spontaneous=["recover", "on Letter"], left_out=["loss"], save_to=saved)
+    assert dscheck.verify(saved).outcome == outcome
+    assert ("does not reproduce" in str(failure.value)) == (outcome == "accepted")

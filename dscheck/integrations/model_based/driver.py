@@ -34,6 +34,10 @@ from dscheck.traces.runner.specs import STEPPER
 MAX_CANDIDATE_STATES = 20_000
 _FIRST_LINE = 2  # Line 1 of a trace file is the header.
 _SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
+_NOT_REPRODUCED = (
+    "\nnote: `dscheck verify` does not reproduce this failure. It needs a step to check, "
+    "never requires a fault, and allows unrecorded loss and duplication."
+)
 
 
 class Deviation(AssertionError):
@@ -195,6 +199,8 @@ class Driver:
             values = self.runs.values(next(iter(self._possible)))
             states = "\n".join(f"  {key} = {value}" for key, value in values.items())
             message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{_after(self._events)}"
+            if self._save_to is not None and _rejection(self.runs, self.trace, self._roles, invariants=True) is None:
+                message += _NOT_REPRODUCED
             with self._save_on_failure():
                 raise PropertyBroken(message)
 
@@ -477,12 +483,18 @@ def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str,
     """Explain why no spec state matches the observation, as `dscheck verify` would."""
     protocol = runs.system.protocol
     if not trace.events:
-        return f"{protocol} has no initial state that matches the implementation: {_shown(values)}"
+        return f"{protocol} has no initial state that matches the implementation: {_shown(values)}{_NOT_REPRODUCED}"
+    rejection = _rejection(runs, trace, roles, invariants=False)
+    reason = rejection or f"{protocol} has no state with {_shown(values)}"
+    note = "" if rejection else _NOT_REPRODUCED
+    return f"the implementation deviates from {protocol}\n{reason}{_after(trace.events)}{note}"
+
+
+def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) -> str | None:
+    """Return the reason for which `dscheck verify` rejects a trace, or None if it does not."""
     hidden = sorted(roles.spontaneous)
-    finding = conforms(trace, runs.system, make=STEPPER, steps=runs.steps, hidden=hidden, invariants=False)
-    rejected = finding.outcome is TraceOutcome.REJECTED
-    reason = finding.reason if rejected else f"{protocol} has no state with {_shown(values)}"
-    return f"the implementation deviates from {protocol}\n{reason}{_after(trace.events)}"
+    finding = conforms(trace, runs.system, make=STEPPER, steps=runs.steps, hidden=hidden, invariants=invariants)
+    return finding.reason if finding.outcome is TraceOutcome.REJECTED else None
 
 
 def _after(events: Iterable[Event]) -> str:
