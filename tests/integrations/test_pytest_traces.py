@@ -173,6 +173,7 @@ def test_compressed(put, run, pytester):
         ("expect = 3", "*luck.trace.toml: `expect` is 3, which is not a string"),
         ('line = "six"', "*`line` is 'six', which is not a number"),
         ("line = 6", "*so they need `expect = *rejected*"),
+        ("initial = [2020-01-01]", "*`initial` contains a date or a time; put it in quotes"),
         ("expect = ", "*luck.trace.toml is not valid TOML:*"),
         ('checks = "causality"', "*`checks` is 'causality', which is not a list of strings"),
         ('mapping = "gone.map"', "*gone.map cannot be read: No such file or directory"),
@@ -476,3 +477,13 @@ def test_an_invalid_entry_of_a_sidecar_table_is_refused(pytester, put, text, phr
     (pytester.path / "a.trace.toml").write_text(text)
     with pytest.raises(WrongSidecar, match=phrase):
         expected_of(trace, trace)
+
+
+@pytest.mark.parametrize("key", ["ignore", "ignored"])
+def test_the_ignored_actions_of_a_sidecar_extend_those_of_the_header(run, pytester, key):
+    header = {"format": "dscheck-trace/1", "spec": "door.dsc", key: ["knock"]}
+    events = [{"node": "P", "action": action} for action in ("knock", "ring", "unlock")]
+    (pytester.path / "door.dsc").write_text(DOOR)
+    (pytester.path / "door.trace.jsonl").write_text("".join(f"{json.dumps(line)}\n" for line in (header, *events)))
+    (pytester.path / "door.trace.toml").write_text('ignored = ["ring"]\nexpect = "rejected"\n')
+    run("door.trace.jsonl").stdout.fnmatch_lines(["not met: accepted, where rejected is expected"])

@@ -133,7 +133,9 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
     _refuse_renamed_check(table, specs, shown)
     headers = [header.other for _, header in found]
-    table = {**_expectation_in(headers, table, shown), **({} if is_sidecar else _ignored_in(headers, shown)), **table}
+    table = {**_expectation_in(headers, table, shown), **table}
+    if not is_sidecar and (ignored := _ignored_in(headers, shown)):
+        table["ignored"] = [*ignored, *table.get("ignored", ())]
     return _expected(traces, (sidecar, *map(Path, sorted(specs))), shown, table, reading, timeout)
 
 
@@ -290,6 +292,8 @@ def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
         kind, right = kinds.get(name, ("", True))
         if not right:
             raise WrongSidecar(f"{shown}: `{name}` is {value!r}, which is not {kind}")
+        if name == "initial":
+            _check_initial(value, shown)
         if name in ("words", "nodes"):
             _check_renamings(name, value, shown)
         if name == "set" and value.get("expect") in _OUTCOMES:
@@ -325,6 +329,13 @@ def _below_table(name: str, table: str, shown: Path) -> WrongSidecar:
     return WrongSidecar(f"{shown}: `{name}` is an entry of [{table}]; move it above the first table")
 
 
+def _check_initial(value: Any, shown: Path) -> None:
+    try:
+        json.dumps(value)
+    except TypeError:
+        raise WrongSidecar(f"{shown}: `initial` contains a date or a time; put it in quotes") from None
+
+
 def _check_duration(name: str, text: str, shown: Path) -> None:
     try:
         in_unit(text, "ns")
@@ -343,13 +354,13 @@ def _expectation_in(headers: list[Mapping[str, Any]], sidecar: Mapping[str, Any]
     return _checked({name: fields[name] for fields in headers[:1] for name in names if name in fields}, shown)
 
 
-def _ignored_in(headers: list[Mapping[str, Any]], shown: Path) -> dict[str, Any]:
+def _ignored_in(headers: list[Mapping[str, Any]], shown: Path) -> list[str]:
     """Read the sidecar's key `ignored` from the first header. It applies to all executions, so all must have it."""
     if not headers or "ignored" not in headers[0]:
-        return {}
+        return []
     if any(fields.get("ignored") != headers[0]["ignored"] for fields in headers):
         raise WrongSidecar(f"{shown}: its executions differ in `ignored`; write `ignore`, which applies to one only")
-    return _checked({"ignored": headers[0]["ignored"]}, shown)
+    return list(_checked({"ignored": headers[0]["ignored"]}, shown)["ignored"])
 
 
 def _headers_in(file: str, form: str | None, reading: ReadOptions) -> Iterator[TraceHeader]:
