@@ -17,10 +17,13 @@ from dscheck.traces.checks.elections import (
     elections_in,
     group_of,
     has_several_groups,
+    is_resignation,
     may_lead,
+    meaning_of,
     roles_in,
     statuses_in,
 )
+from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import (
     EVERYWHERE,
@@ -102,6 +105,12 @@ def may_conflict(name: str, value: Any, words: Mapping[str, str]) -> bool:
     return may_lead(str(field_value(name, value) or value), words)
 
 
+def is_common_role(role: str, words: Mapping[str, str]) -> bool:
+    """Return whether a role is well known. An unknown one, such as `active`, is only assumed not to be a leader's."""
+    meaning = meaning_of(role, words)
+    return is_role(meaning) or is_resignation(meaning)
+
+
 def field_value(name: str, value: Any) -> str | int | None:
     """Convert a variable to the value of the field with its name. Return None if it is not valid there."""
     if isinstance(value, float) and value.is_integer():
@@ -156,6 +165,8 @@ class _Coverage:
                     # In a history without locks or roles, `init` describes the object.
                     is_of_node = not kinds_of(events, ("invoke",)).any() or self._has_locks_or_roles()
                     yield self._unread(claim, "the nodes", "in the header's `init`", is_of_node=is_of_node)
+                elif self._is_unlisted_role(claim):
+                    yield self._unlisted_role(claim, "in the header's `init`")
         roles = marks_of(events, "role")
         if roles.any() and any(role and ARROW.search(role) for role in set(column_of(events, "role"))):
             chosen |= roles
@@ -189,7 +200,7 @@ class _Coverage:
     def _judge(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
         name = claim.name
         if not may_conflict(name, claim.value, self._words):
-            return None
+            return self._unlisted_role(claim, f"at {event.place}") if self._is_unlisted_role(claim) else None
         where = f"{'in `vars_before` ' if claim.is_before and claim.state else ''}at {event.place}"
         if claim.owner is not None or (event.node == EVERYWHERE and name != "lock" and name in event.variables):
             # Other owners may be part of the node's own state, such as the sender of a request.
@@ -213,6 +224,16 @@ class _Coverage:
         text = f"The variable `{claim.name}` of {claim.owner or default_owner} {where} is not checked."
         is_doubt = is_of_node and claim.name in ("role", "hold")
         return is_doubt, claim.name, text + (" Record it in the fields of an event of that node." if is_doubt else "")
+
+    def _is_unlisted_role(self, claim: Claim) -> bool:
+        """Whether a claim has an unknown role that the single-leader check does not see, and so does not list."""
+        role = claim.value
+        is_unseen = claim.name == "role" and isinstance(role, str) and bool(self._roles) and role not in self._roles
+        return is_unseen and bool(role.strip()) and not is_common_role(role, self._words)
+
+    @staticmethod
+    def _unlisted_role(claim: Claim, where: str) -> _Unchecked:
+        return False, "other role", f"The role `{shortened(claim.value)}` {where} is assumed not to be a leader's."
 
     def _judge_holder(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
         states = (event.variables, event.before) if self._reads_variables else ()
@@ -267,6 +288,10 @@ class _Coverage:
     @cached_property
     def _nodes(self) -> set[str]:
         return {*self._trace.header.nodes, *nodes_in(self._trace.events)}
+
+    @cached_property
+    def _roles(self) -> set[str]:
+        return {status.role for status in statuses_in(self._trace) if status.role is not None}
 
     @cached_property
     def _by_group(self) -> bool:

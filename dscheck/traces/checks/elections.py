@@ -11,6 +11,8 @@ from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.role_names import ARROW, is_leader
 from dscheck.traces.formats.mapping.expressions import as_text
 
+_NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
+
 
 def meaning_of(role: str, words: Mapping[str, str]) -> str:
     """Rename a role, or the last one of a transition. `words` has the new names by the recorded ones in lower case."""
@@ -109,7 +111,8 @@ def statuses_in(trace: Trace) -> list[Status]:
         return []
     order = columns_of(trace).index
     events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
-    return [Status(at, event.node, event.role, event.term, *group_of(event), _reported(event)) for at, event in events]
+    nobody = _NOBODY.difference(trace.header.nodes, columns_of(trace).nodes)
+    return [Status(at, one.node, one.role, one.term, *group_of(one), _reported(one, nobody)) for at, one in events]
 
 
 def roles_in(statuses: Sequence[Status], words: Mapping[str, str]) -> Roles:
@@ -128,9 +131,9 @@ def has_several_groups(statuses: Sequence[Status]) -> bool:
     return len({status.group for status in statuses} - {None}) > 1
 
 
-def _reported(event: Event) -> str | None:
+def _reported(event: Event, nobody: Collection[str]) -> str | None:
     leader = event.other.get(REPORTED_LEADER)
-    return None if leader in (None, "") else _as_name(leader)
+    return None if leader in (None, "") or (name := _as_name(leader)) in nobody else name
 
 
 def group_of(event: Event) -> tuple[str | None, str]:

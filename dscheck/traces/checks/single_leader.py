@@ -10,7 +10,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.causality.unknown_senders import describe_assumed_messages
-from dscheck.traces.checks.claims import claims_of, group_in, may_conflict
+from dscheck.traces.checks.claims import claims_of, group_in, is_common_role, may_conflict
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.elections import (
     Election,
@@ -19,8 +19,6 @@ from dscheck.traces.checks.elections import (
     elections_in,
     group_labels,
     has_several_groups,
-    is_resignation,
-    meaning_of,
     roles_in,
     statuses_in,
 )
@@ -32,7 +30,6 @@ from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, ex
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.wording import counted
 
 CHECK = "single-leader"
@@ -77,7 +74,7 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
     assumed = checker.assumed() if result.outcome is TraceOutcome.ACCEPTED else {}
-    if result.outcome is TraceOutcome.ACCEPTED and not all(_is_common(meaning_of(role, words)) for role in others):
+    if result.outcome is TraceOutcome.ACCEPTED and not all(is_common_role(role, words) for role in others):
         assumed["by_role_names"] = True
     is_plain = result.outcome is TraceOutcome.ACCEPTED and not (result.by_timestamps or any(assumed.values()))
     return TraceFinding(
@@ -92,11 +89,6 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         evidence=Evidence(roles.total(), tuple(sorted(roles)), omissions),
         unconditional=result.reason if is_plain else "",
     )
-
-
-def _is_common(role: str) -> bool:
-    """Whether a role is well known. An unknown one, such as `active`, is only assumed not to be a leader's."""
-    return is_role(role) or is_resignation(role)
 
 
 def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omission]:

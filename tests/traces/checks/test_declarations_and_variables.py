@@ -225,6 +225,8 @@ VERDICTS = {
     ),
     "variant with a string": ({}, [*ELECTED, event("b", vars_before={"role": {"Leader": "since noon"}})], 3),
     "initial role of a node named like a leader": ({"init": {"role": {"master-1": "follower"}}}, ELECTED, 0),
+    "no reported leader": ({}, [ELECTED[0], *(ELECTED[1] | {"reported_leader": one} for one in ("none", False))], 0),
+    "report of a node called none": ({}, [*ELECTED, event("none", term=1, reported_leader="none")], 1),
     "reported leader as a float": ({}, [ELECTED[0] | {"node": "1"}, ELECTED[1] | {"reported_leader": 1.0}], 0),
     "lock without a name": (TOTAL, [*TWO_LOCKS[:-1], TURNS[2] | {"lock": ""}], 3),
     "group as a float": (
@@ -413,6 +415,8 @@ ASSUMPTIONS = {
     "qualified report": ({"init": {"b.reported_leader": "c"}}, ELECTED, {}, "`reported_leader` of b in"),
     "leader without events": ({}, [*ELECTED, event("b", vars={"c.role": "leader"})], {}, "`role` of c at"),
     "only qualified terms": ({}, [SEND | {"vars": {"a.term": 5}}, RECV], {}, "`term` of a at"),
+    "unknown earlier role": ({}, [*ELECTED, event("b", vars_before={"role": "boss"})], {}, "The role `boss`"),
+    "unknown initial role": ({"init": {"b.role": "boss"}}, ELECTED, {}, "The role `boss` in the header"),
     "first transition": ({}, [ELECTED[0], event("b", role="leader->follower", term=1)], {}, "b has led before"),
     "late step down": (
         {},
@@ -593,3 +597,10 @@ def test_accepted_lease_states_what_it_did_not_check(verify, events, words):
 def test_lease_is_not_handed_over_by_a_message_that_contradicts_a_total_order(verify, check):
     events = [acquire("a", 0), acquire("b", 10) | RECV, release("a", 10) | SEND]
     assert verify(LEASE | TOTAL, events, checks=check).outcome == "unknown"
+
+
+def test_reported_leader_of_a_service_log_is_not_called_unread(tmp_path):
+    path = tmp_path / "run.log"
+    path.write_text("node=a role=leader term=2\nnode=b role=follower term=2 reported_leader=a\n")
+    report = dscheck.verify(path)
+    assert (report.ok, "`reported_leader`" in str(report)) == (True, False)

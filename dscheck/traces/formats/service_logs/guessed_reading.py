@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import compress
 from typing import Any
 
-from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import constant
@@ -100,6 +100,7 @@ class GuessedReading:
             read.update(key for key in NESTED_FIELDS if _is_lifted(logged, key))
             if "role" in native or "term" in native:
                 read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
+                read.add(REPORTED_LEADER)
             suspects = {*native.get("other", ()), *self._mapping.fields, "node"}  # the last two may be replaced
             unused = (key for key in logged if key in suspects or key.startswith("@"))
             unread |= {key: None for key in unused if read.isdisjoint((key, key.lower()))}
