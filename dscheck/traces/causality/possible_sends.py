@@ -38,6 +38,7 @@ class PossibleSends:
         self._has_version = columns.events.marks("version")
         order = happens_before(trace)
         self._order = HappensBefore(columns, None, "program order") if isinstance(order, NoOrder) else order
+        self._merges = np.append(0, may_receive(trace)[columns.index].cumsum())  # in the rows before each row
         self._counters = list(self._bounded_counters(trace))
         has_vector = columns.events.marks("vector")[columns.index]
         if isinstance(order, HappensBefore) and has_partial_vectors(trace):
@@ -48,7 +49,6 @@ class PossibleSends:
             if (by_time := next(timestamp_orders(trace, assumed=assumed), None)) is not None
         }
         self._vector_rows = np.flatnonzero(has_vector & (isinstance(order, HappensBefore) or bool(order.cycle)))
-        self._merges = np.append(0, may_receive(trace)[columns.index].cumsum())  # in the rows before each row
 
     def _bounded_counters(self, trace: Trace) -> Iterator[Intervals]:
         """Yield the range of each number that must increase from a send to its delivery."""
@@ -64,9 +64,16 @@ class PossibleSends:
 
     def _bounded_entries(self, has_vector: Marks) -> Iterator[Intervals]:
         """Yield the range of each entry of the vector clocks. It starts 1 lower, because an entry need not increase."""
-        for entries in self._columns.recorded_vectors.T:
+        node, stamped = self._columns.node, np.flatnonzero(has_vector)
+        rows = np.flatnonzero(~has_vector[: 0 if self._gaps else stamped[-1]])
+        rows = rows[node[stamped[stamped.searchsorted(rows)]] == node[rows]]  # Their node's next clock bounds them.
+        after = stamped.searchsorted(rows)
+        learns_nothing = self._merges[stamped[after] + 1] == self._merges[rows + 1]
+        for column, entries in enumerate(self._columns.recorded_vectors.T):
             least, most = np.full(len(has_vector), -FOREVER), np.full(len(has_vector), FOREVER)
             least[has_vector], most[has_vector] = entries - 1, entries
+            own = entries[after] - (stamped[after] - rows)
+            least[rows] = np.where(node[rows] == column, own, entries[after] * learns_nothing) - 1
             yield Intervals(least, most).narrowed(self._order)
 
     def by_causes(self, delivery: int) -> list[int]:

@@ -115,6 +115,12 @@ def relayed_without_clock(copy):
     return [header("causal", "duplicates"), *sends, *relay, recv("c", "y"), recv("c", "x")]
 
 
+def counted_later(entry):
+    """The next clock of the sender shows that it counted the second copy, which FIFO order needs."""
+    sender = [send("a", vc={"a": 1}), send("a", "n", vc={"a": 2}), send("a"), event("a", vc={"a": 4})]
+    return [FIFO, *sender, recv("b", "n"), recv("b", vc={"a": entry, "b": 1})]
+
+
 EXACT, DRIFT = {"skew": 0}, {"drift_ppm": 100}
 FIFO = header("fifo", "duplicates")
 OVERTAKEN = [FIFO, *two_versions(send("a", "n")), recv("b", "n")]
@@ -127,6 +133,8 @@ WRITE = [recv("b", ts=102), put("b", b=1)]
 SKEWED = header("duplicates", clock={"skew": 10}, delay={"max": 5})
 MULTICAST = [send("a", ts=0), send("b", ts=2), recv("c", ts=1), recv("d", ts=4), recv("d", ts=7)]
 VERDICTS = {
+    "the sender's next clock rules out a copy": (counted_later(2), 1),
+    "the sender's next clock allows it": (counted_later(3), 0),
     "the next clock proves a copy that is too late": (shown_later(9, clock=EXACT), 1),
     "that copy is too late if the clocks agree": (shown_later(9), 3),
     "that copy is on time": (shown_later(60), 0),
