@@ -5,11 +5,11 @@ it holds for every sender. An acceptance is repeated with one sender for each de
 hold there. If another copy may have been sent without an id or in a gap, a rejection is repeated.
 """
 
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Mapping, Sequence
 from dataclasses import replace
 from heapq import heapify, heappop, heappush
-from itertools import pairwise
-from operator import itemgetter
+from itertools import chain, pairwise
+from operator import itemgetter, sub
 
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import (
@@ -29,6 +29,7 @@ from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.formats.header_fields import header_value
 
 _UNKNOWN_SENDER = "unknown sender"
+_MAX_ROUNDS = 12  # of estimating clock offsets
 _REMEDY = "Record the sender in `peer`."
 
 
@@ -161,10 +162,15 @@ def _timely_sends(
     edges = matching_of(trace).edges()
     used = set(edges.values())
     heard = {(events[got].node, events[got].msg, events[sent].node) for got, sent in edges.items()}
+    groups: dict[tuple[str, str | None], list[int]] = {}
+    for got in sorted(fitting, key=lambda at: events[at].time or 0):
+        groups.setdefault((events[got].node, events[got].msg), []).append(got)
+    offsets = _clock_offsets(trace, events, fitting, groups.values())
 
     def rank(got: Event, senders: Container[str], avoided: Container[int], at: int) -> tuple[bool, int, bool, int, int]:
         sent = events[at]
-        delay = least if got.time is None or sent.time is None else got.time - sent.time
+        ahead = offsets.get(got.node, 0) - offsets.get(sent.node, 0)
+        delay = least if got.time is None or sent.time is None else got.time - sent.time + ahead
         excess = max(least - delay, 0 if most is None else delay - most, 0)
         return sent.node in senders or (got.node, got.msg, sent.node) in heard, excess, at in avoided, -delay, at
 
@@ -177,15 +183,43 @@ def _timely_sends(
             senders.add(events[ranks[-1][-1]].node)
         return (sum(one[0] for one in ranks), sum(one[1] for one in ranks)), [one[-1] for one in ranks]
 
-    groups: dict[tuple[str, str | None], list[int]] = {}
-    for got in sorted(fitting, key=lambda at: events[at].time or 0):
-        groups.setdefault((events[got].node, events[got].msg), []).append(got)
     timely: dict[int, Sequence[int]] = {}
     for deliveries in groups.values():
         _, sends = min(choice(deliveries, used), choice(deliveries, ()), key=itemgetter(0))
         timely.update((got, [sent]) for got, sent in zip(deliveries, sends, strict=True))
         used.update(sends)
     return timely
+
+
+def _clock_offsets(
+    trace: Trace, events: Sequence[Event], fitting: Mapping[int, Sequence[int]], groups: Collection[Sequence[int]]
+) -> dict[str, int]:
+    """Estimate what to add to each node's timestamps, if the clocks have unrelated origins. It only guides a choice.
+
+    The nodes start at the same time. Each round moves them as little as possible, so that the n-th delivery of an id
+    follows its n-th send, and the n-th last delivery is within the maximum delay of the n-th last send.
+    """
+    header = trace.header
+    if header.drift_ppm is None or header.skew is not None:
+        return {}
+    offsets = {event.node: -event.time for event in reversed(events) if event.time is not None}
+
+    def times(chosen: Sequence[int]) -> list[int]:
+        ends = (events[at] for at in chosen)
+        return sorted(end.time + offsets[end.node] for end in ends if end.time is not None)
+
+    known = [([got], [sent]) for got, sent in matching_of(trace).send_of.items()]
+    for _ in range(_MAX_ROUNDS):
+        before = dict(offsets)
+        for ends in chain(known, ((group, fitting[group[-1]]) for group in groups)):
+            got, sent = map(times, ends)
+            if got and sent:
+                least = max(map(sub, sent, got)) + (header.delay_min or 0)
+                most = 0 if header.delay_max is None else min(map(sub, sent[::-1], got[::-1])) + header.delay_max
+                offsets[events[ends[0][0]].node] += max(least, min(most, 0))
+        if offsets == before:
+            break
+    return offsets
 
 
 def _includes(upper: Mapping[str, int] | None, lower: Mapping[str, int] | None) -> bool:

@@ -132,7 +132,9 @@ REPLACED = [header(gaps=True), put("b", b=1), event("a", **stored(b=1)), event("
 WRITE = [recv("b", ts=102), put("b", b=1)]
 SKEWED = header("duplicates", clock={"skew": 10}, delay={"max": 5})
 MULTICAST = [send("a", ts=0), send("b", ts=2), recv("c", ts=1), recv("d", ts=4), recv("d", ts=7)]
+UNRELATED = [send("a", ts=0), recv("b", ts=905), send("b", ts=908), recv("c", ts=2002), recv("c", ts=2016)]
 VERDICTS = {
+    "senders fit clocks with unrelated origins": ([header(clock=DRIFT, delay={"max": 10}), *UNRELATED], 0),
     "the sender's next clock rules out a copy": (counted_later(2), 1),
     "the sender's next clock allows it": (counted_later(3), 0),
     "the next clock proves a copy that is too late": (shown_later(9, clock=EXACT), 1),
