@@ -169,9 +169,9 @@ def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
     outside = {NETWORK, EVERYWHERE} if _may_be_anyone(system, events, problem.nodes) else {NETWORK}
     names = match_nodes(system, [node for node in _nodes(problem.trace, events) if node not in outside], problem.nodes)
     names = replace(names, actors={**names.actors, **dict.fromkeys(outside)})
-    require_distinct(system, names, dict.fromkeys(event.node for event in events), problem.nodes)
     peers = dict.fromkeys(event.peer for event in events if event.peer and event.kind != "internal")
     nodes = dict.fromkeys((*problem.trace.header.nodes, *(event.node for event in events)))
+    require_distinct(system, names, nodes, problem.nodes)
     require_known_peers(system, names, [peer for peer in peers if peer not in problem.nodes], nodes)
     return StepMatcher(system, names, problem.words, flat_names)
 
@@ -228,8 +228,9 @@ def _validate_steps(
         assert validation.execution is not None
         actors = {node: matcher.names.actors[node] for node in acting}
         notes += assumed_send_times(
-            grouped, validation.execution, actors, sends_only=problem.sends_only, is_fifo=moves.tags.is_fifo
+            trace, grouped, validation.execution, actors, sends_only=problem.sends_only, is_fifo=moves.tags.is_fifo
         )
+        notes += [f"assumed that {text}" for text in system.assumptions]
         if tallies:
             place = trace.events[min(tallies)].place
             notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")
@@ -257,7 +258,7 @@ def _validate_steps(
 def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) -> Iterator[str]:
     """Yield notes on the names whose process is a guess that may matter. The `acting` nodes have events."""
     silent = {event.peer for event in problem.distinct} - acting
-    doubtful = silent | acting if len(matcher.system.processes) > 1 else silent
+    doubtful = silent | acting if len(matcher.names.ids) > 1 else silent
     guesses = {node: process for node, process in matcher.names.by_position.items() if node in doubtful}
     guesses |= matcher.names.guessed
     if EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None and problem.trace.format != "itf":
@@ -265,6 +266,10 @@ def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) ->
     for noun, nodes in ("peer", silent), ("node", acting):
         if texts := [f"`{node}` is {process}" for node, process in guesses.items() if node in nodes]:
             yield f"assumed that the {noun} {listed_values(texts, 3)}; assign it with --node"
+    named = {*acting, *silent, *problem.trace.header.nodes}
+    unused = [f"`{node}`" for node in problem.nodes if node not in named]
+    if unused and any(matcher.names.actors[node] for node in acting - problem.nodes.keys()):
+        yield f"assigned to a process, but neither a node nor a peer of the trace: {listed_values(unused, 3)}"
 
 
 def _with_coverage(

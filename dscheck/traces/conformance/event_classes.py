@@ -26,7 +26,7 @@ NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")
 # The attributes for the fields that always keep their own meaning. Every event has `node`, `seq`, `kind` and `src`.
 _RESERVED_FIELDS = {name: name for name in ("msg", "peer", "action", "op", "dot", "siblings", "group")} | {
     "f": "function", "ts": "time", "ts_err": "time_error", "lc": "lamport", "vc": "vector", "hlc": "hybrid",
-    "vv": "version", "vv_context": "context",
+    "vv": "version", "vv_context": "context", "timestamp": "time",
 }  # fmt: skip
 
 

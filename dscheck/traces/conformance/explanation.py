@@ -188,6 +188,9 @@ def _nearest(search: ConformanceSearch, item: RecordedStep, explanation: Explana
         own = [rule for rule in matcher.system.rules if item.of_anyone or rule.process == process]
         if item.is_torn and not any(rule.torn for rule in own):
             return _NearMiss((9, 0), (f"`torn` is recorded, but {actor} cannot crash in the middle of a step",))
+        if any(matcher.system.rules[at] in own for at in item.first.rules or ()):
+            text = f"`{item.first.recorded_name()}` cannot match an event of this kind, or with this message"
+            return _NearMiss((9, 0), (text,), (), "no such name")
         named = sorted({rule.name for rule in own})
         shown = ", ".join(named[:12]) + (", …" if len(named) > 12 else "")
         return _NearMiss(

@@ -5,11 +5,18 @@ from collections.abc import Iterator, Mapping
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.search import Explanation
 from dscheck.traces.conformance.steps import Actor
-from dscheck.traces.events.event import EVERYWHERE, Event
+from dscheck.traces.events.event import EVERYWHERE, Event, Trace
+from dscheck.traces.events.packed_events import marks_of
 
 
 def assumed_send_times(
-    grouped: GroupedSteps, execution: Explanation, actors: Mapping[str, Actor], *, sends_only: bool, is_fifo: bool
+    trace: Trace,
+    grouped: GroupedSteps,
+    execution: Explanation,
+    actors: Mapping[str, Actor],
+    *,
+    sends_only: bool,
+    is_fifo: bool,
 ) -> Iterator[str]:
     """Yield a note for each way in which the recorded position of a send may differ from the one that was checked.
 
@@ -23,7 +30,8 @@ def assumed_send_times(
         yield "assumed that sends took place in their steps, though several nodes may record the steps of one process"
     if sends_only and is_fifo and any(step.is_lone_send for step in grouped.steps.values()):
         yield "assumed that messages enter a FIFO channel in the order of their steps, and not of their send events"
-    if (delivery := _first_without_id(grouped)) is not None and _has_later_sends(grouped, execution):
+    delivery = _first_without_id(grouped)
+    if delivery is not None and (_declares_causes(trace) or _has_later_sends(grouped, execution)):
         yield f"assumed that a delivery without the id of one send, as at {delivery.place}, follows its send event"
 
 
@@ -31,6 +39,11 @@ def _may_share_a_process(actors: Mapping[str, Actor]) -> bool:
     """Return whether a node stands for any process, or for the same one as another node."""
     processes = [actor for actor in actors.values() if actor is not None]
     return (EVERYWHERE in actors and actors[EVERYWHERE] is None) or len(set(processes)) < len(processes)
+
+
+def _declares_causes(trace: Trace) -> bool:
+    """Return whether a trace may show that a send did not cause a delivery, though the known order allows it."""
+    return trace.header.order == "causal" or bool(marks_of(trace.events, "vector").any())
 
 
 def _has_later_sends(grouped: GroupedSteps, execution: Explanation) -> bool:

@@ -564,7 +564,10 @@ class StepMatcher:
         for note in handled[:1]:
             sender, receiver = ends_of(note)
             for name, (at, domain) in self._field_layouts[sender[0], receiver[0], note.message[0]].items():
-                if all(other.message[at] == note.message[at] for other in handled):
+                if name in bound and name in constraint.arguments and bound[name][0].value != note.message[at]:
+                    rule = self.system.rules[step.rule]
+                    self.names.assumed[f"`{name}` is an argument of `{rule.name}`, not a field of the message"] = None
+                elif all(other.message[at] == note.message[at] for other in handled):
                     bound.setdefault(name, [Binding(name, note.message[at], domain)])
         for name, recorded in constraint.arguments.items():
             key = in_order[int(name)] if name.isdecimal() and int(name) < len(in_order) else name

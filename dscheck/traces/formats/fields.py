@@ -388,7 +388,8 @@ class EventBuilder:
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
         fields = f"{', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}"
-        return (f"No check reads {fields}, except conformance as a variable or argument.",) if descriptions else ()
+        note = f"No check reads {fields}, except conformance if the spec has such a variable or argument."
+        return (note,) if descriptions else ()
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)

@@ -251,6 +251,13 @@ SPECS = {
     "choosy pipe": PIPE.replace("Put(v):", "Put(w):").replace("last = v", "choose v in {0}:\n            last = v"),
     "optional pipe": PIPE.replace("    var n:", "    var value: 0..2? = 1\n    var owner: 0..2? = 1\n    var n:"),
     "ordered poll": POLL.replace("Voter[2]", "Voter[2] ordered"),
+    "patient poll": POLL.replace(
+        "    action open",
+        "    timer t after silence\n    on start:\n        start t\n    on timeout t:\n        pass\n    action open",
+    ),
+    "swapped poll": POLL.replace("round: 1..2", "round: 1..2, next: 1..2")
+    .replace("Vote(last)", "Vote(last, 2)")
+    .replace("Vote(round)", "Vote(first, round)"),
     "causal": CAUSAL,
     "oblivious": CAUSAL.replace("Reader.got implies wrote -> seen", "not (wrote -> seen)"),
     "bursts": CAUSAL.replace("event wrote", "send Ping to Reader\n        event wrote\n        send Ping to Reader")
@@ -1062,3 +1069,42 @@ def test_variable_of_a_process_without_events_is_compared(fields, outcome):
 def test_acceptance_lists_a_plain_null_beside_a_variable_of_that_name():
     finding = verdict("optional pipe", [act("put", owner=None, vars={"owner": 1})])
     assert "the plain field `owner` of some events" in finding.reason
+
+
+@pytest.mark.parametrize(
+    ("spec", "records", "note"),
+    [
+        ("free", [SKEW | {"nodes": ["b", "a"]}, act("enter", "a")], "assumed that the node `a` is Node[0]"),
+        ("pipe", [SKEW | {"order": "causal"}, recv(None), send(None)], "follows its send event"),
+        ("pipe", [recv(None, vc={"Reader": 1}), send(None, vc={"Writer": 1})], "follows its send event"),
+        ("patient poll", [TOTAL, VOTES[0], act("t", "Chair")], "assumed that a `Vote` that only joins a tally"),
+        (
+            "swapped poll",
+            [TOTAL, VOTES[0], VOTES[2], act("on Vote", "Chair", args={"round": 2})],
+            "`round` is an argument of `on Vote`, not a field of the message",
+        ),
+    ],
+)
+def test_acceptance_names_the_reading_that_it_rests_on(spec, records, note):
+    finding = verdict(spec, records)
+    assert finding.outcome == "accepted"
+    assert note in finding.reason
+
+
+def test_node_without_events_is_not_the_process_of_another():
+    records = [TOTAL | {"nodes": ["n1", "n2"]}, act("enter", "n1")]
+    assert "both match Node[1]" in verdict("free", records, nodes={"n1": "Node[1]"}).reason
+
+
+def test_acceptance_names_an_assignment_that_no_node_has():
+    assert "`n_1`" in verdict("free", [act("enter", "n1")], nodes={"n_1": "Node[1]"}).reason
+
+
+def test_acceptance_says_that_the_time_of_a_row_is_not_a_variable(tmp_path):
+    (spec := tmp_path / "pipe.dsc").write_text(PIPE.replace("last", "timestamp"))
+    (table := tmp_path / "run.csv").write_text("node,action,timestamp\nWriter,put,7\n")
+    assert "not compared: the field `timestamp`" in str(dscheck.verify(table, spec))
+
+
+def test_rejection_does_not_deny_that_a_step_exists():
+    assert "`put` cannot match" in verdict("pipe", [send("m", action="put", message="Stop")]).reason

@@ -108,7 +108,7 @@ class GuessedReading:
 
     def _unread_note(self, unread: Collection[str]) -> tuple[str, ...]:
         if unread:
-            text = ", except by conformance as a variable or argument" if self._keeps_rest else ""
+            text = ", except by conformance if the spec has such a variable or argument" if self._keeps_rest else ""
             text += "; nor any words outside the fields" if self._has_prose else ""
             return (f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}{text}.",)
         return ("Words outside the fields are not read.",) if self._has_prose else ()
