@@ -258,12 +258,12 @@ def _validate_steps(
 def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) -> Iterator[str]:
     """Yield notes on the names whose process is a guess that may matter. The `acting` nodes have events."""
     silent = {event.peer for event in problem.distinct} - acting
-    doubtful = silent | acting if len(matcher.names.ids) > 1 else silent
-    guesses = {node: process for node, process in matcher.names.by_position.items() if node in doubtful}
+    is_alone = len(matcher.names.ids) == 1
+    guesses = {node: process for node, process in matcher.names.by_position.items() if node in silent or not is_alone}
     guesses |= matcher.names.guessed
     if EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None and problem.trace.format != "itf":
         guesses[EVERYWHERE] = "any process"
-    for noun, nodes in ("peer", silent), ("node", acting):
+    for noun, nodes in ("peer", silent), ("node", guesses.keys() - silent):
         if texts := [f"`{node}` is {process}" for node, process in guesses.items() if node in nodes]:
             yield f"assumed that the {noun} {listed_values(texts, 3)}; assign it with --node"
     named = {*acting, *silent, *problem.trace.header.nodes}

@@ -43,7 +43,8 @@ def _may_share_a_process(actors: Mapping[str, Actor]) -> bool:
 
 def _declares_causes(trace: Trace) -> bool:
     """Return whether a trace may show that a send did not cause a delivery, though the known order allows it."""
-    return trace.header.order == "causal" or bool(marks_of(trace.events, "vector").any())
+    clocks = ("vector", "lamport", "hybrid")
+    return trace.header.order == "causal" or any(marks_of(trace.events, clock).any() for clock in clocks)
 
 
 def _has_later_sends(grouped: GroupedSteps, execution: Explanation) -> bool:

@@ -1077,6 +1077,9 @@ def test_acceptance_lists_a_plain_null_beside_a_variable_of_that_name():
         ("free", [SKEW | {"nodes": ["b", "a"]}, act("enter", "a")], "assumed that the node `a` is Node[0]"),
         ("pipe", [SKEW | {"order": "causal"}, recv(None), send(None)], "follows its send event"),
         ("pipe", [recv(None, vc={"Reader": 1}), send(None, vc={"Writer": 1})], "follows its send event"),
+        ("pipe", [recv(None, lc=1), send(None, lc=5)], "follows its send event"),
+        ("pipe", [recv(None, hlc=[1, 0]), send(None, hlc=[5, 0])], "follows its send event"),
+        ("free", [SKEW | {"nodes": ["Node[0]", "b"]}, act("enter", "Node[0]")], "the node `b` is Node[1]"),
         ("patient poll", [TOTAL, VOTES[0], act("t", "Chair")], "assumed that a `Vote` that only joins a tally"),
         (
             "swapped poll",
