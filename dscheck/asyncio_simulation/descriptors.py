@@ -1,6 +1,7 @@
-"""Functions that take the descriptor of a simulated socket. `select` and `poll` are simulated, and the others refused.
+"""Functions that take the descriptor of a simulated socket. `select`, `poll` and `sendfile` are simulated.
 
-Connection pools poll an idle socket before they reuse it. The kernel would call every simulated descriptor invalid.
+Connection pools poll an idle socket before they reuse it. The other functions are refused, because the kernel would
+call every simulated descriptor invalid.
 """
 
 import errno
@@ -17,7 +18,7 @@ from typing import Any
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.isolation import escape
 from dscheck.asyncio_simulation.network import FIRST_DESCRIPTOR, require_duration
-from dscheck.asyncio_simulation.sockets import Socket, os_error
+from dscheck.asyncio_simulation.sockets import Socket, StreamSocket, os_error
 
 # The values of Linux, which the `select` module of Windows lacks.
 _IN, _PRIORITY, _OUT, _ERROR, _HANG_UP, _INVALID = 0x1, 0x2, 0x4, 0x8, 0x10, 0x20
@@ -25,7 +26,7 @@ _READ = _IN | getattr(select, "POLLRDNORM", 0)
 _WRITE = _OUT | getattr(select, "POLLWRNORM", 0)
 _READ_HANG_UP = getattr(select, "POLLRDHUP", 0)
 _OS_FUNCTIONS = (
-    "close", "dup", "dup2", "fstat", "get_blocking", "get_inheritable", "read", "readv", "sendfile", "set_blocking",
+    "close", "dup", "dup2", "fstat", "get_blocking", "get_inheritable", "read", "readv", "set_blocking",
     "set_inheritable", "write", "writev",
 )  # fmt: skip
 
@@ -34,6 +35,7 @@ def descriptor_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     """Yield the functions that take a descriptor, each with its simulation."""
     yield select, "select", _select
     yield select, "poll", _Poll
+    yield os, "sendfile", _sendfile
     for name in _OS_FUNCTIONS:
         yield os, name, partial(_refuse_simulated, f"os.{name}")
     for name in ("close", "dup"):
@@ -48,6 +50,16 @@ def _refuse_simulated(name: str, _run: Cluster, file: Any = None, /, *_: object,
     if isinstance(descriptor, int) and descriptor >= FIRST_DESCRIPTOR:
         escape(f"{name}() on a socket")
     return NotImplemented
+
+
+def _sendfile(run: Cluster, out_fd: int, in_fd: int, offset: int | None, count: int, *more: Any, **named: Any) -> Any:
+    if max(out_fd, in_fd) < FIRST_DESCRIPTOR:
+        return NotImplemented
+    sock = run.socket_with(out_fd)
+    if not isinstance(sock, StreamSocket) or in_fd >= FIRST_DESCRIPTOR or offset is None or more or named:
+        escape("os.sendfile() other than from an offset of a file to an open TCP socket")
+    data = os.pread(in_fd, min(count, os.fstat(in_fd).st_size), offset)
+    return sock.send(data) if data else 0
 
 
 def _descriptor_of(file: Any) -> int:

@@ -86,7 +86,18 @@ class _Task(WatchedTask):
         return self._hash
 
 
-class SteppedLoop(BaseSelectorEventLoop):
+class _TiedTimer(asyncio.TimerHandle):
+    """A timer that was moved behind another one with its deadline. The program still sees that deadline."""
+
+    __slots__ = ()
+    _loop: "SteppedLoop"
+    _when: float
+
+    def when(self) -> float:
+        return self._loop.requested_deadlines[self._when]
+
+
+class SteppedLoop(asyncio.SelectorEventLoop):
     """The event loop of one incarnation of a node.
 
     Attributes:
@@ -94,10 +105,11 @@ class SteppedLoop(BaseSelectorEventLoop):
         jobs: its executors.
         has_new_work: whether anything was scheduled since `wake_time` was last called.
         blocked_signals: the signal mask of its thread.
+        requested_deadlines: those of the timers that were moved, by the time at which they fire.
     """
 
     _ready: deque[asyncio.Handle]
-    _scheduled: list[asyncio.TimerHandle]
+    _scheduled: list[Any]
     _selector: _Selector
     _transports: Mapping[int, Any]
     _default_executor: ThreadPoolExecutor | None
@@ -125,6 +137,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         self.has_new_work = False
         self.jobs = Jobs(table, self._finish_job)
         self.blocked_signals: set[int] = set()
+        self.requested_deadlines: dict[float, float] = {}
         self._signal_callbacks: dict[int, asyncio.Handle] = {}
         self._unread_signals: list[int] = []  # the content of a real loop's wake-up pipe
         self._assertions = assertions
@@ -182,8 +195,8 @@ class SteppedLoop(BaseSelectorEventLoop):
         A real clock moves on, so code that finds its timer early sets it again. Here that would never end.
         """
         end = self.time() + self._clock_resolution
-        if self._scheduled and self._scheduled[0].when() < end:
-            due = [timer.when() for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
+        if self._scheduled and self._scheduled[0]._when < end:
+            due = [timer._when for timer in self._scheduled if timer._when < end and not timer.cancelled()]
             due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
             self.table.host.reached = max([self.table.host.reached, *due])
         self._clock_resolution = math.ulp(self.time())
@@ -195,7 +208,7 @@ class SteppedLoop(BaseSelectorEventLoop):
         if len(self._ready) > self._unannounced or self._unread_signals or self._selector.select():
             return now
         timers = (timer for timer in self._scheduled if timer not in self._unannounced_timers)
-        deadline = min((timer.when() for timer in timers if not timer.cancelled()), default=math.inf)
+        deadline: float = min((timer._when for timer in timers if not timer.cancelled()), default=math.inf)
         if deadline < self.time() + CLOCK_RESOLUTION:
             return now
         return (deadline - self.table.host.origin) / self.table.host.rate
@@ -342,6 +355,9 @@ class SteppedLoop(BaseSelectorEventLoop):
         previous = self._deadlines.get(moment)
         self._deadlines[moment] = when if previous is None else max(when, math.nextafter(previous, math.inf))
         timer = super().call_at(self._deadlines[moment], callback, *args, context=context)
+        if timer.when() != when and not self._early_timers:
+            self.requested_deadlines[timer.when()] = when
+            timer.__class__ = _TiedTimer
         if is_job_thread(self.table):
             self._unannounced_timers.append(timer)
         return timer
@@ -366,6 +382,10 @@ class SteppedLoop(BaseSelectorEventLoop):
     async def shutdown_default_executor(self, *args: Any, **kwargs: Any) -> None:
         self.jobs.shut_down(self._default_executor, needs_idle=True)
         await super().shutdown_default_executor(*args, **kwargs)
+
+    async def _sock_sendfile_native(self, *args: Any) -> Any:
+        kind: Any = BaseSelectorEventLoop if self._early_timers else asyncio.SelectorEventLoop  # The first falls back.
+        return await kind._sock_sendfile_native(self, *args)
 
     def _finish_job(self, future: asyncio.Future[Any], result: object, error: BaseException | None) -> None:
         def complete() -> None:

@@ -232,13 +232,17 @@ class Jobs:
         return table.network.send("job", table.host, table.host, lambda _: effect() if table.alive else None, lane=lane)
 
     def _arrive(self, pool: _Pool, job: _Job) -> None:
-        if job.future.cancelled() and self._choose(job, "the cancelled job", "run", "skip") == "skip":
-            pool.unfinished -= 1  # No thread had taken it yet.
+        if self._is_skipped(job):
+            pool.unfinished -= 1
         elif pool.running < pool.size:
             pool.running += 1
             self._start(pool, job)
         else:
             pool.backlog.append(job)
+
+    def _is_skipped(self, job: _Job) -> bool:
+        """Let the schedule choose whether a job was cancelled before a thread took it."""
+        return job.future.cancelled() and self._choose(job, "the cancelled job", "run", "skip") == "skip"
 
     def _choose(self, job: _Job, what: str, *verbs: str) -> str:
         """Let the schedule choose within the step of a job. The first verb is the default."""
@@ -304,9 +308,16 @@ class Jobs:
             pool.backlog.popleft()
             pool.unfinished -= 1
         if pool.backlog:
-            self._send(partial(self._start, pool, pool.backlog.popleft()))
+            self._send(partial(self._take_over, pool, pool.backlog.popleft()))
         else:
             pool.running -= 1
+
+    def _take_over(self, pool: _Pool, job: _Job) -> None:
+        if self._is_skipped(job):  # The loop can react to a result before the thread takes its next job.
+            pool.unfinished -= 1
+            self._start_next(pool)
+        else:
+            self._start(pool, job)
 
 
 def _is_plain_thread_pool(executor: Any) -> bool:

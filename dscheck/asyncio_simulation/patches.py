@@ -146,11 +146,12 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
         *((ssl.SSLSocket, name, _SOCKET) for name in ("send", "write", "read", "do_handshake")),
         (ssl.SSLObject, "do_handshake", "TLS"),
     ]
-    for name, method in (("epoll", "register"), ("devpoll", "register"), ("kqueue", "control")):
-        if isinstance(poller := getattr(select, name, None), type):
-            methods.append((poller, method, f"select.{name}"))
+    pollers = [(getattr(select, name, None), f"select.{name}") for name in ("epoll", "devpoll", "kqueue")]
     if hasattr(select, "poll"):
-        methods.append((type(select.poll()), "register", "a poll object that was created outside the simulation"))
+        pollers.append((type(select.poll()), "a poll object that was created outside the simulation"))
+    for poller, what in pollers:
+        if isinstance(poller, type):
+            methods += [(poller, name, what) for name in ("register", "poll", "control") if hasattr(poller, name)]
     for owner, name, what in methods:
         yield owner, name, _forbidden(getattr(owner, name), what)
 

@@ -33,6 +33,7 @@ _HARMLESS_FLAGS = _NO_WAIT | _NO_SIGNAL
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_BYTES = 4 if sys.platform == "win32" else 8
 PROTOCOLS: dict[int, int] = {socket.SOCK_STREAM: socket.IPPROTO_TCP, socket.SOCK_DGRAM: socket.IPPROTO_UDP}
+_RECEIVE_BUFFER = (socket.SOL_SOCKET, socket.SO_RCVBUF)
 _REUSE_ADDRESS = (socket.SOL_SOCKET, socket.SO_REUSEADDR)
 _REUSE_PORT = (socket.SOL_SOCKET, getattr(socket, "SO_REUSEPORT", -1))
 
@@ -136,6 +137,7 @@ class Socket:
         self._network = table.network
         self._descriptor = self._serial = next(table.network.serials)
         self._inbox: deque[Any] = deque()
+        self._unread_bytes = 0  # for TCP including those in flight, and for UDP the overhead
         self._port = 0
         self._ip = ANY_ADDRESS
         self._remote: Address | None = None
@@ -378,6 +380,12 @@ class Socket:
         self._mark_ready()
         self._inbox.append(item)
 
+    def _add_unread(self, size: int, capacity: int) -> bool:
+        """Count bytes for this socket. Return whether they exceed `capacity`, or a smaller buffer that it asked for."""
+        self._unread_bytes += size
+        requested: int = self._options.get(_RECEIVE_BUFFER, capacity)
+        return self._unread_bytes > min(capacity, requested)
+
     def _require_open(self, flags: int = 0, supported: int = 0) -> None:
         """Refuse a closed socket, and the flags of `send` or `recv` that are not modelled."""
         self._table.require_current("a socket")
@@ -430,7 +438,7 @@ class DatagramSocket(Socket):
             receiver = self._receiver(target, address)
             if receiver is not None and receiver._remote in (None, sender):
                 receiver._enqueue((packet, sender))
-                if len(receiver._inbox) * (len(data) + _DATAGRAM_OVERHEAD_BYTES) > _DATAGRAM_BUFFER_BYTES:
+                if receiver._add_unread(len(data) + _DATAGRAM_OVERHEAD_BYTES, _DATAGRAM_BUFFER_BYTES):
                     self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
             elif self._remote is not None and not self._released:
                 self._table.log.caveats.add(f"the ICMP error for a datagram from {self._host.name} to a closed port")
@@ -449,6 +457,7 @@ class DatagramSocket(Socket):
         packet, sender = self._inbox[0]
         if not flags & socket.MSG_PEEK:
             self._inbox.popleft()
+            self._unread_bytes -= len(packet.data) + _DATAGRAM_OVERHEAD_BYTES
             self._table.log.packet_read(packet)
         return packet.data[:size], sender
 
@@ -475,7 +484,6 @@ class StreamSocket(Socket):
         self._write_closed = False
         self._was_reset = False
         self._has_peer_ended = False
-        self._unread_bytes = 0  # including those in flight
 
     @property
     def readable(self) -> bool:
@@ -559,8 +567,7 @@ class StreamSocket(Socket):
             raise os_error(error)
         if data:
             target = self._peer._host
-            self._peer._unread_bytes += len(data)
-            if self._peer._unread_bytes > _SMALL_BUFFER_BYTES:
+            if self._peer._add_unread(len(data), _SMALL_BUFFER_BYTES):
                 self._table.log.caveats.add(f"a full send buffer, although {self._host.name} wrote enough to fill one")
             self.unframed += data
             self._table.log.traffic.add("tcp")

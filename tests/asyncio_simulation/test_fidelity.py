@@ -14,9 +14,10 @@ import socket
 import ssl
 import struct
 import sys
+import tempfile
 import threading
 import time
-from contextlib import ExitStack, nullcontext
+from contextlib import ExitStack, closing, nullcontext
 from decimal import Decimal
 from functools import partial
 
@@ -378,9 +379,34 @@ async def forgotten_reader():
     return calls
 
 
+async def sent_file(**options):
+    loop = asyncio.get_running_loop()
+    with socket.create_server(("127.0.0.1", 0)) as listener, tempfile.TemporaryFile() as file:
+        listener.setblocking(False)
+        _, writer = await asyncio.open_connection(*listener.getsockname())
+        receiver, _ = await loop.sock_accept(listener)
+        file.write(b"abcd")
+        file.seek(1)  # The system call ignores the position, unlike asyncio's fallback.
+        sending = asyncio.create_task(loop.sendfile(writer.transport, file, **options))
+        await asyncio.sleep(0)
+        with pytest.raises(RuntimeError, match="sendfile is in progress"):
+            writer.write(b"ping")
+        count = await sending
+        await asyncio.sleep(SETTLE)
+        with receiver, closing(writer):
+            return count, file.tell(), receiver.recv(9)
+
+
+async def deadlines_of_tied_timers():
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + 1
+    return [loop.call_at(deadline, int).when() - deadline for _ in range(3)]
+
+
 @pytest.mark.parametrize(
     "program",
     [
+        *(sent_file, partial(sent_file, offset=2, count=1, fallback=False), deadlines_of_tied_timers),
         reused_descriptors,
         pytest.param(forgotten_reader, marks=pytest.mark.skipif(sys.platform != "linux", reason="needs epoll")),
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
@@ -474,16 +500,21 @@ def test_an_ephemeral_port_is_a_free_one():
     assert explore_node(main).runs
 
 
-def test_a_pass_says_if_a_real_receive_buffer_could_have_filled():
+@pytest.mark.parametrize(
+    ("sizes", "buffer"), [([60_000] * 5, None), ([65_000] * 3 + [1000] * 20, None), ([1000] * 4, 1024)]
+)
+def test_a_pass_says_if_a_real_receive_buffer_could_have_filled(sizes, buffer):
     async def main(node):
         sock = socket.socket(type=socket.SOCK_DGRAM)
+        if buffer:
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer)
         sock.bind(("127.0.0.1", 0))
-        for _ in range(5):
-            sock.sendto(bytes(60_000), sock.getsockname())
+        for size in sizes:
+            sock.sendto(bytes(size), sock.getsockname())
         await asyncio.sleep(1)
         sock.recv(1)
 
-    assert "a full receive buffer" in str(explore_node(main, bound=0))
+    assert "a full receive buffer" in str(explore_node(main, bound=0, samples=0))
 
 
 def test_a_pass_says_that_the_scenario_reads_the_real_host_name():
@@ -547,6 +578,11 @@ def test_an_invalid_argument_raises_the_real_error(call, error):
 
     asyncio.run(main(None))
     assert not explore_node(main).unfinished
+
+
+def test_a_wait_on_an_empty_epoll_object_is_unknown():
+    with select.epoll() as poller, pytest.raises(dscheck.SimulationUnknown, match="epoll"):
+        explore_node(lambda node: asyncio.to_thread(poller.poll, 0.001))
 
 
 def test_debug_mode_refuses_a_call_from_a_job():

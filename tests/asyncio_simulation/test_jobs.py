@@ -312,6 +312,21 @@ def test_a_queued_job_can_start_until_the_loop_has_passed_its_cancellation_on():
     assert {("cancel", "first"), ("cancel", "first", "second")} <= outcomes
 
 
+def test_a_queued_job_can_be_cancelled_after_the_end_of_the_one_before_it():
+    async def main(node):
+        events = []
+        submit = partial(asyncio.get_running_loop().run_in_executor, ThreadPoolExecutor(1))
+        first, second, third = submit(time.sleep, 1), submit(events.append, 2), submit(events.append, 3)
+        await first
+        second.cancel()
+        await third
+        outcomes.add(tuple(events))
+
+    outcomes = set()
+    explore_node(main, bound=1, samples=0)
+    assert outcomes == {(2, 3), (3,)}
+
+
 @pytest.mark.parametrize("kind", [TimeoutError, InvalidStateError, OSError])
 def test_the_exception_of_a_job_is_replaced_if_asyncio_replaces_it(kind):
     async def outcome():
