@@ -25,6 +25,7 @@ _IN, _PRIORITY, _OUT, _ERROR, _HANG_UP, _INVALID = 0x1, 0x2, 0x4, 0x8, 0x10, 0x2
 _READ = _IN | getattr(select, "POLLRDNORM", 0)
 _WRITE = _OUT | getattr(select, "POLLWRNORM", 0)
 _READ_HANG_UP = getattr(select, "POLLRDHUP", 0)
+_MAX_SENDFILE_BYTES = 1 << 24  # per call, whose count may far exceed the size of the file
 _OS_FUNCTIONS = (
     "close", "dup", "dup2", "fstat", "get_blocking", "get_inheritable", "read", "readv", "set_blocking",
     "set_inheritable", "write", "writev",
@@ -58,7 +59,7 @@ def _sendfile(run: Cluster, out_fd: int, in_fd: int, offset: int | None, count: 
     sock = run.socket_with(out_fd)
     if not isinstance(sock, StreamSocket) or in_fd >= FIRST_DESCRIPTOR or offset is None or more or named:
         escape("os.sendfile() other than from an offset of a file to an open TCP socket")
-    data = os.pread(in_fd, min(count, os.fstat(in_fd).st_size), offset)
+    data = os.pread(in_fd, min(count, _MAX_SENDFILE_BYTES), offset)
     return sock.send(data) if data else 0
 
 

@@ -65,7 +65,10 @@ class _Selector(selectors.SelectSelector):
         if not self._table.alive:
             return []
         ready = [(key, events) for key in self.get_map().values() if (events := self._ready_events(key))]
-        return sorted(ready, key=lambda entry: self._watched[entry[0].fd].ready_since)
+        return sorted(ready, key=self.ready_since)
+
+    def ready_since(self, event: tuple[selectors.SelectorKey, int]) -> int:
+        return self._watched[event[0].fd].ready_since
 
     def _ready_events(self, key: selectors.SelectorKey) -> int:
         if (sock := self._watched[key.fd]) is not self._table.sockets.get(key.fd):
@@ -140,6 +143,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self.requested_deadlines: dict[float, float] = {}
         self._signal_callbacks: dict[int, asyncio.Handle] = {}
         self._unread_signals: list[int] = []  # the content of a real loop's wake-up pipe
+        self._signalled_since = 0  # its place among the ready sockets
         self._assertions = assertions
         self._seed = seed
         self._early_timers = early_timers
@@ -167,8 +171,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             self._reach_due_timers()
         self._unannounced = 0
         self._unannounced_timers.clear()
-        if self._unread_signals:
-            self.call_soon(self._read_signals)
         asyncio._set_running_loop(self)
         try:
             self._run_once()
@@ -216,6 +218,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def notice_signal(self, number: int) -> None:
         """Let the callback of `add_signal_handler` run, as it does even if `signal.signal` has set a later handler."""
         if self._signal_callbacks:
+            if not self._unread_signals:
+                self._signalled_since = next(self.table.network.serials)
             self._unread_signals.append(number)
             self.has_new_work = True
 
@@ -300,6 +304,15 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def _check_closed(self) -> None:
         self.has_new_work = True
+
+    def _process_events(self, events: list[tuple[selectors.SelectorKey, int]]) -> None:
+        process = super()._process_events  # type: ignore[misc]
+        if self._unread_signals:
+            place = sum(self._selector.ready_since(event) < self._signalled_since for event in events)
+            process(events[:place])
+            self.call_soon(self._read_signals)
+            events = events[place:]
+        process(events)
 
     def create_future(self) -> asyncio.Future[Any]:
         future = super().create_future()

@@ -397,6 +397,23 @@ async def sent_file(**options):
             return count, file.tell(), receiver.recv(9)
 
 
+async def signal_between_sockets():
+    loop = asyncio.get_running_loop()
+    order = []
+
+    def serve(sock, name):
+        loop.remove_writer(sock)
+        loop.call_soon(order.append, name)
+
+    loop.add_signal_handler(signal.SIGUSR1, order.append, "signal")
+    with socket.socket(type=socket.SOCK_DGRAM) as first, socket.socket(type=socket.SOCK_DGRAM) as second:
+        loop.add_writer(first, serve, first, "first")
+        signal.raise_signal(signal.SIGUSR1)
+        loop.add_writer(second, serve, second, "second")
+        await asyncio.sleep(SETTLE)
+    return order
+
+
 async def deadlines_of_tied_timers():
     loop = asyncio.get_running_loop()
     deadline = loop.time() + 1
@@ -407,7 +424,7 @@ async def deadlines_of_tied_timers():
     "program",
     [
         *(sent_file, partial(sent_file, offset=2, count=1, fallback=False), deadlines_of_tied_timers),
-        reused_descriptors,
+        *(signal_between_sockets, reused_descriptors),
         pytest.param(forgotten_reader, marks=pytest.mark.skipif(sys.platform != "linux", reason="needs epoll")),
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
         *(full_backlog, wildcard_addresses, unconnected_reader, malformed_addresses, invalid_arguments),
