@@ -45,9 +45,11 @@ class _Selector(selectors.SelectSelector):
         if (fileobj if isinstance(fileobj, int) else fileobj.fileno()) not in self._table.sockets:
             escape("a real socket or file descriptor")
         key = super().register(fileobj, events, data)
-        self._watched[key.fd] = self._table.sockets[key.fd]
-        if not self._table.early_timers and self._ready_events(key):  # epoll notices it only now.
-            self._watched[key.fd].ready_since = next(self._table.network.serials)
+        sock = self._watched[key.fd] = self._table.sockets[key.fd]
+        if not self._table.early_timers:
+            sock.has_writer = bool(events & selectors.EVENT_WRITE)
+            if self._ready_events(key):  # epoll notices it only now.
+                sock.ready_since = next(self._table.network.serials)
         return key
 
     def modify(self, fileobj: Any, events: int, data: Any = None) -> selectors.SelectorKey:

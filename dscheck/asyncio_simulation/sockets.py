@@ -122,6 +122,7 @@ class Socket:
 
     Attributes:
         ready_since: orders the sockets by the moment at which they became ready, as epoll does.
+        has_writer: whether the event loop waits until it is writable.
         unframed: the bytes written since the last complete message.
     """
 
@@ -131,6 +132,7 @@ class Socket:
     def __init__(self, table: SocketTable, proto: int) -> None:
         self.proto = proto
         self.ready_since = 0
+        self.has_writer = False
         self.unframed = bytearray()
         self._table = table
         self._host = table.host
@@ -373,7 +375,7 @@ class Socket:
         return receiver
 
     def _mark_ready(self) -> None:
-        if not self.readable:
+        if not (self.readable or (self.has_writer and self.writable)):
             self.ready_since = next(self._network.serials)
 
     def _enqueue(self, item: object) -> None:
@@ -658,8 +660,8 @@ class StreamSocket(Socket):
         if not (is_refused or has_timed_out) and len(listener._inbox) > listener._backlog:  # A full queue drops it.
             self._send_syn(target, address, retries + 1)
             return
-        self._connecting = False
         self._mark_ready()
+        self._connecting = False
         if is_refused or has_timed_out:
             self._error = errno.ETIMEDOUT if has_timed_out else errno.ECONNREFUSED
             self._read_closed = True

@@ -597,6 +597,27 @@ def test_an_invalid_argument_raises_the_real_error(call, error):
     assert not explore_node(main).unfinished
 
 
+def test_a_socket_that_is_ready_for_writing_keeps_its_place_when_data_arrives():
+    async def program():
+        loop = asyncio.get_running_loop()
+        order = []
+        with socket.socket(type=socket.SOCK_DGRAM) as first, socket.socket(type=socket.SOCK_DGRAM) as second:
+            first.bind(("127.0.0.1", 0))
+            loop.add_reader(first, lambda: (loop.remove_reader(first), order.append(first.recv(1))))
+            for number, sock in enumerate((first, second)):
+                loop.add_writer(sock, lambda n=number, sock=sock: (loop.remove_writer(sock), order.append(n)))
+            second.sendto(b"x", first.getsockname())
+            await asyncio.sleep(SETTLE)
+        return tuple(order)
+
+    async def main(node):
+        outcomes.add(await program())
+
+    outcomes = set()
+    explore_node(main, bound=1)
+    assert outcomes == {asyncio.run(program()), (0, 1, b"x")}
+
+
 def test_a_wait_on_an_empty_epoll_object_is_unknown():
     with select.epoll() as poller, pytest.raises(dscheck.SimulationUnknown, match="epoll"):
         explore_node(lambda node: asyncio.to_thread(poller.poll, 0.001))
