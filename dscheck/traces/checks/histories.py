@@ -195,6 +195,8 @@ def prepare(
     if chosen is None or not functions <= chosen.functions:
         return TraceFinding(check, TraceOutcome.NOT_ASKED, _unknown_operations(functions, named))
     ignored = chosen.updates & {*conventions.ignored_results, *map(words.get, conventions.ignored_results)}
+    if chosen.is_opaque:  # Its operations keep their recorded names.
+        ignored |= chosen.updates & {word for word, name in conventions.words.items() if name in ignored}
     if ignored:
         history = history.changed(lambda operation: without_result(operation, ignored))
         operations = history.effective
@@ -237,6 +239,7 @@ def prepare(
         sentences += [
             f"`{word}` is not renamed: the model has no `{name}`." for word, name in unused if word in functions
         ]
+        sentences += islice(_late_arguments(history), 1)
     if echoing:
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
@@ -408,6 +411,14 @@ def unannounced_writes(history: OperationTable) -> Iterator[Omission]:
         ):
             reason = f"The completion at {operation.completed} has a write that its invocation lacks."
             yield Omission(_MALFORMED, reason, "Record the same writes in both events.")
+
+
+def _late_arguments(history: OperationTable) -> Iterator[str]:
+    """Yield a sentence on each `info` event whose value may be meant as the argument of a user's model."""
+    suspects = history.select((history.outcomes == INDETERMINATE) & (history.ends != OPEN))
+    for operation, (invoked, completed) in zip(suspects, suspects.values(), strict=True):
+        if invoked is None and completed is not None and operation.argument is None:
+            yield f"A value that is only in the `info` event at {operation.completed} is not taken for an argument."
 
 
 def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:

@@ -282,8 +282,10 @@ class TraceSpecs:
         system = objects.system
         unused = list(self._unapplied_settings(path, trace, file, system, as_model=True))
         variables = () if objects.is_whole_state(trace.header.initial) else objects.variables
-        known = {"value", *system.settings, *variables}
-        unused += [f"`{name}` of the header's `init`" for name in trace.header.initial if name not in known]
+        initial, constants = trace.header.initial, header_value(trace.header, "set") or {}
+        replaced = {name for name, value in constants.items() if initial.get(name) != value}
+        known = {"value", *(system.settings.keys() - replaced), *variables}
+        unused += [f"`{name}` of the header's `init`" for name in initial if name not in known]
         if self._options.processes or header_value(trace.header, "processes"):
             unused.append("the assignment of nodes to processes")
         if kinds_of(trace.events, ("internal", "send", "recv")).any():
@@ -293,6 +295,13 @@ class TraceSpecs:
         elif any(any(column_of(events, field)) for field in ("variables", "before")):
             unused.append("recorded variables")
         notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
+        if _is_another(path, owner := _configured_spec(trace, as_model=True), file):
+            applied = {
+                "set": (constants.keys() & self._read(path).constants) - self._options.constants.keys(),
+                "words": header_value(trace.header, "words") and not self._overrides_header(trace, file),
+            }
+            fields = (name for name, value in applied.items() if value)
+            notes += [f"The header's `{name}` is for {owner}, but applies to the model." for name in fields]
         if names := [f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored]:
             notes.append(f"The properties of a model are not checked along a history: {listed(names, _MAX_LISTED)}.")
         return tuple(notes)

@@ -466,3 +466,56 @@ def test_two_models_import_their_own_package_without_an_init_file(tmp_path):
         trace = sequential_trace(("a", "most", None, 1))
         outcomes.append(dscheck.verify(trace, model=f"{tmp_path}/{most}/m.py:M").outcome)
     assert outcomes == ["accepted", "rejected"]
+
+
+def test_a_changed_class_attribute_is_not_the_initial_state_of_a_later_check():
+    class Seen:
+        items = set()  # noqa: RUF012
+
+        def add(self, item) -> None:
+            self.items.add(item)
+
+        def has(self, item):
+            return item in self.items
+
+    trace = sequential_trace(("a", "add", 1, None, "x"), ("a", "has", 1, True, "y"))
+    assert [finding_of(trace, Seen).outcome for _ in range(2)] == ["unknown", "unknown"]
+
+
+class Shelf:
+    def check_out(self):
+        return False
+
+    def checkout(self):
+        return True
+
+    def store(self, value=None, ttl=None) -> None:
+        pass
+
+
+@pytest.mark.parametrize(
+    ("function", "argument", "text"),
+    [
+        ("checkOut", None, " `checkOut` is taken for `checkout`, not for `check_out`."),
+        ("checkout", None, ""),
+        ("store", [5], " `store` takes [5] for its arguments, not for one value."),
+        ("store", [], " `store` takes [] for its arguments, not for one value."),
+        ("store", {}, " `store` takes {} for its arguments, not for one value."),
+        ("store", [5, 6], ""),
+        ("store", {"value": 5}, ""),
+    ],
+)
+def test_an_acceptance_says_which_reading_of_a_call_it_took(function, argument, text):
+    finding = finding_of(sequential_trace(("a", function, argument, True)), Shelf)
+    assert finding.reason.endswith(f"is linearizable.{text}"), finding.reason
+
+
+def test_an_acceptance_says_that_the_value_of_an_info_event_is_no_argument():
+    lines = [("a", "invoke", "store", None), ("a", "info", "store", 5)]
+    trace = history_trace(*lines, ("b", "invoke", "store", 1), ("b", "ok", "store", None))
+    assert "only in the `info` event at h.log:2" in finding_of(trace, Shelf).reason
+
+
+def test_an_ignored_result_covers_the_words_for_a_method():
+    trace = sequential_trace(("a", "put", 1, 7))
+    assert finding_of(trace, Shelf, words={"put": "store"}, ignore_results=["store"]).outcome == "accepted"

@@ -610,3 +610,38 @@ def test_an_initial_object_gives_the_fields_of_a_record_or_else_variables(variab
     spec = f"protocol V\nrecord R(n: 0..3)\nprocess P:\n    var {variables}\n    action read(result in {{value.n}}):\n"
     header = {"model": "m.dsc", "init": {"value": {"n": 1}}}
     assert text in verified(tmp_path, f"{spec}        pass\n", [("a", "read", None, 1)], header)[1]
+
+
+def test_an_acceptance_says_which_of_two_actions_a_name_is_taken_for(tmp_path):
+    text = f"{ONCE}    action check_out when false:\n        pass\n    action checkout:\n        pass\n"
+    report = verified(tmp_path, text, [("a", "checkOut", None, None)], {}, model="m.dsc")[1]
+    assert "`checkOut` is taken for `checkout`, not for `check_out`." in report
+
+
+@pytest.mark.parametrize(
+    ("reader", "result", "is_said"),
+    [("client-1", "client-1", True), ("c2", "client-1", True), ("1", "1", True), ("c2", "1", False)],
+)
+def test_the_name_of_another_client_is_not_silently_a_caller(reader: str, result: str, is_said: bool) -> None:
+    trace = sequential_trace(("east-1", "acquire", None, None), (reader, "holder", None, result))
+    assert ("is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason) is is_said
+
+
+@pytest.mark.parametrize(("initial", "is_said"), [({"value": 2}, True), ({"value": 2, "limit": 3}, False)])
+def test_an_acceptance_says_that_on_start_does_not_see_the_initial_value(initial, is_said, tmp_path):
+    text = f"{ONCE}    on start:\n        limit = 3 - value\n"
+    code, report = verified(tmp_path, text, WRITES[:1], {}, model="m.dsc", initial=initial)
+    assert (code, "`limit` starts as in the spec" in report) == (0, is_said), report
+
+
+@pytest.mark.parametrize(
+    ("header", "text"),
+    [
+        ({"model": "old.dsc", "set": {"N": 2}}, "header's `set` is for old.dsc, but applies"),
+        ({"spec": "old.dsc", "words": {"put": "write"}}, "header's `words` is for old.dsc, but applies"),
+        ({"init": {"N": 1}, "set": {"N": 2}}, "`N` of the header's `init`"),
+    ],
+)
+def test_an_acceptance_names_doubtful_settings_of_the_header(header, text, tmp_path):
+    (tmp_path / "old.dsc").write_text(ONCE.replace("Once", "Old"))
+    assert text in verified(tmp_path, ONCE, WRITES[:1], header, model="m.dsc", checks="linearizability")[1]

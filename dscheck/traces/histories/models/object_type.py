@@ -281,6 +281,13 @@ def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> d
     return named | {word: targets[name] for word, name in renamed.items() if name in targets}
 
 
+def doubtful_name(recorded: str, chosen: str, names: Iterable[str]) -> str:
+    """Return a sentence if a recorded name may mean another operation of a user's model than the chosen one."""
+    letters = chosen.lower().replace("_", "")
+    other = next((name for name in names if name != chosen and name.lower().replace("_", "") == letters), None)
+    return "" if other is None or recorded == chosen else f"`{recorded}` is taken for `{chosen}`, not for `{other}`."
+
+
 def result_of(operation: Operation) -> Hashable:
     """Return the result, or `Unknown.RESULT` for an indeterminate operation."""
     return operation.result if operation.outcome == "ok" else Unknown.RESULT

@@ -29,6 +29,7 @@ from contextlib import suppress
 from decimal import Decimal
 from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType
 from typing import Any, NoReturn
+from weakref import WeakKeyDictionary
 
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
@@ -43,6 +44,7 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
+    doubtful_name,
     is_acknowledgement,
     require_success,
     result_of,
@@ -52,6 +54,8 @@ from dscheck.traces.histories.models.object_type import (
 _REFUSALS = (AssertionError, LookupError, ValueError)  # Raising one means that a call is impossible in this state.
 _MAX_DESCRIPTION_LENGTH = 200
 _NUMERIC_TEXT = re.compile(r"Decimal\('(-?\d+(?:\.\d+)?(?:E[-+]\d+)?)'\)|datetime\.\w+\((\d+(?:, \d+)+)")
+# The error of each class that has changed a class attribute. The change outlasts the check that has detected it.
+_SPOILED: WeakKeyDictionary[type, str] = WeakKeyDictionary()
 
 
 @record
@@ -178,6 +182,21 @@ def _call(method: _Method, operation: Operation) -> Call:
     return Call(method.name, given, Unknown.RESULT if method.is_void else result_of(operation))
 
 
+def _doubtful_argument(method: _Method, operation: Operation) -> str:
+    """Return a sentence if a short list or object may be either one value or the arguments of a call."""
+    recorded = operation.argument
+    if not isinstance(recorded, tuple | Map) or len(recorded) > 1:
+        return ""
+    given: Any = _call(method, operation).argument
+    whole = next((name for name, value, _ in given if value is recorded), None)
+    if isinstance(recorded, Map) and recorded:
+        if whole is not None and whole in recorded:
+            return f"`{method.name}` has one parameter, so it receives the whole object {text_of(recorded)}."
+    elif whole is None and method.signature.parameters.keys() - {"key", "caller"}:
+        return f"`{method.name}` takes {text_of(recorded)} for its arguments, not for one value."
+    return ""
+
+
 def _wrong_arguments(method: _Method, operation: Operation) -> ValueError:
     return ValueError(
         f"{operation.invoked}: {text_of(operation.argument)} does not fit the method {method.name}{method.signature}. "
@@ -251,6 +270,8 @@ class PythonObject(ObjectType):
         self._class_state = self._pickled_class_state()
 
     def initial(self, assumed: Assumptions) -> State:
+        if self._model in _SPOILED:
+            raise ModelError(_SPOILED[self._model])
         return self._pickled(self._created(assumed))
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
@@ -258,7 +279,8 @@ class PythonObject(ObjectType):
         is_legal = self._execute(instance, call)
         if self._pickled_class_state() != self._class_state:
             remedy = "Keep all state in attributes that `__init__` creates."
-            raise ModelError(f"{self.name}.{call.function} changed a class attribute. {remedy}")
+            _SPOILED[self._model] = f"{self.name}.{call.function} changed a class attribute. {remedy}"
+            raise ModelError(_SPOILED[self._model])
         return (self._pickled(instance),) if is_legal else ()
 
     def confirm(self, assumed: Assumptions, calls: Iterable[Call]) -> None:
@@ -358,7 +380,10 @@ class PythonObject(ObjectType):
     def _caveats(self, operations: Sequence[Operation]) -> Iterator[str]:
         if sys.flags.optimize:
             yield "Python runs with -O, so the `assert` statements of imported code are skipped."
-        examples: dict[str, str] = {}
+        for name in dict.fromkeys(operation.function for operation in operations):
+            if doubt := doubtful_name(name, self._named[name.lower()].name, self._methods):
+                yield doubt
+        doubts: dict[str, str] = {}  # the first for each method
         for operation in operations:
             method = self._named[operation.function.lower()]
             for name in method.hidden:
@@ -370,11 +395,9 @@ class PythonObject(ObjectType):
                 first = next(name for name in method.signature.parameters if name != "caller")
                 if first == "key" and not isinstance(operation.argument, Map):
                     yield f"Without a recorded `key`, `{method.name}` receives its first argument as `key`."
-            if isinstance(recorded := operation.argument, Map) and len(recorded) == 1:
-                given: Any = _call(method, operation).argument
-                if any(name in recorded and value is recorded for name, value, _ in given):
-                    example = examples.setdefault(method.name, text_of(recorded))
-                    yield f"`{method.name}` has one parameter, so it receives the whole object {example}."
+            if method.name not in doubts and (doubt := _doubtful_argument(method, operation)):
+                doubts[method.name] = doubt
+        yield from doubts.values()
 
     def describe(self, state: State, call: Call) -> str:
         instance = self._unpickled(state)

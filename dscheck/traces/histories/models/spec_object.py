@@ -5,11 +5,13 @@ calling process. All other parameters are arguments, matched by name or by posit
 """
 
 import re
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Container, Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, Value
+from dscheck.model.expressions import Invoke, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Parameter, System
 from dscheck.model.values import show
@@ -25,6 +27,7 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
+    doubtful_name,
     invalid_initial_value,
     is_acknowledgement,
     spellings,
@@ -43,7 +46,7 @@ class _Numbered:
         self._sizes = system.processes
         unordered = {*system.singletons, *system.symmetric, *system.rings, *system.asymmetric}
         self._ordered = system.processes.keys() - unordered
-        self._by_number: set[tuple[str, str, int]] = set()  # each name with a process of which it has only the number
+        self._matched: set[tuple[str, str, int]] = set()  # each name with a process that has its number
         self.unread: list[str] = []  # the parts of matching values that the spec lacks
         self.partial: set[str] = set()  # the ways in which values are recorded only in part
         self.typed = TypedValues(self, report_unread=self.unread.append, report_partial=self.partial.add)
@@ -60,8 +63,7 @@ class _Numbered:
             return self._sizes[process] == 1
         if _number_of(recorded) != index:
             return False
-        if not re.fullmatch(rf"({process}[-_ ]?)?(\d+|\[\d+\])", str(recorded), re.IGNORECASE):
-            self._by_number.add((recorded, process, index))
+        self._matched.add((str(recorded), process, index))
         stem = "".join(filter(str.isalpha, str(recorded))).casefold()
         if stem and stem != process.casefold():
             first, its_stem = self._names.setdefault((process, index), (recorded, stem))
@@ -69,11 +71,15 @@ class _Numbered:
                 raise ValueError(_same_number(first, recorded, index))
         return True
 
-    def guess(self) -> str:
-        """Return a sentence on a value that was taken for a process and is not its name as a caller, if any."""
-        callers = {(name, process, index) for (process, index), name in self._callers.items()}
-        guess = min(self._by_number - callers, default=None)
-        return "" if guess is None else "`{}` is taken for {}[{}] by its number.".format(*guess)
+    def guess(self, clients: Container[str]) -> str:
+        """Return a sentence on a value that was taken for a process, but has another name or may be another client."""
+        for name, process, index in sorted(self._matched):
+            caller = self._callers.get((process, index))
+            is_of_spec = re.fullmatch(rf"({process}[-_ ]?)?(\d+|\[\d+\])", name, re.IGNORECASE)
+            may_be_client = name in clients or name not in (str(index), f"{process}[{index}]")
+            if name != caller and (not is_of_spec or (caller is not None and may_be_client)):
+                return f"`{name}` is taken for {process}[{index}] by its number."
+        return ""
 
     def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
         """Raise `ValueError` if another client has become the same `caller`."""
@@ -166,7 +172,7 @@ class _SpecObject(ObjectType):
         self._named = spellings(actions, words)
         self._is_keyed = any(parameter.name == KEY for action in actions.values() for parameter in action.parameters)
         self._clients = _Numbered(system)
-        self._initial_note = ""
+        self._initial_note = self._omitted_note = ""
         self._outside: list[Failed] = []
         self.name = system.protocol
         self.functions = frozenset(self._named)
@@ -214,7 +220,10 @@ class _SpecObject(ObjectType):
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
         ways = " and ".join(sorted(self._clients.partial))
         partial = ways and f"The history gives {ways}, so the rest of that value is not checked."
-        return " ".join(filter(None, (partial, self._clients.guess(), self._initial_note)))
+        guess = self._clients.guess({operation.process for operation in operations})
+        names = dict.fromkeys(operation.function for operation in operations)
+        doubts = (doubtful_name(name, self._named[name.lower()].name, self._actions) for name in names)
+        return " ".join(filter(None, (partial, guess, *doubts, self._initial_note, self._omitted_note)))
 
     def keeps_state(self, call: Call) -> bool:
         if len(self._first) > 1:
@@ -246,11 +255,20 @@ class _SpecObject(ObjectType):
             given = self._initial  # In the header, `value` is one of several variables.
         if given is None or not set(given) <= names:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
+        self._note_omitted(given)
         states: dict[State, None] = {}
         for first in self._first:
             values = [self._given(assumed, given, slot, value) for slot, value in enumerate(first)]
             states[tuple(values)] = None
         return next(iter(states)) if len(states) == 1 else _AnyOf(tuple(states))
+
+    def _note_omitted(self, given: Mapping[str, Any]) -> None:
+        """Name a variable that `on start` may have derived from those that an initial value replaces."""
+        slots = zip(self._slots, self._full_names, strict=True)
+        omitted = next((name for name, full_name in slots if name not in given and full_name not in given), None)
+        reads = (isinstance(part, Read | Invoke) for part in parts_of(self._system.initial))
+        if given and omitted and (len(self._first) > 1 or any(reads)):
+            self._omitted_note = f"`{omitted}` starts as in the spec, regardless of the initial value."
 
     def _has_entries(self, name: str) -> bool:
         return name in self._slots and isinstance(_inner(self._domains[self._slots.index(name)]), Map | Record)
