@@ -13,7 +13,8 @@ _NOT_TRACES = frozenset(
     {".dsc", ".map", ".md", ".rst", ".toml", ".yaml", ".yml", ".py", ".pyc", ".sh", ".pid", ".html", ".svg", ".png"}
 )
 _MAX_NAMED_FILES = 3
-_ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
+DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
+_ROTATION = rf"(?:\.old|\.(?P<number>\d{{1,4}})|[._-](?P<date>{DAY_IN_NAME}[\dT_.:-]*))"
 _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app.log-20250314
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-03-14T10-00-00.000.log
 
@@ -63,6 +64,11 @@ def _is_daily(rotation: re.Match[str]) -> bool:
     return rotation["date"] is not None and len(rotation["date"]) <= len("2025-03-14")
 
 
+def _sortable(date: str) -> str:
+    """Pad the counter after a date, so that the tenth file of a day follows the ninth."""
+    return re.sub(rf"\A({DAY_IN_NAME}[._-])(\d{{1,3}})\Z", lambda match: match[1] + match[2].zfill(3), date)
+
+
 def rotation_number(file: str) -> int | None:
     """Return the number of a rotated file, such as 2 for `app.log.2.gz`; None if it has none."""
     match = _SUFFIXED.fullmatch(plain := file.removesuffix(".gz")) or _INFIXED.fullmatch(plain)
@@ -90,7 +96,7 @@ def group_rotations(files: Sequence[str]) -> list[list[int]]:
             log = match["stem"]
         elif (match := _INFIXED.fullmatch(name)) and (f"{match['stem']}.log" in present or _is_daily(match)):
             log = f"{match['stem']}.log"
-        age = (True, 0, "") if match is None else (False, -int(match["number"] or 0), match["date"] or "")
+        age = (True, 0, "") if match is None else (False, -int(match["number"] or 0), _sortable(match["date"] or ""))
         is_repeated = age in logs.get(log, ())
         logs.setdefault(index if is_repeated else log, {})[age] = index
     return [[by_age[age] for age in sorted(by_age)] for by_age in logs.values()]

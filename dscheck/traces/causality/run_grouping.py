@@ -9,7 +9,7 @@ them.
 
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
@@ -25,12 +25,14 @@ from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import group_rotations, missing_rotation, rotation_number
 
 _MERGE_REQUESTED = "The files are one run, as requested."
 _MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed together."
+_MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
 
 
@@ -230,7 +232,10 @@ def _name_of(source: str | Trace) -> str:
 
 
 def _is_empty_file(source: str | Trace) -> bool:
-    return isinstance(source, str) and Path(source).is_file() and not Path(source).stat().st_size
+    with suppress(TraceError):  # It is reported when the file is read.
+        if isinstance(source, str) and Path(source).is_file() and Path(source).stat().st_size < _MAX_EMPTY_BYTES:
+            return not open_source(source).text().strip()
+    return False
 
 
 def _one_node_each(parts: Sequence[Part]) -> str:

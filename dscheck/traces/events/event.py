@@ -4,6 +4,7 @@ An event corresponds to one record of a log. A trace holds the events of one exe
 that says what this order means.
 """
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import MISSING, field, fields
 from functools import cached_property
@@ -209,6 +210,25 @@ class TimeBase:
 
 
 @record
+class FileEdges:
+    """How a file begins and ends, which matters only next to other files.
+
+    Attributes:
+        ending: `open` if the last line has no line end, and `part` if its envelope says that it continues.
+        is_mapped: the user's rules or pattern say which lines are events.
+        times: the nanoseconds and the scale of the first and the last dated line that is not an event.
+        messages: for `messages = in-order`, the number of events with each kind and message.
+    """
+
+    first_line: str = ""
+    last_line: str = ""
+    ending: Literal["whole", "open", "part"] = "whole"
+    is_mapped: bool = False
+    times: tuple[tuple[int, str], ...] = ()
+    messages: Counter[tuple[str, str]] = field(default_factory=Counter)
+
+
+@record
 class Trace:
     """One recorded execution.
 
@@ -232,6 +252,7 @@ class Trace:
         claims: the lines that announce a leader in a file without roles, and their words.
         execution_of: the input that the API read it from, if that holds several executions; otherwise empty.
         overlap: a sentence if the operations of a node are in several files, whose timestamps overlap.
+        edges: the beginning and the end of its file.
         unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
     """
 
@@ -255,6 +276,7 @@ class Trace:
     spellings: Mapping[tuple[str, Any], tuple[str, Place]] = field(default_factory=dict, compare=False, repr=False)
     claims: tuple[tuple[Place, str], ...] = field(default=(), compare=False, repr=False)
     overlap: str = field(default="", compare=False)
+    edges: FileEdges = field(default_factory=FileEdges, compare=False, repr=False)
     unit_doubt: str = field(default="", compare=False)
 
     @cached_property

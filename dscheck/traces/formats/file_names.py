@@ -5,12 +5,14 @@ from collections.abc import Collection
 from functools import lru_cache
 from pathlib import Path
 
-from dscheck.traces.input_files import group_rotations
+from dscheck.traces.input_files import DAY_IN_NAME, group_rotations
 
 _EXTENSION = r"\.(?:log|jsonl?|ndjson|logfmt|txt|out|err|stdout|stderr|csv|tsv)"
-_DATE = r"[-._](?:19|20)\d\d-?[01]\d-?[0-3]\d(?:[-T_][\d.:-]+Z?)?"
+_DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_][\d.:-]+Z?)?"
+# Before the extension, only a time or a counter may follow the day. An address, port or process id names the node.
+_INNER_DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_](?:[0-2]\d(?:[-:.]?[0-5]\d){{1,2}}(?:[-.]\d+)?Z?|\d{{1,3}}))?"
 # A number after the extension is a rotation (app.log.1). A number before it belongs to the name (node.1.log).
-_SUFFIX = re.compile(rf"(?<=.)(?:{_DATE})?(?:{_EXTENSION})+(?:{_DATE}|\.\d+|\.old)?\Z", re.IGNORECASE)
+_SUFFIX = re.compile(rf"(?<=.)(?:{_INNER_DATE})?(?:{_EXTENSION})+(?:{_DATE}|\.\d+|\.old)?\Z", re.IGNORECASE)
 
 
 def node_of_file(path: str, other_paths: Collection[str] = ()) -> str:

@@ -23,6 +23,7 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
+from dscheck.traces.formats.rotations import boundary_problems, joined_edges, with_continued_messages
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
@@ -69,6 +70,9 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     files = tuple(dict.fromkeys(file for part in parts for file in part.trace.files or (part.file,)))
     traces = [part.trace for part in parts]
     parts.clear()
+    for place, problem in boundary_problems(traces, rotated=rotated):
+        doubts.doubt_at(place, problem)
+    traces = list(with_continued_messages(traces)) if rotated else traces
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
     chosen = traces[0].why
@@ -81,6 +85,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max(trace.overlap for trace in traces),
+        "edges": joined_edges(traces),
     }
     spellings = Spellings()
     unread |= _compared_readings(traces, spellings, doubts)

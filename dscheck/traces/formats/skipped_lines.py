@@ -9,7 +9,7 @@ from collections.abc import Callable, Container, Hashable, Iterable, Sequence
 from dataclasses import replace
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.event import FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.formats.json_text import CUT_OFF
 from dscheck.traces.formats.sources import Source
@@ -83,6 +83,11 @@ def records_step(text: str, read: Container[str] = ()) -> bool:
     return any(name in lower and name not in read and field.search(text) for name, field in _STEP_FIELDS.items())
 
 
+def repeats_previous_line(text: str) -> bool:
+    """Return whether a line is syslog's summary of copies of the one before it."""
+    return bool((repetition := _REPETITION.search(text)) and repetition[1])
+
+
 def is_truncated(text: str) -> bool:
     """Return whether a last line that does not parse is the beginning of one record, and not a malformed record."""
     if "}" not in text:
@@ -126,7 +131,10 @@ def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted:
         ending = shortened(source.last_text[-_MAX_ENDING:].split()[-1])
         place = Place(source.name, source.unterminated_line)
         last = replace(last, notes=(*last.notes, f"{place} has no line end; {ending} is assumed to be complete."))
-    return [*earlier, last]
+    if source.unterminated_line and last.edges.ending != "part":
+        last = replace(last, edges=replace(last.edges, last_line=source.last_text, ending="open"))
+    first, *later = (*earlier, last)
+    return [replace(first, edges=replace(first.edges, first_line=source.head.partition("\n")[0])), *later]
 
 
 class SkippedLines:
@@ -201,6 +209,10 @@ class SkippedLines:
             self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
         elif is_continued:  # one report is enough
             self._previous_parts[writer] = joined[-_MAX_OVERLAP:]
+
+    def edges(self) -> FileEdges:
+        """Return how the lines that were watched end."""
+        return FileEdges(last_line=self._previous_text, ending="part" if self._previous_parts else "whole")
 
     def add_truncated(self, line: int, text: str) -> None:
         """Count the incomplete last line that a crash left behind."""

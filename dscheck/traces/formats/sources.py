@@ -25,6 +25,9 @@ _HEAD = 1 << 16
 MAX_LINE_BYTES = 16 << 20
 _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 _GZIP = b"\x1f\x8b"
+# The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
+_COMPRESSED = (_GZIP + b"\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
+_NARROW_FIELD = re.compile(rb'(?:node|role|hold|kind|action)(?:=|":)')
 _BYTE_ORDER_MARK = "\ufeff"
 # grep follows each colour with K, which erases the line, and `tput sgr0` also resets the character set.
 _COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
@@ -146,6 +149,9 @@ class Source:
     def _normalized(self, data: bytes, lines_before: int, errors: str) -> bytes:
         if data.isascii() and b"\r" not in data and b"\x1b" not in data:
             return data
+        for at in map(data.find, _COMPRESSED):
+            if at >= 0:
+                self.doubt(lines_before + data.count(b"\n", 0, at) + 1, "starts compressed data, which is not read")
         return plain_text(self._decoded(data, lines_before, errors)).encode()
 
     def text(self) -> str:
@@ -279,6 +285,9 @@ def _as_utf_8(name: str, blocks: Iterator[bytes]) -> Iterator[bytes]:
     decoder = codecs.getincrementaldecoder(encoding)()
     try:
         for block in chain(blocks, (b"",)):
+            if _NARROW_FIELD.search(block):
+                message = f"the text begins as {encoding}, and continues as UTF-8"
+                raise TraceError(Place(name, 0), message, "pass its parts as separate files")
             if text := decoder.decode(block, final=not block):
                 yield text.encode("utf-8")
     except UnicodeDecodeError as error:

@@ -56,6 +56,8 @@ def outline_of(trace: Trace) -> RunOutline | None:
         subjects.update(
             ("term", term) for term in compress(column_of(events, "term"), roles | marks_of(events, "term"))
         )
+    if trace.claims:
+        subjects.add(_NO_TERM)
     holds: dict[tuple[str | None, str], bool | None] = {}
     if marks_of(events, "holds").any():
         uses = map(events.__getitem__, acquires_and_releases(trace))
@@ -65,11 +67,15 @@ def outline_of(trace: Trace) -> RunOutline | None:
         return None
     bases = time_bases_of(trace).values()
     scales = {base.scale for base in bases}
+    times = time_range(trace) if len(scales) == 1 and marks_of(events, "time").all() else None
+    if times is not None:  # A service may run for long without an event.
+        extent = [*times, *(time for time, scale in trace.edges.times if scale in scales)]
+        times = (min(extent), max(extent))
     return RunOutline(
         frozenset(nodes_in(events)),
         frozenset(subjects),
         frozenset(("lock", lock) for (lock, _), is_held in holds.items() if is_held),
-        time_range(trace) if len(scales) == 1 and marks_of(events, "time").all() else None,
+        times,
         min(scales, default=""),
         max((base.period for base in bases), default=0),
         is_dated=bool(scales - {"", SECONDS}),

@@ -5,12 +5,13 @@ Records pass through three stages: translation to native fields, assignment of a
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from itertools import chain, islice
 from typing import Any
 
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
-from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder
@@ -44,7 +45,7 @@ from dscheck.traces.formats.skipped_lines import (
 )
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
-from dscheck.traces.formats.timestamps import TimestampParser
+from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time
 
 Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
@@ -112,6 +113,7 @@ class MappedReader:
         self._unread_times = UnreadTimes()
         self._mentioned: set[str] = set()
         self._message_counts: Counter[tuple[str, str]] = Counter()
+        self._skipped_times: list[Any] = []  # the first and the last
 
     def trace(self, records: Records, format_name: str, why: str) -> Trace:
         """Return the trace of the records, which are given with their line numbers.
@@ -166,9 +168,19 @@ class MappedReader:
             spellings=self._spellings.first,
             claims=() if self._claims.records_elections else tuple(claims[:1]),
             unread_time=self._unread_times.first_fall(),
+            edges=self._edges(),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
         return self.skipped.attach_to(trace)
+
+    def _edges(self) -> FileEdges:
+        times, given = [], self._options.times
+        for text in map(str, self._skipped_times if self._options.among_others else ()):
+            with suppress(ValueError):  # an invalid date
+                if found := parse_date(text, given.zone, given.year) or parse_unix_time(text):
+                    times.append((found.time, found.scale))
+        is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
+        return replace(self.skipped.edges(), is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
         timing = timing_of(events, self._times, self.mapping.unit, errors_in_ns=self.mapping.has_errors_in_ns)
@@ -236,6 +248,8 @@ class MappedReader:
                     self.skipped.doubt(line, problem)
                 self._reading.add(logged, native)
             else:
+                if time := native.get("ts") or native.get("timestamp"):
+                    self._skipped_times[1:] = [time]
                 continue
             is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
             if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
@@ -320,6 +334,9 @@ class MappedReader:
         if key != "node" and not self._has_chatter:
             self._notes.append(f"The node is taken from {PARTS_OF_LINE.get(key, f'`{key}`')}.")
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS)} if key == FILE else {}
+        for name, value in identity.items():  # Another rotation may have another.
+            if value is not None:
+                self._spellings.problem(f"`{name}`", (FILE, sample[0][FILE]), str(value), decisive[0].place)
         for entry in chain(first, entries):
             for name, value in identity.items():
                 if entry.logged.get(name, value) != value and not _DECISIVE_FIELDS.isdisjoint(entry.native):

@@ -152,6 +152,7 @@ class _Draft:
         self._rules: dict[str, list[str]] = {}
         self._used: set[str] = set()
         self._events: list[dict[str, Any]] = []
+        self._warnings: list[str] = []
 
     def lines(self) -> list[str]:
         """Return the lines of the mapping file."""
@@ -174,6 +175,7 @@ class _Draft:
         unused = [
             path for path in self._values if path not in {*self._used, FILE} and any(path in event for event in events)
         ]
+        lines += self._warnings
         lines += [f"# unused: {path}, such as {self._example(path)}" for path in unused[:_MAX_LISTED_FIELDS]]
         return lines
 
@@ -220,6 +222,12 @@ class _Draft:
                 return True
         return False
 
+    def _warn_of_second_match(self, field: str, pattern: str, path: str) -> None:
+        """Quote the first text of an event in which an expression finds different values."""
+        texts = (str(event.get(path, "")) for event in self._events)
+        if text := next((text for text in texts if len(set(re.findall(pattern, text))) > 1), None):
+            self._warnings.append(f"# check: `{field}` is the first of several in {shortened(text)}")
+
     def _add_roles(self) -> None:
         keys = [path for path in self._holding(is_role) if not path.startswith("@") and not _NOT_OWN.search(path)]
         keys = _own_first([*self._named("newrole", "role"), *keys])
@@ -251,6 +259,7 @@ class _Draft:
         if not keys or not all(keys[0] in event for event in self._events):
             for pattern in _TERMS_IN_TEXT:
                 if self._extract("term", self._texts, {pattern: r"\1"}):
+                    self._warn_of_second_match("term", pattern, self._rules["term"][0].partition(" = ")[2])
                     break
         self._add_alternatives("term", keys, self._events)
         if "term" not in self._rules:
@@ -304,6 +313,7 @@ class _Draft:
                 matches = [re.search(pattern, str(event.get(path, ""))) for event in events]
                 if all(matches) and (key != FILE or len({match[1] for match in matches if match}) > 1):
                     self._add("node", [path], rf"/{pattern}/ -> \1")
+                    self._warn_of_second_match("node", pattern, path)
                     return
         # Among several files, a logger name that is no series of node names is a component, which every node has.
         varying = [

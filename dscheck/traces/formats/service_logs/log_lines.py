@@ -38,7 +38,7 @@ _RUNTIME_TIME = lazy_pattern(
     r" (?:std(?:out|err) [FP] )?"
 )
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
-_LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
+LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
 _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
 _FIELD_WITH_COLON = lazy_pattern(r"_?(?:role|state|hold|kind):\s*+\w++(?!=)", re.IGNORECASE)
@@ -148,7 +148,7 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     if line.startswith("{"):
         return fields, line
     prefix = _KUBECTL_PREFIX.match(line) or _COMPOSE_PREFIX.match(line)
-    if prefix and not _LEVEL.fullmatch(prefix[1]):
+    if prefix and not LEVEL.fullmatch(prefix[1]):
         fields[CONTAINER] = prefix[1]
         line = line[prefix.end() :]
     if timestamp := _RUNTIME_TIME.match(line):
@@ -255,7 +255,7 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
     while True:
         if TIME not in fields and (match := _timestamp().match(spaced, position)):
             fields[TIME] = match[1]
-        elif not has_level and (match := _LEVEL.match(line, position)):
+        elif not has_level and (match := LEVEL.match(line, position)):
             has_level = True
         elif LOGGER not in fields and (match := _NAME.match(line, position)):
             if (field := _FIELD_WITH_COLON.match(line, position)) and resembles_event(field[0]):

@@ -1,0 +1,67 @@
+"""Connects the files of one log, which are read separately although lines and counts run on from one to the next."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from itertools import combinations, pairwise
+
+from dscheck.traces.events.event import Event, FileEdges, Place, Trace
+from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.formats.service_logs.log_lines import LEVEL, leading_time, split_prefix
+from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
+
+
+def boundary_problems(traces: Sequence[Trace], *, rotated: bool) -> Iterator[tuple[Place, str]]:
+    """Yield the location and the problem of each line that cannot be read without another file."""
+    for older, newer in pairwise(traces) if rotated else ():
+        end, start = older.edges, newer.edges.first_line
+        is_event = end.is_mapped or may_hold_event(end.last_line + start)
+        if end.ending == "part" or (is_event and end.ending == "open" and _continues(end, start)):
+            yield Place(newer.name, 1), f"may be the rest of the last line of {older.name}"
+        elif is_event and repeats_previous_line(start):
+            yield Place(newer.name, 1), f"repeats the last line of {older.name}"
+    for one, other in combinations([trace for trace in traces if trace.edges.messages and not rotated], 2):
+        if one.edges.messages & other.edges.messages and set(nodes_in(one.events)) & set(nodes_in(other.events)):
+            yield Place(other.name, 0), f"repeats messages of {one.name}, but each file counts them from its start"
+
+
+def _continues(older: FileEdges, first: str) -> bool:
+    """Return whether a line is the rest of one without a line end, and not the first after a crash."""
+    if not first.strip():
+        return False
+    if older.last_line.startswith(("{", "[{")):
+        return object_or_none(older.last_line + first) is not None
+    is_usual = _opening(first) in (_opening(older.first_line), _opening(older.last_line))
+    return not (is_usual or leading_time(split_prefix(first)[1]))
+
+
+def _opening(line: str) -> list[str]:
+    """Return how a line begins, whatever its numbers and its level."""
+    return [] if LEVEL.match(line) else re.findall(r"\A\W*\w*\W?", re.sub(r"\d+", "0", line[:100]))
+
+
+def with_continued_messages(traces: Sequence[Trace]) -> Iterator[Trace]:
+    """Make each rotation continue the numbers that `messages = in-order` has given to the messages of older ones."""
+    counts: Counter[tuple[str, str]] = Counter()
+    for trace in traces:
+        if counts & trace.edges.messages:
+            yield replace(trace, events=packed(trace.events).mapped(partial(_renumbered, counts)))
+        else:
+            yield trace
+        counts = counts + trace.edges.messages
+
+
+def _renumbered(counts: Counter[tuple[str, str]], event: Event) -> Event:
+    name, _, number = (event.msg or "").rpartition("#")
+    return replace(event, msg=f"{name}#{int(number) + earlier}") if (earlier := counts[event.kind, name]) else event
+
+
+def joined_edges(traces: Sequence[Trace]) -> FileEdges:
+    """Return what a later comparison with other files needs to know of these."""
+    return FileEdges(
+        times=tuple(time for trace in traces for time in trace.edges.times),
+        messages=sum((trace.edges.messages for trace in traces), Counter()),
+    )
