@@ -14,7 +14,8 @@ _NOT_TRACES = frozenset(
 )
 _MAX_NAMED_FILES = 3
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
-_ROTATION = rf"(?:\.old|\.(?P<number>\d{{1,4}})|[._-](?P<date>{DAY_IN_NAME}[\dT_.:-]*))"
+_DAILY = rf"{DAY_IN_NAME}.{{0,2}}|[0-3]\d[0-3]\d20\d\d"
+_ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
 _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app.log-20250314
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-03-14T10-00-00.000.log
 
@@ -61,7 +62,8 @@ def is_directory(path: str) -> bool:
 
 def _is_daily(rotation: re.Match[str]) -> bool:
     """Whether the name has a date and no time. Loggers that start a file each day may keep no undated file."""
-    return rotation["date"] is not None and len(rotation["date"]) <= len("2025-03-14")
+    date = rotation["date"] or ""
+    return len(date) <= len("2025-03-14") and re.fullmatch(_DAILY, date) is not None
 
 
 def _sortable(date: str) -> str:

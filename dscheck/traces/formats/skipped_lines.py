@@ -59,6 +59,7 @@ REMEDY = (
 _INCOMPLETE = "The last line is incomplete"
 _MAX_ENDING = 40  # characters
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
+_PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a line in another layout was appended
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
 
 
@@ -90,6 +91,8 @@ def repeats_previous_line(text: str) -> bool:
 
 def is_truncated(text: str) -> bool:
     """Return whether a last line that does not parse is the beginning of one record, and not a malformed record."""
+    if _PAIRS_AFTER_OBJECT.match(text):
+        return False
     if "}" not in text:
         return True
     first_key = text[text.find("{") :].partition(":")[0]

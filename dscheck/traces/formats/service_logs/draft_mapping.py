@@ -59,10 +59,11 @@ _NODES_IN_TEXT = (
     r"([\w.-]+):? (?:became|becomes|is|acquired|released)\b",
 )
 _ACQUIRED = r"(?i)(?<!not )(?<![a-z])(?:acquired|acquires|granted|locked)\b|^(?:acquire|lock)$"
-_RELEASED = r"(?i)(?<!not )(?<![a-z])(?:released|releases|unlocked)\b|^(?:release|unlock)$"
+_RELEASED = r"(?i)(?<!not )(?<!be )(?<![a-z])(?:released|releases|unlocked)\b|^(?:release|unlock)$"
+_LOCK_NAME = r"""["']?([^\s=,()]+?)["']?[.;:!]*(?![^\s,])"""
 _LOCKS_IN_TEXT = (
-    r"(?i)(?:acquire|release)[ds] (?:the )?lock:? (?:on )?(?!(?:at|in|after|with|for)\b)([^\s=,()]+)(?![^\s,])",
-    r"(?i)\block (\S+) (?:acquired|released)",
+    rf"(?i)(?:acquire|release)[ds] (?:the )?lock:? (?:on )?(?!(?:at|in|after|with|for)\b){_LOCK_NAME}",
+    r"""(?i)\block ["']?(\S+?)["']?:? (?:acquired|released)""",
 )
 _OPERATION_KEYS = {
     "f": ("f", "function", "operation", "op", "method", "cmd", "command"),
@@ -222,11 +223,12 @@ class _Draft:
                 return True
         return False
 
-    def _warn_of_second_match(self, field: str, pattern: str, path: str) -> None:
-        """Quote the first text of an event in which an expression finds different values."""
+    def _warn_of_second_match(self, field: str, pattern: str) -> None:
+        """Quote the first source of a field in which an expression finds different values."""
+        path = self._rules[field][0].partition(" = ")[2]
         texts = (str(event.get(path, "")) for event in self._events)
         if text := next((text for text in texts if len(set(re.findall(pattern, text))) > 1), None):
-            self._warnings.append(f"# check: `{field}` is the first of several in {shortened(text)}")
+            self._warnings.append(f"# check: `{field}` has several readings in {shortened(text)}")
 
     def _add_roles(self) -> None:
         keys = [path for path in self._holding(is_role) if not path.startswith("@") and not _NOT_OWN.search(path)]
@@ -259,7 +261,7 @@ class _Draft:
         if not keys or not all(keys[0] in event for event in self._events):
             for pattern in _TERMS_IN_TEXT:
                 if self._extract("term", self._texts, {pattern: r"\1"}):
-                    self._warn_of_second_match("term", pattern, self._rules["term"][0].partition(" = ")[2])
+                    self._warn_of_second_match("term", pattern)
                     break
         self._add_alternatives("term", keys, self._events)
         if "term" not in self._rules:
@@ -271,6 +273,7 @@ class _Draft:
             self._extract("hold", paths, {_RELEASED: "false", _ACQUIRED: "true"})
         if "hold" not in self._rules:
             return
+        self._warn_of_second_match("hold", r"(?i)acquired|released")
         if self._add("lock", self._named("lock", "lockname", "lockid", "resource", "mutex", "key")):
             return
         if not self._extract("lock", self._texts, dict.fromkeys(_LOCKS_IN_TEXT, r"\1")):
@@ -313,7 +316,7 @@ class _Draft:
                 matches = [re.search(pattern, str(event.get(path, ""))) for event in events]
                 if all(matches) and (key != FILE or len({match[1] for match in matches if match}) > 1):
                     self._add("node", [path], rf"/{pattern}/ -> \1")
-                    self._warn_of_second_match("node", pattern, path)
+                    self._warn_of_second_match("node", pattern)
                     return
         # Among several files, a logger name that is no series of node names is a component, which every node has.
         varying = [

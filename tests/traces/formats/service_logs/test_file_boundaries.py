@@ -120,7 +120,7 @@ def test_announcement_in_a_file_without_roles(verified):
 )
 def test_draft_quotes_a_line_with_two_readings(verified, line, field):
     report = verified({"a.log": f"10:00:01 INFO node 2 became leader at term 2\n10:00:02 INFO {line}\n"})
-    assert f"# check: `{field}` is the first of several" in report.errors[0].help
+    assert f"# check: `{field}` has several readings" in report.errors[0].help
 
 
 @pytest.mark.parametrize(
@@ -136,3 +136,20 @@ def test_identical_messages_are_counted_across_files(verified, older, clock, exp
 def test_rotated_tables_without_a_line_end(verified):
     files = {"a.csv.1": "who,role,term\na,leader,1", "a.csv": "who,role,term\nb,leader,2"}
     assert verified(files, mapping="node = who").outcome == "accepted"
+
+
+@pytest.mark.parametrize("name", ["app.log-1{}032025", "app-1{}032025.log"])
+def test_rotations_with_the_year_last(verified, name):
+    assert verified({name.format(4): "INFO node=a lc=7\n", name.format(5): "INFO node=a lc=5\n"}).outcome == "rejected"
+
+
+def test_event_appended_to_a_cut_record(verified):
+    assert verified({"all.log": TWO_TERMS + AS_JSON[:30] + SECOND_LEADER}).outcome == "unknown"
+
+
+@pytest.mark.parametrize("lock", ["jobs.", "'jobs'", '"jobs".', "jobs; it will be released in 30s"])
+def test_draft_reads_a_lock_without_its_punctuation(verified, lock):
+    steps = ("w-1 acquired lock jobs", f"w-2 acquired lock {lock}", "w-1 released lock jobs")
+    files = {"a.log": "".join(f"10:00:0{second} INFO jobs: {step}\n" for second, step in enumerate(steps))}
+    draft = verified(files).errors[0].help.partition("\n")[2]
+    assert verified(files, mapping=draft).outcome == "rejected"
