@@ -190,7 +190,7 @@ def prepare(
     if not history.count_of(OK):
         return _nothing_succeeded(check, history)
     named = object_named(model) if isinstance(model, str) else model
-    chosen = named or detect_object(operations.distinct.representatives)
+    chosen = named or detect_object(operations.distinct.representatives, history.failed)
     functions = {operation.function.lower() for operation in operations.distinct.representatives}
     if chosen is None or not functions <= chosen.functions:
         return TraceFinding(check, TraceOutcome.NOT_ASKED, _unknown_operations(functions, named))

@@ -321,7 +321,8 @@ def _alternating_pairs(events: PackedEvents) -> tuple[Numbers, Numbers] | None:
 
 def recorded_id(event: Event) -> str | None:
     """Return the operation id, unless it has the form NODE#N that readers generate for logs without ids."""
-    return None if event.op is None or event.op.startswith(f"{event.node}#") else event.op
+    node, mark, number = (event.op or "").rpartition("#")
+    return None if mark and node == event.node and number.isdigit() else event.op
 
 
 def _take_invocation(pending: dict[str | None, _Invocation], completion: Event) -> _Invocation:

@@ -35,7 +35,7 @@ _TOKEN = lazy_pattern(
 _CLOSES = {"{": "}", "#{": "}", "[": "]", "(": ")"}
 _CHARACTERS = {"newline": "\n", "return": "\r", "space": " ", "tab": "\t", "formfeed": "\f", "backspace": "\b"}
 _UNICODE = lazy_pattern(r"u[0-9a-fA-F]{4}")
-_ESCAPE = lazy_pattern(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
+_ESCAPE = lazy_pattern(r"\\(?:u([0-9a-fA-F]{4})|([0-7]{1,3})|(.))", re.DOTALL)
 _ESCAPED = {"n": "\n", "t": "\t", "r": "\r", "b": "\b", "f": "\f", '"': '"', "\\": "\\"}
 _CONSTANTS = {"nil": None, "true": True, "false": False}
 _FLOAT = lazy_pattern(r"[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d{1,2})?M?")
@@ -212,10 +212,13 @@ def _atom(kind: str, written: str) -> Any:
 
 def _unescaped(written: str) -> str:
     def plain(match: re.Match[str]) -> str:
-        code = match[1]
-        return chr(int(code[1:], 16)) if len(code) == 5 else _ESCAPED.get(code, code)
+        hexadecimal, octal, other = match.groups()
+        if other is None:
+            return chr(int(hexadecimal, 16) if hexadecimal else int(octal, 8))
+        return _ESCAPED.get(other, match[0] if other.isalnum() else other)
 
-    return _ESCAPE.sub(plain, written)
+    # The escapes denote UTF-16 code units, two of which may form one character.
+    return _ESCAPE.sub(plain, written).encode("utf-16-le", "surrogatepass").decode("utf-16-le", "surrogatepass")
 
 
 def _syntax_error(text: str, position: int, file: str, first_line: int, message: str) -> TraceError:

@@ -134,3 +134,73 @@ def test_failed_append_shows_that_an_empty_list_may_be_read_as_null(function, ou
         ("a", kind, "txn", one) for one, end in zip(steps, ("fail", "ok"), strict=True) for kind in ("invoke", end)
     ]
     assert check(history_trace(*lines), initial={"x": []}).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("failed", "calls", "initial", "outcome"),
+    [
+        ("add", [("read", None, 0)], None, ACCEPTED),
+        ("add", [("read", None, [2, 1])], [1, 2], ACCEPTED),
+        ("add", [("read", None, None)], 5, REJECTED),
+        ("inc", [("read", None, "")], None, UNKNOWN),
+        ("inc", [("add", 1, None), ("read", None, [1])], None, UNKNOWN),
+        ("remove", [("add", 1, None), ("read", None, 1)], None, UNKNOWN),
+        ("audit", [("add", 1, None), ("read", None, 1)], None, ACCEPTED),
+        ("write", [("read", None, 0)], None, REJECTED),
+    ],
+)
+def test_failed_update_reveals_a_counter_or_a_set(failed, calls, initial, outcome):
+    lines = [("p", "invoke", failed, 3), ("p", "fail", failed, 3)]
+    for function, argument, result in calls:
+        lines += [("p", "invoke", function, argument), ("p", "ok", function, result)]
+    assert check(history_trace(*lines), initial=initial).outcome is outcome
+
+
+@pytest.mark.parametrize("in_transactions", [False, True])
+def test_later_write_of_the_same_list_does_not_excuse_an_append_to_a_scalar(in_transactions):
+    def outcome(*steps):
+        calls = [
+            ("txn", *[[[name, "x", value]]] * 2) if in_transactions else (name, value, value) for name, value in steps
+        ]
+        return dscheck.verify(sequential_trace(*(("p", *call) for call in calls))).outcome
+
+    assert outcome(("w", 5), ("append", 1), ("r", [5, 1]), ("w", [5, 1])) == "unknown"
+    assert outcome(("w", 5), ("w", [5, 1]), ("r", [5, 1]), ("append", 2)) == "accepted"
+
+
+@pytest.mark.parametrize(("put", "take"), [("enqueue", "dequeue"), ("push", "pop")])
+def test_initial_value_of_a_queue_or_a_stack_has_an_order(put, take):
+    found = check(sequential_trace(("p", take, None, 1), ("p", put, 3, None)), initial={1, 2})
+    assert found.outcome is UNKNOWN
+    assert "expected a list" in found.reason
+
+
+def test_only_ids_that_end_in_a_number_are_reserved():
+    def outcome(lines, ids):
+        trace = history_trace(*lines)
+        events = [replace(event, op=f"p#{name}") for event, name in zip(trace.events, ids, strict=True)]
+        return check(replace(trace, events=events), initial=1).outcome
+
+    invoke, ok = ("p", "invoke", "read", None), ("p", "ok", "read", 1)
+    assert outcome([invoke, ok], "xy") is UNKNOWN
+    assert outcome([invoke, invoke, ok, ok], "xyxy") is ACCEPTED
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "outcome"),
+    [
+        (r"\ud83d\ude00", "\U0001f600", "rejected"),
+        (r"\ud83d", "\U0001f600", "accepted"),
+        (r"\101", "A", "rejected"),
+        (r"\101", "101", "accepted"),
+        (r"\x41", "x41", "accepted"),
+    ],
+)
+def test_edn_strings_are_compared_by_their_characters(tmp_path, one, other, outcome):
+    lines = [
+        f'{{:process 0 :type :{kind} :f :generate :value "{text}"}}\n'
+        for text in (one, other)
+        for kind in ("invoke", "ok")
+    ]
+    (path := tmp_path / "history.edn").write_text("".join(lines), encoding="utf-8")
+    assert dscheck.verify(path).outcome == outcome

@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from dscheck.traces.events.history import Operation
-from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, SET, STACK
+from dscheck.traces.events.history import Operation, OperationTable
+from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, READ, SET, STACK
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.registers import CAS_REGISTER, KEY_VALUE_STORE, REGISTER
@@ -40,9 +40,17 @@ def object_named(name: str) -> ObjectType:
     return _BY_NAME[name]
 
 
-def detect_object(operations: Sequence[Operation]) -> ObjectType | None:
-    """Return the first built-in model that has all the operations of a history and fits their values."""
+def detect_object(operations: Sequence[Operation], failed: OperationTable | None = None) -> ObjectType | None:
+    """Return the first built-in model that has all the operations of a history and fits their values.
+
+    Where counters and sets share all their names, the `failed` operations of other names may reveal one of the two.
+    """
     used = {operation.function.lower() for operation in operations}
     if not used:
         return None
+    is_shared = used <= COUNTER.functions & SET.functions
+    if failed and is_shared and any(one.result is not None for one in operations if one.function.lower() in READ):
+        others = [one for one in failed.distinct.representatives if one.function.lower() not in used]
+        if (revealed := detect_object([*operations, *others])) in (COUNTER, SET):
+            return revealed
     return next((model for model in OBJECTS if used <= model.functions and model.fits(operations)), None)

@@ -397,7 +397,7 @@ class Buffer(_Container):
 
     def initial(self, assumed: Assumptions) -> State:
         values = tuple(_initial_elements(assumed, self.name))
-        if None in values:
+        if None in values or (len(values) > 1 and isinstance(assumed.value, set | frozenset)):
             raise invalid_initial_value(assumed, self.name, "a list without null")
         return values
 

@@ -94,8 +94,9 @@ def extended_scalar(initial: State, calls: Sequence[Call]) -> Hashable:
     written = {initial, *(call.argument for call in calls if call.function == "write"), *(new for _, new in swaps)}
     scalars = {value for value in written if not isinstance(value, tuple | None)}
     observed = [*(call.result for call in calls if call.function == "read"), *(old for old, _ in swaps)]
-    lists = (value for value in observed if isinstance(value, tuple) and len(value) > 1)
-    return next((value for value in lists if value[0] in scalars and value not in written), None)
+    elements = {call.argument for call in calls if call.function in ("append", "concat")}
+    lists = (value for value in observed if isinstance(value, tuple) and len(value) > 1 and value[0] in scalars)
+    return next((value for value in lists if value[1] in elements), None)
 
 
 def ambiguous_comparison(initial: State, calls: Sequence[Call]) -> Hashable:
