@@ -122,3 +122,9 @@ def test_mapped_attribute_of_a_resource_is_called_unread(verify):
     service = '{"key": "service.name"'
     other = span("b", "lead", 2, 3, {}).replace(service, '{"key": "m", "value": {"stringValue": "leader"}}, ' + service)
     assert "`m` of a resource" in said(verify(span("a", "lead", 1, 5, {"m": "leader"}) + other, mapping="role = m"))
+
+
+def test_pairing_in_order_says_that_it_counts_within_each_file(verify):
+    logs = (lines({"node": node, "kind": "send" if node == "a" else "recv", "msg": "x"}) for node in "abc")
+    report = verify(*logs, mapping="node = node\nkind = kind\nmsg = msg\nmessages = in-order", merge=True)
+    assert "a file's first delivery" in said(report)

@@ -327,6 +327,15 @@ def test_a_file_that_is_not_recognized_like_the_others_prevents_acceptance(tmp_p
         ("I0314 10:01:00.000000 1 a.go:1] pod x exited with error: leader election lost", "rejected"),
         ('I0314 10:01:00.000000 1 a.go:1] "Pod failed" log="E0314 b.go:1] failed to renew lease ns/x"', "rejected"),
         ('I0314 10:01:00.000000 1 a.go:1] "Pod waits" log="attempting to acquire leader lease ns/x"', "rejected"),
+        ('I0314 10:01:00.000000 1 a.go:1] "Failed to renew lease" lock="ns/x"', "accepted"),
+        ('I0314 10:01:00.000000 1 a.go:1]  "level"=0 "msg"="Stopping and waiting for caches"', "accepted"),
+        ("2025/03/14 10:01:00 [ERROR] leader election lost", "accepted"),
+        ("I0314 10:01:00.000000 1 a.go:1] failed to renew lease for secret db: denied", "rejected"),
+        ("I0314 10:01:00.000000 1 a.go:1] output: E0314 b.go:1] failed to renew lease ns/x", "rejected"),
+        ("I0314 10:01:00.000000 1 a.go:1] pod x logged ERROR: leader election lost", "rejected"),
+        ('I0314 10:01:00.000000 1 a.go:1] "Pod failed" msg="leader election lost"', "rejected"),
+        ("2025-03-14T10:01:00Z\tINFO\tpod [x] leader election lost", "rejected"),
+        ('{"ts":"2025-03-14T10:01:00Z","msg":"Pod failed","last":{"msg":"leader election lost"}}', "rejected"),
     ],
 )
 def test_a_kubernetes_leader_ends_by_its_own_message_and_not_by_a_quotation(line, outcome, tmp_path):
@@ -338,3 +347,52 @@ def test_a_kubernetes_leader_ends_by_its_own_message_and_not_by_a_quotation(line
 def test_an_acceptance_counts_the_lines_that_gave_a_role(tmp_path):
     (result,) = verify(as_files(logs_in(FAILOVERS / "kubernetes")), tmp_path).traces
     assert "finds a role in 8 lines" in " ".join(result.assumptions)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "2025/03/14 10:0{}:30 Working",
+        "2025-03-14 10:0{}:30,000 INFO Working",
+        "2025-03-14 11:0{}:30 +0100 Working",
+        "2025-03-14T10:0{}:30.000000000Z Working",
+        "  I0314 10:0{}:30.000000 1 a.go:1] Working",
+        '{{"@timestamp":"2025-03-14T10:0{}:30Z","msg":"Working"}}',
+        '{{"ts":1741946{}90.5,"msg":"Working","time":"2025-03-14T10:01:20Z"}}',
+        "1.741946{}905e+09\tINFO\tWorking",
+        '2025-03-14T11:0{}:30+01:00\tINFO\tWorking\t{{"time": "2025-03-14T10:01:20Z"}}',
+        "start-time=2025-03-14T10:01:20Z ts=2025-03-14T10:0{}:30Z msg=Working",
+    ],
+)
+def test_a_kubernetes_leader_is_alive_at_the_time_of_each_line(line, tmp_path):
+    def log(*minutes):
+        return [f"I0314 10:0{minute}:00.000000 1 a.go:1] successfully renewed lease ns/x" for minute in minutes]
+
+    for digit, outcome in ((4 if "1741946" in line.replace(".", "") else 1, "accepted"), (6, "rejected")):
+        logs = {"a": [*log(0, 1), line.format(digit)], "b": log(2, 9)}
+        assert verify(as_files(logs), tmp_path, year=2025, time_zone="UTC").outcome == outcome
+
+
+def patroni_log(*messages):
+    return [f"2025-03-14 10:00:0{second},000 INFO: {message}" for second, message in messages]
+
+
+def patroni_leads(name, *seconds):
+    return patroni_log(*((second, f"no action. I am ({name}), the leader with the lock") for second in seconds))
+
+
+def test_the_name_of_a_patroni_member_may_have_spaces(tmp_path):
+    logs = {"a": patroni_leads("a", 1, 5), "b": patroni_log((0, "Lock owner: a; I am pg 2")) + patroni_leads("pg 2", 2)}
+    report = verify(as_files(logs), tmp_path)
+    assert (report.outcome, "of 2 nodes" in str(report)) == ("rejected", True)
+
+
+def test_a_paused_patroni_leader_that_removes_its_lock_has_stopped(tmp_path):
+    paused = (3, "PAUSE: removed leader lock because postgres is not running"), (9, "PAUSE: no action. I am (a)")
+    logs = {"a": patroni_leads("a", 1, 2) + patroni_log(*paused), "b": patroni_leads("b", 5, 6)}
+    assert verify(as_files(logs), tmp_path).ok
+
+
+def test_the_term_of_hashicorp_raft_is_read_from_wrapped_json():
+    line = json.dumps({"message": json.dumps({"@message": "election won", "term": 3})})
+    assert one(f"{line}\n", mapping="hashicorp-raft").events[0].term == 3
