@@ -127,4 +127,9 @@ def test_mapped_attribute_of_a_resource_is_called_unread(verify):
 def test_pairing_in_order_says_that_it_counts_within_each_file(verify):
     logs = (lines({"node": node, "kind": "send" if node == "a" else "recv", "msg": "x"}) for node in "abc")
     report = verify(*logs, mapping="node = node\nkind = kind\nmsg = msg\nmessages = in-order", merge=True)
-    assert "a file's first delivery" in said(report)
+    assert "each file counts them" in said(report)
+
+
+@pytest.mark.parametrize("header", ["host,state,role", "node,2024,role"])
+def test_appended_table_with_the_same_fields_under_other_names(verify, header):
+    assert verify(f"node,role,x\na,leader,1\nc,follower,1\n{header}\nb,up,leader\n").outcome == "unknown"

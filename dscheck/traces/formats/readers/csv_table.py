@@ -289,7 +289,7 @@ def _rows(
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
-        if _is_header(set(map(str.lower, cells)), titles, own, node) and fields_of(cells) != table.fields:
+        if _is_header(cells, table, titles, own, node) and fields_of(cells) != table.fields:
             source.doubt(start, "names the columns again, in another way")
         if not any(cells):
             continue
@@ -310,7 +310,7 @@ def _rows(
         yield start, TextRecord(row)
 
 
-def _is_header(words: set[str], titles: set[str], own: frozenset[str], node: str) -> bool:
+def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool:
     """Return whether the cells of a row are the header of an appended table, which may have new columns.
 
     Args:
@@ -318,8 +318,13 @@ def _is_header(words: set[str], titles: set[str], own: frozenset[str], node: str
         own: those of the table.
         node: that of its nodes, if it is known.
     """
+    words = set(map(str.lower, cells))
     if words <= titles:
         return any(words)
+    if words.isdisjoint(own):
+        return False
+    if table.of_events and set(table.fields).intersection(FIELDS) <= set(fields_of(cells)):
+        return True
     has_names = len(words & own) > 1 and (not node or node in words)
     return has_names and not any(word[:1].isdigit() or word in ("true", "false") for word in words)
 

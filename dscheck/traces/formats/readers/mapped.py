@@ -132,7 +132,7 @@ class MappedReader:
         for claim in claims if self._claims.records_elections else ():
             self.skipped.doubt_at(*claim)
         if self.mapping.messages:
-            self._notes.append("Identical messages are paired in order: a file's first delivery matches the first send.")
+            self._notes.append("Identical messages are paired in order, and each file counts them from the first.")
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
         declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record)

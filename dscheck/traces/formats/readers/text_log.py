@@ -15,6 +15,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, system_lines
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
+from dscheck.traces.formats.service_logs.system_logs import has_role
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 
@@ -76,14 +77,16 @@ def _records(
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
     fields = {*expression.groupindex, *reader.mapping.fields}
-    reads_events = reader.mapping.detect is None and not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
+    detect = reader.mapping.detect
+    reads_events = detect is None and not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     for number, prefix, line in lines(source, skipped):
         if not line or line.isspace():
             continue
         skipped.watch_for_loss(number, line)
         if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
-            skipped.add_stack_trace(number, text, matches=reads_events and bool(_full_match(expression, line)))
+            matches = _full_match(expression, line) if reads_events else detect and has_role(reader.mapping, text)
+            skipped.add_stack_trace(number, text, matches=bool(matches))
         elif match := expression.search(line) if searches else _full_match(expression, line):
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")

@@ -21,6 +21,11 @@ LINE = "line"  # the group in which the pattern of a named mapping captures the 
 
 _ROLE_FIELD = lazy_pattern(rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
 _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
+_LINE_END = lazy_pattern(r"\\n")  # as JSON writes it
+# The start of a record directly after another one. etcd writes `raft` before its dates.
+_JOINED_START = lazy_pattern(
+    r'\}(?:, ?)?\{"|(?<=[\w).}])(?<!\braft)(?:\d{4}[-/]\d\d[-/]\d\d[ T]|[IWEF]\d{4} |:X \d\d \w{3} \d{4} )\d\d:'
+)
 _MAX_TIMES = 8  # that are examined in one line
 
 
@@ -41,14 +46,21 @@ def covers(name: str, head: str) -> bool:
 
 
 def joins_two_events(mapping: FieldMapping, line: str) -> bool:
-    """Return whether a line has a role both before and after a further timestamp, as when a line end was lost."""
-    further = [match.start() for match in islice(_TIME_OF_DAY.finditer(line), 1, _MAX_TIMES)]
-    rules = [rule for rule in mapping.rules if rule.name == "role"] if further else []
-    return any(
-        all(rule.value({LINE: part}, "") is not ABSENT for part in (line[:at], line[at:]))
-        for rule in rules
-        for at in further
-    )
+    """Return whether a line has a role in a second record, as when a line end was lost.
+
+    A mere further timestamp may follow the prefix of a collector, so it counts only between two roles.
+    """
+    times = list(islice(_TIME_OF_DAY.finditer(line), _MAX_TIMES))
+    joined = _JOINED_START.search(line, times[0].end() if times and not line.startswith(("{", "[{")) else 0)
+    if joined and has_role(mapping, line[joined.start() :]):
+        return True
+    breaks = (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES))
+    return any(has_role(mapping, line[: at.start()]) and has_role(mapping, line[at.start() :]) for at in breaks)
+
+
+def has_role(mapping: FieldMapping, text: str) -> bool:
+    """Return whether the rules of a named mapping find a role in a text."""
+    return any(rule.name == "role" and rule.value({LINE: text}, "") is not ABSENT for rule in mapping.rules)
 
 
 def is_overlooked(mapping: FieldMapping, line: str) -> bool:

@@ -396,3 +396,30 @@ def test_a_paused_patroni_leader_that_removes_its_lock_has_stopped(tmp_path):
 def test_the_term_of_hashicorp_raft_is_read_from_wrapped_json():
     line = json.dumps({"message": json.dumps({"@message": "election won", "term": 3})})
     assert one(f"{line}\n", mapping="hashicorp-raft").events[0].term == 3
+
+
+@pytest.mark.parametrize("start", ["Member c is not reachable", "Got response from b"])
+def test_a_role_that_is_joined_to_an_earlier_line_prevents_acceptance(start, tmp_path):
+    joined = "".join(patroni_log((3, start)) + patroni_leads("a", 9))
+    logs = {"a": [*patroni_leads("a", 1, 2), joined], "b": patroni_leads("b", 5, 6)}
+    assert verify(as_files(logs), tmp_path).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("line", "outcome"),
+    [
+        ('[{"msg":"bb became follower at term 1"},{"msg":"bb became leader at term 2"}]', "unknown"),
+        ('{"msg":"bb lost at term 1"}{"msg":"bb became leader at term 2"}', "unknown"),
+        ('{"msg":"bb became candidate at term 2\\nbb became leader at term 2"}', "unknown"),
+        ("Mar 14 10:00:00 host etcd: raft2025/03/14 10:00:00 INFO: bb became leader at term 3", "accepted"),
+    ],
+)
+def test_a_second_record_in_a_line_prevents_acceptance(line, outcome, tmp_path):
+    logs = {"a": ["aa became leader at term 2"], "b": [line]}
+    assert verify(as_files(logs), tmp_path, mapping="etcd").outcome == outcome
+
+
+def test_a_role_within_a_stack_trace_is_quoted(tmp_path):
+    trace = ["Traceback (most recent call last):", f"  {patroni_leads('b', 4)[0]}"]
+    logs = {"a": patroni_leads("a", 1, 9), "b": patroni_log((1, "starting as a secondary")) + trace}
+    assert "part of a stack trace" in " ".join(verify(as_files(logs), tmp_path, mapping="patroni").traces[0].notes)
