@@ -24,7 +24,8 @@ _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
 _LINE_END = lazy_pattern(r"\\n")  # as JSON writes it
 # The start of a record directly after another one. etcd writes `raft` before its dates.
 _JOINED_START = lazy_pattern(
-    r'\}(?:, ?)?\{"|(?<=[\w).}])(?<!\braft)(?:\d{4}[-/]\d\d[-/]\d\d[ T]|[IWEF]\d{4} |:X \d\d \w{3} \d{4} )\d\d:'
+    r'\}(?:, ?)?\{"|(?<=[\w).}])(?<!\braft)(?<!\\n)'
+    r"(?:\d{4}[-/]\d\d[-/]\d\d[ T]|(?P<header>[IWEF]\d{4} |:X \d\d \w{3} \d{4} ))\d\d:"
 )
 _MAX_TIMES = 8  # that are examined in one line
 
@@ -46,13 +47,15 @@ def covers(name: str, head: str) -> bool:
 
 
 def joins_two_events(mapping: FieldMapping, line: str) -> bool:
-    """Return whether a line has a role in a second record, as when a line end was lost.
+    """Return whether a line has an event in a second record, as when a line end was lost.
 
     A mere further timestamp may follow the prefix of a collector, so it counts only between two roles.
     """
     times = list(islice(_TIME_OF_DAY.finditer(line), _MAX_TIMES))
     joined = _JOINED_START.search(line, times[0].end() if times and not line.startswith(("{", "[{")) else 0)
-    if joined and has_role(mapping, line[joined.start() :]):
+    rest = line[joined.start() :] if joined else ""
+    # A date may also be part of a name, unlike the header of a line of klog or Sentinel.
+    if joined and (has_role(mapping, rest) or (joined["header"] and mapping.keeps({LINE: rest}))):
         return True
     breaks = (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES))
     return any(has_role(mapping, line[: at.start()]) and has_role(mapping, line[at.start() :]) for at in breaks)

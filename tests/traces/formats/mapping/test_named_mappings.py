@@ -423,3 +423,18 @@ def test_a_role_within_a_stack_trace_is_quoted(tmp_path):
     trace = ["Traceback (most recent call last):", f"  {patroni_leads('b', 4)[0]}"]
     logs = {"a": patroni_leads("a", 1, 9), "b": patroni_log((1, "starting as a secondary")) + trace}
     assert "part of a stack trace" in " ".join(verify(as_files(logs), tmp_path, mapping="patroni").traces[0].notes)
+
+
+@pytest.mark.parametrize(
+    ("start", "message", "outcome"),
+    [
+        ("", "a_1 became leader", "rejected"),
+        ("I0314 10:01:10.000000 1 a.go:1] Started", "Working", "unknown"),
+        ('I0314 10:01:10.000000 1 a.go:1] "Pod failed" log="Started\\n', 'Working"', "accepted"),
+    ],
+)
+def test_the_last_line_of_a_kubernetes_leader_is_not_lost(start, message, outcome, tmp_path):
+    renewed = "I0314 10:0{}:00.000000 1 a.go:1] successfully renewed lease ns/x".format
+    last = f"{start}I0314 10:05:00.000000 1 a.go:1] {message}"
+    logs = {"a": [renewed(0), renewed(1), last], "b": [renewed(3), renewed(6)]}
+    assert verify(as_files(logs), tmp_path).outcome == outcome
