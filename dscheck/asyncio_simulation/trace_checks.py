@@ -14,7 +14,7 @@ from itertools import filterfalse
 
 from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, Record, is_simulated_id
 from dscheck.record import record
-from dscheck.traces.checks import CONFORMANCE, chosen_checks, mutual_exclusion
+from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
@@ -42,6 +42,7 @@ _UNCLOCKED_MESSAGES = (
     "Record each send and recv with `kind`, `msg` and its clock."
 )
 _UNMATCHED_MESSAGES = "A send and a recv that the nodes record are not matched by `msg` unless they have clocks."
+_NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
 
 
@@ -130,9 +131,7 @@ class TraceChecks:
         required = list(options.checks)
         if self.has_spec:
             required.append(CONFORMANCE)
-        if options.model is not None or options.initial is not UNSET:
-            required.append("linearizability")
-        self._expected = dict.fromkeys(required, "no run recorded an event for it")
+        self._expected = dict.fromkeys(required, _NO_EVENT)
 
     def check(self, records: list[Record], *, has_conditions: bool) -> Verdict:
         """Check the trace of one run. With `has_conditions`, actions need no spec, and only label the diagram."""
@@ -177,6 +176,10 @@ class TraceChecks:
         for check, reason in self._expected.items():
             if check not in self.accepted:
                 return f"{check} had nothing to check: {reason}"
+        used = {option for check in CHECKS if check.name in self.accepted for option in check.options}
+        given = {"model": self.options.model is not None, "initial": self.options.initial is not UNSET}
+        if any(is_given and option not in used for option, is_given in given.items()):
+            return f"linearizability had nothing to check: {_NO_EVENT}"
         if self._example is not None and self.accepted <= {CONFORMANCE}:
             return (
                 f"no check examined events such as {self._example}; name a spec, or record operations, roles or locks"
@@ -229,6 +232,7 @@ class TraceChecks:
 
     def _conformance(self, trace: Trace, *, has_steps: bool) -> Verdict:
         """Validate a run. Without `has_steps` it can fail, but its acceptance does not count."""
+        trace = replace(trace, header=replace(trace.header, initial={}))  # That is the object of the operations.
         finding = self._specs.check_conformance(trace, _NAME)
         _, _, skipped = finding.reason.partition("note: not compared: ")
         if skipped and finding.outcome is TraceOutcome.ACCEPTED:

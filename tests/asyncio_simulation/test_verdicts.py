@@ -1071,3 +1071,43 @@ def test_a_released_schedule_with_a_crash_replays_exactly(tmp_path, monkeypatch,
     monkeypatch.setenv("DSCHECK_REPLAY", str(saved))
     with pytest.raises(SimulationFailure, match="replayed exactly"):
         assert_explored(lambda world: world.node("A", main, restart=True), spec if has_spec else None, crash=1)
+
+
+def operation(function, argument, result=None):
+    return [{"kind": "invoke", "f": function, "value": argument}, {"kind": "ok", "f": function, "value": result}]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("update", "good", "bad", "options", "check"),
+    [
+        (("write", 1), 0, 2, {"initial": 0, "checks": "sequential-consistency"}, "sequential-consistency"),
+        (("write", 1), 1, 2, {"model": "register", "checks": "sequential-consistency"}, "sequential-consistency"),
+        (("transfer", {"from": 0, "to": 1, "amount": 1}), {0: 4, 1: 6}, {0: 5}, {"initial": {0: 5, 1: 5}}, "workload"),
+    ],
+)
+def test_any_check_of_operations_can_use_the_model_and_the_initial_value(update, good, bad, options, check):
+    def explore(result):
+        return explore_events({"a": operation(*update), "b": operation("read", None, result)}, **options)
+
+    assert explore(good).checks == (check,)
+    with pytest.raises(SimulationFailure, match=f"rejected by {check}"):
+        explore(bad)
+
+
+@pytest.mark.parametrize("options", [{"initial": 0}, {"model": "register"}])
+def test_a_model_or_an_initial_value_needs_operations(options):
+    with pytest.raises(SimulationUnknown, match="linearizability had nothing to check"):
+        explore_events({"a": [LEADER]}, **options)
+
+
+@pytest.mark.second_tier
+def test_the_initial_value_of_operations_is_no_variable_of_the_spec(tmp_path):
+    def explore(result):
+        return explore_events({"A": [{"action": "win"}, *operation("read", None, result)]}, spec, initial=5)
+
+    spec = tmp_path / "win.dsc"
+    spec.write_text(WIN)
+    assert explore(5).checks == ("conformance", "linearizability")
+    with pytest.raises(SimulationFailure, match="rejected by linearizability"):
+        explore(6)
