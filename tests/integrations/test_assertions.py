@@ -117,6 +117,12 @@ def test_causal():
     assert "not accepted" in text_of(dscheck.assert_causal, [{"node": "a"}])
 
 
+def test_causal_names_a_delivery_without_a_send():
+    events = [("a", "send", "m"), ("b", "recv", "m"), ("b", "recv", "other")]
+    report = dscheck.assert_causal([{"node": node, "kind": kind, "msg": name} for node, kind, name in events])
+    assert "1 receive event has no known send" in " ".join(report.traces[0].assumptions)
+
+
 def history(*results):
     """One process writes 1 while another one reads, twice."""
     records = [{"node": "w", "kind": "invoke", "f": "write", "value": 1}]

@@ -219,7 +219,7 @@ def _clock_fault(
         summary.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
         data["without_key"] = keyless
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
-    if summary and unmatched and "unexplained" not in data:
+    if (summary or matching.send_of) and unmatched and "unexplained" not in data:
         summary.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
         data["unmatched"] = unmatched
     return None
