@@ -106,6 +106,8 @@ def generate(
         write_output(text, target)
     if target is not None:
         write_stderr(f"{_summary(coverage, cover)}; written to {output}")
+    if coverage.several:
+        write_stderr("note: the spec has several initial states, and only those that the adapter starts in are tested")
     for name in coverage.failing:
         write_stderr(
             f"note: `{name}` can fail in the spec, and no case takes it then; `dscheck check` shows the failure"

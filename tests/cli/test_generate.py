@@ -177,3 +177,12 @@ def test_a_case_fails_when_the_spec_no_longer_has_its_step(generated, arguments,
         found["test_run"](Pair(settled=bool(arguments)), steps)
     assert isinstance(raised.value, AssertionError)
     assert "no run of Pair takes `Left tick`" in str(raised.value)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("start", "is_noted"), [("= 0", False), ("in 0..1", True)])
+def test_several_initial_states_are_noted(tmp_path, capsys, start, is_noted):
+    spec = tmp_path / "flip.dsc"
+    spec.write_text(f"protocol Flip\nprocess A:\n    var x: 0..1 {start}\n    action flip:\n        x = 1 - x\n")
+    assert run(["generate", str(spec), "--cover", "transitions"]) == 0
+    assert ("several initial states" in capsys.readouterr().err) == is_noted
