@@ -487,3 +487,15 @@ def test_the_ignored_actions_of_a_sidecar_extend_those_of_the_header(run, pytest
     (pytester.path / "door.trace.jsonl").write_text("".join(f"{json.dumps(line)}\n" for line in (header, *events)))
     (pytester.path / "door.trace.toml").write_text('ignored = ["ring"]\nexpect = "rejected"\n')
     run("door.trace.jsonl").stdout.fnmatch_lines(["not met: accepted, where rejected is expected"])
+
+
+@pytest.mark.second_tier
+def test_an_expected_rejection_names_a_setting_that_was_not_applied(run, pytester):
+    spec = "protocol P\nconst MAX = 2\nprocess A:\n    var x: 0..2 = 0\n    action up when x < MAX:\n        x += 1\n"
+    pytester.makefile(".dsc", a=spec + "check one: MAX = 1 expect holds\n")
+    header = '{"format": "dscheck-trace/1", "spec": "a.dsc", "check": "one"}\n'
+    (pytester.path / "a.trace.jsonl").write_text(header + '{"node": "A", "action": "up"}\n' * 2)
+    (pytester.path / "a.trace.toml").write_text('expect = "rejected"\n[set]\nMAX = 2\n')
+    result = run("a.trace.jsonl")
+    result.assert_outcomes(passed=1)
+    result.stdout.fnmatch_lines(["dscheck: *MAX = 2, which the check `one` overrides"])

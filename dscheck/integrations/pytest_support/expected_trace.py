@@ -24,7 +24,7 @@ from dscheck.integrations.pytest_support.selection import SIDECAR, SPEC_SUFFIX, 
 from dscheck.options import setting_text, setting_texts
 from dscheck.record import record
 from dscheck.spelling import closest
-from dscheck.traces.checks import MODELS, NAMES
+from dscheck.traces.checks import CONFORMANCE, MODELS, NAMES
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError
@@ -429,6 +429,14 @@ def difference(expected: ExpectedTrace, report: TraceReport) -> str:
     if not report.traces:
         return "no execution was found"
     return next((mismatch for trace in report.traces if (mismatch := _of_trace(expected, trace))), "")
+
+
+def rejection_notes(report: TraceReport) -> Iterator[str]:
+    """Yield what a rejection by a spec has assumed or left out, such as a setting that may have prevented it."""
+    for result in report.traces:
+        for finding in result.findings:
+            if (finding.check, finding.outcome) == (CONFORMANCE, TraceOutcome.REJECTED):
+                yield from (f"{CONFORMANCE}: {note}" for note in finding.reason.split("\nnote: ")[1:])
 
 
 def _of_trace(expected: ExpectedTrace, result: TraceResult) -> str:

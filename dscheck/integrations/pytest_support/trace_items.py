@@ -11,6 +11,7 @@ from dscheck.integrations.pytest_support.expected_trace import (
     WrongSidecar,
     difference,
     expected_of,
+    rejection_notes,
 )
 from dscheck.integrations.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
 from dscheck.integrations.pytest_support.settings import record_assumptions
@@ -79,7 +80,7 @@ class TraceItem(CheckItem):
         events = sum(trace.events for trace in report.traces)
         self.user_properties.append(("events", events))
         record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
-        record_assumptions(self, self.expected.notes())
+        record_assumptions(self, (*self.expected.notes(), *rejection_notes(report)))
         record_assumptions(self, [separate_runs_note(report)] if report.apart else [])
         return {"events": events}
 
