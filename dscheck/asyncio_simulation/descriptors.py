@@ -59,6 +59,7 @@ def _sendfile(run: Cluster, out_fd: int, in_fd: int, offset: int | None, count: 
     sock = run.socket_with(out_fd)
     if not isinstance(sock, StreamSocket) or in_fd >= FIRST_DESCRIPTOR or offset is None or more or named:
         escape("os.sendfile() other than from an offset of a file to an open TCP socket")
+    run.log.caveats.add("changes to a file after sendfile(), which a real receiver may see")
     data = os.pread(in_fd, min(count, _MAX_SENDFILE_BYTES), offset)
     return sock.send(data) if data else 0
 

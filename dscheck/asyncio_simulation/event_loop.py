@@ -339,7 +339,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         when = self.time() + delay
         if when < self.table.network.deadline(self.table.host, delay):
             self._rounded_down.add(when)
-        return self._set_timer(when, callback, args, context)
+        return self.call_at(when, callback, *args, context=context)
 
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
         # Every task passes through here, however it was created. Keeping it makes its exception visible at the end.
@@ -356,11 +356,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         duration = round(when - now, 9)
         if 0 < now < when and (now + duration != when or when - now < duration):
             self._rounded_down.add(when)
-        return self._set_timer(when, callback, args, context)
-
-    def _set_timer(
-        self, when: float, callback: Any, args: tuple[Any, ...], context: Context | None
-    ) -> asyncio.TimerHandle:
         self.table.require_current("an event loop")
         if math.isnan(when):
             escape("a timer whose deadline is NaN")

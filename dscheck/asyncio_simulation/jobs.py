@@ -104,7 +104,7 @@ class _Worker:
             suspended.append(self)
             self._yield()
             suspended.remove(self)
-            if lock is None and not self._is_ending:
+            if self.lock is lock and not self._is_ending:  # No release has woken it early.
                 host.reached = max(host.reached, deadline)
         if self._is_ending:
             self._unwindings += 1
@@ -412,8 +412,8 @@ def _cooperative(original: Callable[..., bool]) -> Callable[..., bool]:
             return original(lock, True, REAL_LOCK_SECONDS) or escape("waiting for a threading lock that no job holds")
         if _state.worker is None:
             escape("an event loop that waits for a job's threading lock")
-        deadline = math.inf if timeout < 0 else run.monotonic() + timeout
-        while (seconds := deadline - run.monotonic()) > 1e-9:
+        deadline = math.inf if timeout < 0 else run.network.deadline(_state.worker.table.host, timeout)
+        while (seconds := deadline - run.monotonic()) > 0:
             _state.worker.suspend(seconds, lock)
             if original(lock, False):
                 return True

@@ -34,6 +34,7 @@ _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_BYTES = 4 if sys.platform == "win32" else 8
 PROTOCOLS: dict[int, int] = {socket.SOCK_STREAM: socket.IPPROTO_TCP, socket.SOCK_DGRAM: socket.IPPROTO_UDP}
 _RECEIVE_BUFFER = (socket.SOL_SOCKET, socket.SO_RCVBUF)
+_SEND_BUFFER = (socket.SOL_SOCKET, socket.SO_SNDBUF)
 _REUSE_ADDRESS = (socket.SOL_SOCKET, socket.SO_REUSEADDR)
 _REUSE_PORT = (socket.SOL_SOCKET, getattr(socket, "SO_REUSEPORT", -1))
 
@@ -569,7 +570,8 @@ class StreamSocket(Socket):
             raise os_error(error)
         if data:
             target = self._peer._host
-            if self._peer._add_unread(len(data), _SMALL_BUFFER_BYTES):
+            capacity = min(_SMALL_BUFFER_BYTES, self._options.get(_SEND_BUFFER, _SMALL_BUFFER_BYTES))
+            if self._peer._add_unread(len(data), capacity):
                 self._table.log.caveats.add(f"a full send buffer, although {self._host.name} wrote enough to fill one")
             self.unframed += data
             self._table.log.traffic.add("tcp")

@@ -330,3 +330,36 @@ def test_a_deadline_that_was_computed_from_a_duration_does_not_cut_it_short(seco
             assert seconds <= time.monotonic() - start < seconds + 1e-12
 
     explore_node(main, until=100, samples=0)
+
+
+@pytest.mark.parametrize("seconds", [0.007, 0.1, 0.7])
+def test_a_sleep_for_the_rest_of_a_duration_does_not_cut_it_short(seconds):
+    async def main(node):
+        for _ in range(20):
+            start = time.monotonic()
+            await asyncio.sleep(seconds / 2)
+            await asyncio.sleep(start + seconds - time.monotonic())
+            assert seconds <= time.monotonic() - start < seconds + 1e-12
+
+    explore_node(main, samples=0)
+
+
+@pytest.mark.parametrize("drift", [0, 0.01])
+@pytest.mark.parametrize("seconds", [0.01, 1e-10])
+def test_the_timeout_of_a_lock_is_never_cut_short(seconds, drift):
+    def hold(lock):
+        with lock:
+            time.sleep(1)
+
+    def wait(lock):
+        time.sleep(0.03)
+        for _ in range(8):
+            start = time.monotonic()
+            assert not lock.acquire(timeout=seconds)
+            assert seconds <= time.monotonic() - start < seconds + 1e-12
+
+    async def main(node):
+        lock = threading.Lock()
+        await asyncio.gather(asyncio.to_thread(hold, lock), asyncio.to_thread(wait, lock))
+
+    explore_node(main, drift=drift, bound=0, samples=4)

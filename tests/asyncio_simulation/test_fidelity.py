@@ -715,6 +715,38 @@ def test_a_pass_says_if_a_connected_udp_socket_would_get_an_error():
     assert "not simulated: the ICMP error" in str(explore_node(main))
 
 
+def test_a_pass_says_that_a_file_must_not_change_after_it_is_sent():
+    assert "not simulated: changes to a file after sendfile()" in str(explore_node(lambda node: sent_file(), bound=0))
+
+
+def test_a_released_schedule_with_a_sent_file_replays_exactly(tmp_path, monkeypatch):
+    async def main(node):
+        with socket.create_server(("127.0.0.1", 80)), tempfile.TemporaryFile() as file:
+            _, writer = await asyncio.open_connection("127.0.0.1", 80)
+            file.write(b"abcd")
+            file.seek(1)
+            assert not await asyncio.get_running_loop().sendfile(writer.transport, file)
+
+    digest = "6793e1a68a622cc84f3f30a5ce64b9694185cc6ce83d79cc6aed240539299270"
+    saved = tmp_path / "old.schedule"
+    saved.write_text(f'{{"format": "dscheck-schedule/1", "seed": 0, "deviations": [], "digest": "{digest}"}}')
+    monkeypatch.setenv("DSCHECK_REPLAY", str(saved))
+    with pytest.raises(dscheck.SimulationFailure, match="replayed exactly"):
+        explore_node(main)
+
+
+def test_a_pass_says_if_a_small_send_buffer_could_have_filled():
+    async def main(node):
+        with socket.create_server(("127.0.0.1", 80)) as listener:
+            _, writer = await asyncio.open_connection("127.0.0.1", 80)
+            writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1024)
+            writer.write(bytes(60_000))
+            await asyncio.sleep(1)
+            listener.accept()[0].recv(60_000)
+
+    assert "not simulated: a full send buffer" in str(explore_node(main, bound=0, samples=0))
+
+
 def test_a_pass_says_if_a_real_send_buffer_could_have_filled():
     assert "not simulated: a full send buffer" in str(explore_node(lambda node: half_close(), bound=0))
     assert "not simulated" not in str(explore_node(lambda node: closed_peer(b"x"), bound=0))
