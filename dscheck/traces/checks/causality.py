@@ -212,6 +212,8 @@ def _clock_fault(
             summary.append(f"{counted_with(count, name.removesuffix('s'), *verbs)} {right}")
         if fault is not None:
             return fault
+    if "versions" in counts and isinstance(order := happens_before(trace), NoOrder) and not order.cycle:
+        raise TableTooLarge(order.reason)
     if "versions" in counts and (names := unknown_functions(trace.events)):
         summary.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names

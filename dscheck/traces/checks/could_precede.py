@@ -18,6 +18,7 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders,
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Trace
+from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.options import VerifyOptions
@@ -166,7 +167,7 @@ def event_named(trace: Trace, name: str) -> int | str:
         matches = [at for at, event in enumerate(trace.events) if (event.node, event.seq) == wanted]
     if not matches:
         matches = [
-            at for at, event in enumerate(trace.events) if name in {event.action, event.op} or described(event) == name
+            at for at, event in enumerate(trace.events) if name in (event.action, recorded_id(event), described(event))
         ]
     if len(matches) == 1:
         return matches[0]

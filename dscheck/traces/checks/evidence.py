@@ -11,6 +11,7 @@ from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.record import record
+from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import (
     OF_LINES,
     rests_on_timestamps,
@@ -23,6 +24,7 @@ from dscheck.traces.checks import (
     CONFORMANCE,
     causality,
     clock_bounds,
+    could_precede,
     delivery,
     mutual_exclusion,
     single_leader,
@@ -68,6 +70,7 @@ _MAX_VARIABLES = 6
 _ONE_NODE = "one node"
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
+_MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_precede.CHECK)
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _Selector = Callable[[Sequence[Event]], Marks]
 
@@ -316,7 +319,7 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
     omissions = (*omissions, *_split_identities(trace, finding), *_doubtful_nodes(trace, finding))
     omissions = omissions or tuple(_unexamined(trace, finding, evidence))
     if not omissions:
-        return finding
+        return _noting_missing_order(trace, finding)
     return replace(
         finding,
         outcome=TraceOutcome.UNKNOWN,
@@ -325,6 +328,20 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
         order=(),
         evidence=replace(evidence, omissions=omissions),
     )
+
+
+def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Say that an acceptance did without happens-before, if times or the choice of a copy need it."""
+    if finding.outcome is not TraceOutcome.ACCEPTED or finding.check not in _MESSAGE_CHECKS:
+        return finding
+    # The constraints of clock-bounds follow all chains themselves.
+    has_times = finding.check != clock_bounds.CHECK and (
+        OF_LINES in trace.notes or marks_of(trace.events, "time").any()
+    )
+    if (has_times or matching_of(trace).candidates) and isinstance(order := happens_before(trace), NoOrder):
+        note = f"chains of messages are assumed to fit the real-time order and the copies sent: {order.reason}"
+        return finding if order.cycle else replace(finding, reason=f"{finding.reason}\nnote: {note}")
+    return finding
 
 
 def _scales(trace: Trace) -> dict[str, str]:
@@ -358,10 +375,13 @@ def _why_incomparable(scales: Mapping[str, str]) -> str:
 
 
 def _review_overlap(trace: Trace, finding: TraceFinding) -> TraceFinding:
-    """Make a verdict unknown if it uses the order of a node's operations, and their files overlap in time."""
-    has_verdict = finding.outcome in (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
-    if not (trace.overlap and has_verdict and finding.check in (*_HISTORY_CHECKS, CONFORMANCE)):
+    """Make a verdict unknown if it may use the order of a node's events, and its operations overlap across files."""
+    needs_order = finding.check in (*_HISTORY_CHECKS, CONFORMANCE, could_precede.CHECK)
+    is_in_doubt = finding.outcome is TraceOutcome.ACCEPTED or (needs_order and finding.outcome is TraceOutcome.REJECTED)
+    if not (trace.overlap and is_in_doubt):
         return finding
+    if finding.check == clock_bounds.CHECK and header_value(trace.header, "lease") is None:
+        return finding  # Real times that fit one order are evidence enough.
     data = finding.data
     if "levels" in data:  # An invalid read has no cycle, and the isolation check itself doubts real time.
         is_invalid_read = data["levels"]["read-committed"] is False and "cycle" not in data

@@ -57,7 +57,12 @@ def is_lossy(part: Any) -> bool:
     if not is_lossy_in_file(part):
         return False
     is_converted = plain(part) is not part or isinstance(part, (str, int, float, *COLLECTIONS))
-    return is_converted or frozen(part) is not part or (type(part) is not object and equal_copy(part) is None)
+    if is_converted or frozen(part) is not part:
+        return True
+    copy = equal_copy(part)
+    if copy is part:  # A later change of its attributes would change the recorded value.
+        return not isinstance(part, type) and bool(getattr(part, "__dict__", None))
+    return copy is None and type(part) is not object
 
 
 def is_lossy_for_class(part: Any) -> bool:

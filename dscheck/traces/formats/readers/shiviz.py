@@ -11,7 +11,7 @@ fields and the header in a group called `dscheck`.
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -39,9 +39,14 @@ _BEGUN = "=== Execution #"
 APPENDED = rf"^(?:\d{{19}})? *\n(?:{_BEGUN})(?<trace>.*?) *===$"
 _CLOCK_LINE = re.compile(r"(?:\d{19} )?(\S.*?) (\{.*\})\s*")
 # A host with its clock, which may be damaged.
-_OWN_CLOCK = re.compile(r"""(?:\d{19} )?([^\s{][^{]*?) \{.*(?<![\w.-])\1["']? ?(?:=>|[:=]) ?\d""")
+_OWN_CLOCK = re.compile(r"""\s*(?:\d{19} )?([^\s{][^{]*?)[ \t]\{.*(?<![\w.-])\1["']? ?(?:=>|[:=]) ?\d""")
+_HOST_AND_BRACE = re.compile(r"\s*(?:\d{19} )?([^\s{]+)\s*\{")
 _IN_A_TEXT = re.compile(r'\s*\{\s*\\"')  # the clock is inside a JSON string, with escaped quotes
 _SECOND = 2
+_FIRST_EVENTS_MISSING = (
+    "First events are missing: GoVector does not log them where it appends to a file. The checks therefore allow "
+    "any other event to be missing too."
+)
 _NEEDED = ("event", "host", "clock")
 _OWN = frozenset({"node", "vc", "action", "seq"})  # other groups with these names must not override them
 
@@ -58,7 +63,7 @@ def _pattern_at(head: str) -> tuple[str, str, str, int] | None:
     if all(re.search(rf"\(\?P?<{group}>", lines[0]) for group in _NEEDED):
         why = "the first line is a regular expression with the groups host, clock and event"
         pattern = _anchored(lines[0])
-        if lines[1].strip() and _starts_with_event(pattern, head.partition("\n")[2]):
+        if _OWN_CLOCK.match(lines[1]) or (lines[1].strip() and _starts_with_event(pattern, head.partition("\n")[2])):
             return why, pattern, "", 1
         return why, pattern, lines[1].strip(), 2
     begun = compiled(APPENDED, Place("", 1), (), several_lines=True).match(head)
@@ -131,7 +136,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             header = mapping.header(reader.header or replace(header_of(named, "per-node", options), unit=timing.unit))
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
-                assumed = (*assumed, "First events are missing: GoVector does not log them where it appends to a file.")
+                assumed = (*assumed, _FIRST_EVENTS_MISSING)
             notes = (*reader.notes(), *timing.notes, *assumed)
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
@@ -146,12 +151,13 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return tuple(replace(trace, notes=with_total_count((*trace.notes, *unused))) for trace in traces)
 
 
-def _skip(text: str, first_line: int, skipped: SkippedLines, last_line: int) -> None:
-    """Account for text that the expression does not match."""
+def _skip(text: str, first_line: int, skipped: SkippedLines, last_line: int, hosts: Container[str] = ()) -> None:
+    """Account for text that the expression does not match. After one of `hosts`, any brace may begin a clock."""
     for number, line in enumerate(text.split("\n"), first_line):
-        if _OWN_CLOCK.match(line) and number == last_line:
+        is_clock = _OWN_CLOCK.match(line) or ((start := _HOST_AND_BRACE.match(line)) and start[1] in hosts)
+        if is_clock and number == last_line:
             skipped.add_truncated(number, line)
-        elif _OWN_CLOCK.match(line):
+        elif is_clock:
             skipped.add_possible_event(number, f"is a host's clock, but does not match: {shortened(line)}")
         elif line.strip():
             skipped.add(number)
@@ -229,7 +235,7 @@ class _Execution:
                 f"the regular expression does not match here: {shortened(left.strip())}",
                 "remove `unmatched = refuse` from the mapping file to skip such text",
             )
-        _skip(left, line, self.skipped, self.last_line)
+        _skip(left, line, self.skipped, self.last_line, self._last)
 
     def _event(self, groups: Mapping[str, str | None], line: int) -> Event:
         place = Place(self.file, line)
