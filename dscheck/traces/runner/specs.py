@@ -302,7 +302,9 @@ class TraceSpecs:
             }
             fields = (name for name, value in applied.items() if value)
             notes += [f"The header's `{name}` is for {owner}, but applies to the model." for name in fields]
-        if names := [f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored]:
+        if names := [
+            f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored or one.kind == "bound"
+        ]:
             notes.append(f"The properties of a model are not checked along a history: {listed(names, _MAX_LISTED)}.")
         return tuple(notes)
 

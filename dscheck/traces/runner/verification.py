@@ -329,6 +329,8 @@ class _Verification:
                 *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
                 *(self._loaded_specs().setting_notes(used, trace, file, as_model=used == model) if used else ()),
             )
+        if has_spec and not used and (options.constants or options.spec_check):
+            notes += ("--set and --check have no effect, because the selected checks use no spec.",)
         if options.spec_check is not None and not has_spec:
             message = "--check selects a check of a spec, but neither --spec nor the trace header names a spec"
             self._errors.append(Unreadable(file, 0, message, "to select trace checks, use --checks"))

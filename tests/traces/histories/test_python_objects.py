@@ -519,3 +519,86 @@ def test_an_acceptance_says_that_the_value_of_an_info_event_is_no_argument():
 def test_an_ignored_result_covers_the_words_for_a_method():
     trace = sequential_trace(("a", "put", 1, 7))
     assert finding_of(trace, Shelf, words={"put": "store"}, ignore_results=["store"]).outcome == "accepted"
+
+
+def adder(items):
+    """Return a new class whose methods use the collection that `items` finds for an instance."""
+    return type(
+        "Adder", (), {"add": lambda self, item: items(self).extend([item]), "size": lambda self: len(items(self))}
+    )
+
+
+def test_an_attribute_of_a_helper_class_is_watched():
+    class Store:
+        items = []  # noqa: RUF012
+
+    class Model(adder(lambda self: self.store.items)):
+        def __init__(self):
+            self.store = Store()
+
+    trace = sequential_trace(("a", "add", 1, None, "x"), ("a", "size", None, 1, "y"))
+    assert [finding_of(trace, Model).outcome for _ in range(2)] == ["unknown", "unknown"]
+
+
+@pytest.mark.parametrize(("empty", "outcomes"), [(bytearray, ["unknown"] * 2), (list, ["accepted", "rejected"])])
+def test_the_replay_does_not_change_the_initial_state_of_a_later_check(empty, outcomes):
+    class Model(adder(lambda self: self.items)):
+        EMPTY = empty()
+
+        def __init__(self):
+            self.items = self.EMPTY
+
+    traces = sequential_trace(("a", "add", 1, None)), sequential_trace(("a", "size", None, 1))
+    assert [finding_of(trace, Model).outcome for trace in traces] == outcomes
+
+
+@pytest.mark.parametrize("function", ["add", "crash"])
+def test_a_changed_class_attribute_spoils_the_classes_that_share_it(function):
+    class Unchanged:
+        LIMITS = (1, 2)
+
+        def size(self):
+            return 1
+
+    class Base(adder(lambda self: self.items), Unchanged):
+        items = []  # noqa: RUF012
+
+        def crash(self, item):
+            return self.add(item) + 1
+
+    assert finding_of(sequential_trace(("a", function, 1, None)), type("One", (Base,), {})).outcome == "unknown"
+    trace = sequential_trace(("a", "size", None, 1))
+    outcomes = [finding_of(trace, type("Other", (base,), {})).outcome for base in (Base, Unchanged)]
+    assert outcomes == ["unknown", "accepted"]
+
+
+def test_an_acceptance_says_that_a_constructor_has_changed_its_class():
+    class Model(adder(lambda self: self.items)):
+        items = set()  # noqa: RUF012
+
+        def __init__(self, items=()):
+            self.items |= set(items)
+
+    trace = sequential_trace(("a", "size", None, 1))
+    for options in ({"initial": [1]}, {}):
+        assert "A constructor has changed an attribute of the class Model" in finding_of(trace, Model, **options).reason
+
+
+@pytest.mark.parametrize(
+    ("call", "text"),
+    [
+        (("put", [1, 2], None, "x"), " `put` takes [1, 2] for its arguments, not for one value."),
+        (("put", {"value": 1, "sync": 2}, None, "x"), ""),
+        (("get", None, None), " Without a recorded `key`, `get` receives None as `key`."),
+        (("get", "x", None), ""),
+    ],
+)
+def test_an_acceptance_names_a_parameter_that_was_filled_by_a_guess(call, text):
+    class Store:
+        def put(self, key, value, *, sync=False) -> None:
+            pass
+
+        def get(self, key):
+            return None
+
+    assert finding_of(sequential_trace(("a", *call)), Store).reason.endswith(f"is linearizable.{text}")

@@ -645,3 +645,14 @@ def test_an_acceptance_says_that_on_start_does_not_see_the_initial_value(initial
 def test_an_acceptance_names_doubtful_settings_of_the_header(header, text, tmp_path):
     (tmp_path / "old.dsc").write_text(ONCE.replace("Once", "Old"))
     assert text in verified(tmp_path, ONCE, WRITES[:1], header, model="m.dsc", checks="linearizability")[1]
+
+
+def test_an_acceptance_says_that_a_bound_is_not_checked(tmp_path):
+    text = f"{ONCE}bound never: fired(write) <= 0\n"
+    assert "not checked along a history: `never`" in verified(tmp_path, text, WRITES[:1], {}, model="m.dsc")[1]
+
+
+@pytest.mark.parametrize("option", [{"constants": {"N": 2}}, {"check": "big"}])
+def test_an_acceptance_says_that_the_settings_of_an_unused_spec_do_not_apply(option, tmp_path):
+    options = {"model": "register", "checks": "linearizability", **option}
+    assert "have no effect" in verified(tmp_path, ONCE, WRITES[:1], {"spec": "m.dsc"}, **options)[1]

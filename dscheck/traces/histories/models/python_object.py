@@ -27,9 +27,10 @@ from collections.abc import (
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from decimal import Decimal
+from enum import Enum
 from types import AsyncGeneratorType, CoroutineType, FunctionType, GeneratorType
 from typing import Any, NoReturn
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from dscheck.record import record
 from dscheck.traces.events.confused_values import classes_in
@@ -51,11 +52,14 @@ from dscheck.traces.histories.models.object_type import (
     spellings,
 )
 
+_Identify = Callable[[Any], int | None] | None  # returns a number for each part that is not to be copied
+
 _REFUSALS = (AssertionError, LookupError, ValueError)  # Raising one means that a call is impossible in this state.
 _MAX_DESCRIPTION_LENGTH = 200
 _NUMERIC_TEXT = re.compile(r"Decimal\('(-?\d+(?:\.\d+)?(?:E[-+]\d+)?)'\)|datetime\.\w+\((\d+(?:, \d+)+)")
-# The error of each class that has changed a class attribute. The change outlasts the check that has detected it.
-_SPOILED: WeakKeyDictionary[type, str] = WeakKeyDictionary()
+# A change to a class attribute outlasts the check that has detected it, and affects all models that use the class.
+_SPOILED: WeakKeyDictionary[type, str] = WeakKeyDictionary()  # the error for each class that a method has changed
+_SET_UP: WeakSet[type] = WeakSet()  # those that a constructor has changed, perhaps only to count its instances
 
 
 @record
@@ -131,6 +135,10 @@ def _methods_of(model: type) -> dict[str, _Method]:
     return methods
 
 
+def _attributes_of(owner: type) -> list[Any]:
+    return [value for name, value in vars(owner).items() if not name.endswith("__")]
+
+
 def _wrapped_parameters(todo: list[Any], name: str) -> Iterator[str]:
     """Yield the parameters of some methods, and of those that decorators without `functools.wraps` have replaced."""
     seen = set()
@@ -183,16 +191,20 @@ def _call(method: _Method, operation: Operation) -> Call:
 
 
 def _doubtful_argument(method: _Method, operation: Operation) -> str:
-    """Return a sentence if a short list or object may be either one value or the arguments of a call."""
+    """Return a sentence if a list or an object may be either one value or the arguments of a call."""
     recorded = operation.argument
-    if not isinstance(recorded, tuple | Map) or len(recorded) > 1:
+    if not isinstance(recorded, tuple | Map):
+        return ""
+    others = [one for name, one in method.signature.parameters.items() if name not in ("key", "caller")]
+    has_option = any(one.kind is one.KEYWORD_ONLY and one.default is not one.empty for one in others[1:2])
+    if len(recorded) > 1 and not (has_option and isinstance(recorded, tuple)):
         return ""
     given: Any = _call(method, operation).argument
     whole = next((name for name, value, _ in given if value is recorded), None)
     if isinstance(recorded, Map) and recorded:
         if whole is not None and whole in recorded:
             return f"`{method.name}` has one parameter, so it receives the whole object {text_of(recorded)}."
-    elif whole is None and method.signature.parameters.keys() - {"key", "caller"}:
+    elif whole is None and others:
         return f"`{method.name}` takes {text_of(recorded)} for its arguments, not for one value."
     return ""
 
@@ -266,21 +278,29 @@ class PythonObject(ObjectType):
         self.lossy_value: str | None = None  # describes something that the class receives or returns in another form
         self._model = model
         self._definitions: dict[int, Any] = {}  # Classes and functions may be local, so they are not pickled by name.
-        self._shared: list[Any] = []  # the class attributes whose contents are watched
-        self._class_state = self._pickled_class_state()
+        self._shared: dict[type, list[Any]] = {}  # for each watched class, the attributes whose contents may change
+        self._class_states: dict[type, tuple[Any, ...]] = {}
 
     def initial(self, assumed: Assumptions) -> State:
-        if self._model in _SPOILED:
-            raise ModelError(_SPOILED[self._model])
-        return self._pickled(self._created(assumed))
+        bases = self._model.__mro__[:-1]
+        self._watch(bases)
+        before = self._class_states
+        state = self._pickled(self._created(assumed))
+        # The state may have instances of helper classes. Enums and libraries keep caches in their classes.
+        modules = {base.__module__ for base in bases}
+        used = (one for one in self._definitions.values() if isinstance(one, type) and not issubclass(one, Enum))
+        self._watch([*bases, *(one for one in used if one.__module__ in modules)])
+        _SET_UP.update(base for base in bases if before[base] != self._class_states[base])
+        if spoiled := [_SPOILED[owner] for owner in self._shared if owner in _SPOILED]:
+            raise ModelError(spoiled[0])
+        return state
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         instance = self._unpickled(state)
-        is_legal = self._execute(instance, call)
-        if self._pickled_class_state() != self._class_state:
-            remedy = "Keep all state in attributes that `__init__` creates."
-            _SPOILED[self._model] = f"{self.name}.{call.function} changed a class attribute. {remedy}"
-            raise ModelError(_SPOILED[self._model])
+        try:
+            is_legal = self._execute(instance, call)
+        finally:
+            self._require_unchanged(self._class_states, f"{self.name}.{call.function}")
         return (self._pickled(instance),) if is_legal else ()
 
     def confirm(self, assumed: Assumptions, calls: Iterable[Call]) -> None:
@@ -293,14 +313,19 @@ class PythonObject(ObjectType):
                 saved.append((part, part.copy()))
             return self._definition_id(part)
 
+        def without_sets(part: Any) -> int | None:  # Restoring a set may change its order.
+            return id(part) if type(part) is set else self._definition_id(part)
+
         self._pickled(instance, save)
+        before = self._pickled_classes(without_sets)
         try:
             refused = next((call for call in calls if not self._execute(instance, call)), None)
         finally:
             for part, contents in saved:  # Instances may share one, such as a default argument of the constructor.
                 part.clear()
                 (part.extend if isinstance(part, list | deque) else part.update)(contents)
-            self._class_state = self._pickled_class_state()
+            self._require_unchanged(before, self.name, without_sets)
+            self._watch(list(self._shared))
         if refused is not None:
             raise ModelError(
                 f"{self.name}.{refused.function} behaves differently on a copy of the instance. Compare with `==` "
@@ -310,13 +335,10 @@ class PythonObject(ObjectType):
     def _created(self, assumed: Assumptions) -> Any:
         arguments = [_thawed(frozen(assumed.value))] if assumed.given else []
         try:
-            instance = self._model(*arguments)
+            return self._model(*arguments)
         except (Exception, SystemExit) as error:
             remedy = "Its constructor must take the initial value if one is given, and otherwise no argument."
             raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
-        self._shared = list(filter(self._is_watched, self._class_attributes()))
-        self._class_state = self._pickled_class_state()
-        return instance
 
     def _execute(self, instance: Any, call: Call) -> bool:
         """Call a method of an instance, and return whether that gives the recorded result."""
@@ -380,6 +402,8 @@ class PythonObject(ObjectType):
     def _caveats(self, operations: Sequence[Operation]) -> Iterator[str]:
         if sys.flags.optimize:
             yield "Python runs with -O, so the `assert` statements of imported code are skipped."
+        for owner in filter(_SET_UP.__contains__, self._shared):
+            yield f"A constructor has changed an attribute of the class {owner.__name__}, which all checks share."
         for name in dict.fromkeys(operation.function for operation in operations):
             if doubt := doubtful_name(name, self._named[name.lower()].name, self._methods):
                 yield doubt
@@ -391,6 +415,8 @@ class PythonObject(ObjectType):
             if self._is_keyed and operation.key is not None and "key" not in method.signature.parameters:
                 yield f"`{method.name}` does not receive its `key`, and all keys share one object."
             key = method.signature.parameters.get("key")
+            if key and key.default is key.empty and operation.key is None and operation.argument is None:
+                yield f"Without a recorded `key`, `{method.name}` receives None as `key`."
             if key and key.default is not key.empty and operation.key is None and operation.argument is not None:
                 first = next(name for name in method.signature.parameters if name != "caller")
                 if first == "key" and not isinstance(operation.argument, Map):
@@ -405,9 +431,15 @@ class PythonObject(ObjectType):
         text = ", ".join(f"{name} = {value!r}" for name, value in attributes.items()) if attributes else repr(instance)
         return text if len(text) <= _MAX_DESCRIPTION_LENGTH else f"{text[: _MAX_DESCRIPTION_LENGTH - 1]}…"
 
-    def _class_attributes(self) -> list[Any]:
-        bases = self._model.__mro__[:-1]
-        return [value for base in bases for name, value in vars(base).items() if not name.endswith("__")]
+    def _watch(self, classes: Sequence[type]) -> None:
+        self._shared = {owner: list(filter(self._is_watched, _attributes_of(owner))) for owner in classes}
+        self._class_states = self._pickled_classes()
+
+    def _require_unchanged(self, before: Mapping[type, object], culprit: str, identify: _Identify = None) -> None:
+        if (after := self._pickled_classes(identify)) != before:
+            error = f"{culprit} changed a class attribute. Keep all state in attributes that `__init__` creates."
+            _SPOILED.update({owner: error for owner in after if after[owner] != before[owner]})
+            raise ModelError(error)
 
     def _is_watched(self, value: Any) -> bool:
         """Whether a class attribute may hold state. A collection must be copyable, unlike a lock or a property."""
@@ -419,10 +451,13 @@ class PythonObject(ObjectType):
             return isinstance(value, MutableSequence | MutableMapping | MutableSet)
         return True
 
-    def _pickled_class_state(self) -> tuple[Any, ...]:
-        return (self._pickled(self._shared) if self._shared else b"", *self._class_attributes())
+    def _pickled_classes(self, identify: _Identify = None) -> dict[type, tuple[Any, ...]]:
+        return {
+            owner: (self._pickled(shared, identify) if shared else b"", *_attributes_of(owner))
+            for owner, shared in self._shared.items()
+        }
 
-    def _pickled(self, value: Any, identify: Callable[[Any], int | None] | None = None) -> bytes:
+    def _pickled(self, value: Any, identify: _Identify = None) -> bytes:
         output = io.BytesIO()
         try:
             _Pickler(output, identify or self._definition_id).dump(value)
