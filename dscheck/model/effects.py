@@ -6,6 +6,7 @@ Effects run in order and see earlier writes; an `old` read sees the state before
 transition per element, and fails with `choice` if the collection is empty.
 """
 
+from dataclasses import field
 from typing import Literal as OneOf
 
 from dscheck.model.expressions import Expression, Failure
@@ -45,6 +46,7 @@ class Choose:
     """Run the block with a nondeterministically chosen element. Each choice is a separate transition.
 
     A probabilistic choice has a positive `weight`, which may refer to `name`. State space search ignores it.
+    `written` is the name in the spec, which unlike `name` need not be unique within a rule.
     """
 
     name: str
@@ -52,6 +54,7 @@ class Choose:
     body: "Effects"
     failure: Failure
     weight: Expression | None = None
+    written: str = field(default="", compare=False, repr=False)
 
     @property
     def shown(self) -> bool:

@@ -146,6 +146,8 @@ class Rule:
         forges: Whether this is the variant of a handler that needs a Byzantine signature. It counts as a fault.
         threshold: For a quorum, how many of the messages noted as `heard` must have been delivered. None means
             all.
+        sender_name: The name after `from` in a handler.
+        field_names: The names that a handler gives to the fields of its message.
     """
 
     name: str
@@ -162,6 +164,8 @@ class Rule:
     fault_variant: FaultVariant = ""
     threshold: Expression | None = None
     forges: bool = False
+    sender_name: str = field(default="", compare=False, repr=False)
+    field_names: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     @property
     def subject(self) -> str:

@@ -159,6 +159,8 @@ def _delivery(
         handler.fairness,
         span=handler.span,
         about=kind,
+        sender_name=handler.sender.name if handler.sender else "",
+        field_names=tuple(parameter.name for parameter in handler.parameters),
     )
     return handler_steps(lowering, head, when, body, scope.notes.sends)
 

@@ -406,6 +406,8 @@ class _Quorum:
             span=handler.span,
             about=self.kind,
             threshold=self.threshold if self.named is None else None,
+            sender_name=handler.sender.name if handler.sender else "",
+            field_names=tuple(parameter.name for parameter in handler.parameters),
         )
         for step in handler_steps(lowering, head, when, body, self.scope.notes.sends):
             yield step if self.fails == FALSE else self._reporting_threshold(step, body[0])

@@ -161,7 +161,7 @@ class _Body:
                 inner, name = scope.bind_statement(binder.name.name, element_of(over.domain))
                 text = lowering.checked.source.slice(binder.over.span)
                 failure = Failure("choice", f"there is nothing to choose from in `{text}`", binder.span)
-                choice = Choose(name, over, self.block(body, inner), failure)
+                choice = Choose(name, over, self.block(body, inner), failure, written=binder.name.name)
                 return (weighted_choice(choice) if statement.by_chance else choice,)
 
     def helper(self, statement: syntax.CallHelper, scope: LoweringScope) -> Effects:

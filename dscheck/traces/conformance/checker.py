@@ -39,7 +39,7 @@ from dscheck.traces.conformance.quorum_deliveries import (
 )
 from dscheck.traces.conformance.send_times import assumed_send_times
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Steps, messages_between
+from dscheck.traces.conformance.steps import Steps, messages_between, persistent_kinds
 from dscheck.traces.conformance.validation import Validation, undecided
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
@@ -144,7 +144,8 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
     rest = _without_flat_events(problem)
     if rest is problem and not matcher.flat_fields:
         return finding
-    plain = _validate(rest, _matcher(rest, ()), unread) if rest.chosen else _NO_STEPS
+    unused = () if matcher.flat_fields else problem.classes.flat_names  # These are only listed.
+    plain = _validate(rest, _matcher(rest, unused), unread) if rest.chosen else _NO_STEPS
     if plain.outcome is TraceOutcome.REJECTED or not matcher.flat_fields:
         return plain
     fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in matcher.flat_fields], 3)
@@ -231,6 +232,9 @@ def _validate_steps(
             trace, grouped, validation.execution, actors, sends_only=problem.sends_only, is_fifo=moves.tags.is_fifo
         )
         notes += [f"assumed that {text}" for text in system.assumptions]
+        is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
+        if is_seen and moves.tags.is_fifo and persistent_kinds(system):
+            notes.append("assumed that after a persistent message is delivered, a copy may remain in its FIFO channel")
         if tallies:
             place = trace.events[min(tallies)].place
             notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")

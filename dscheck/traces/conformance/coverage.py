@@ -8,6 +8,7 @@ from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.traces.conformance.event_classes import NATIVE_FIELDS, EventClasses, flat_value
 from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.steps import persistent_kinds
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
@@ -71,11 +72,16 @@ def uncovered(
         yield f"{counted(blank, 'event')} without an action, a message or a variable of the spec may be any step"
     if len(hidden) == len(system.rules):
         yield "any step may be unrecorded"
-    elif hidden or assumed:
-        rules = [system.rules[at] for at in sorted(hidden)]
-        names = list(assumed)
-        names += ["a crash in a hidden step"] if any(rule.torn for rule in rules) else []
-        names += [f"deliveries of {rule.about}" if rule.only_counts else rule.name for rule in rules]
+        return
+    rules = [system.rules[at] for at in sorted(hidden)]
+    names = list(assumed)
+    names += ["a crash in a hidden step"] if any(rule.torn for rule in rules) else []
+    names += [f"deliveries of {rule.about}" if rule.only_counts else rule.name for rule in rules]
+    # These two have no steps of their own: a persistent message is lost when it is sent.
+    keeps = persistent_kinds(system) or any(variable.role == "kept" for variable in system.variables)
+    names += ["loss"] if keeps and "network.loss" in system.settings else []
+    names += ["Byzantine messages"] if any(rule.fault_variant == "lie" or rule.forges for rule in system.rules) else []
+    if names:
         yield f"may be unrecorded: {listed_values(list(dict.fromkeys(names)), 6)}"
 
 
@@ -116,6 +122,9 @@ def unread_fields(classes: EventClasses, system: System, ignored: Collection[str
     for name in (*classes.reserved_names, *plain):
         if name not in recorded:
             yield f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
+    for name in dict.fromkeys(name for rule in system.rules for name in (*rule.field_names, rule.sender_name)):
+        if name and name not in classes.flat_names and classes.has_other_field(name):
+            yield f"the plain field `{name}`, which is only a handler's name for a sender or a message field"
     optional = (one.name.rpartition(".")[2] for one in system.variables if isinstance(one.domain, Optional))
     for name in optional:
         if name in NATIVE_FIELDS and name not in recorded:  # Readers take a null there for a missing field.

@@ -35,7 +35,7 @@ def explain_undeliverable(
     if item.actor is None or item.first.event.kind == "send" or not rules or not arrives:
         return None
     pattern = item.first.message or MessagePattern(frozenset(rule.about for rule in rules), {}, None)
-    choices = {name for rule in rules for name in argument_names(rule)} - matcher.fields
+    choices = {name for rule in rules for name in (*argument_names(rule), rule.sender_name)} - matcher.fields
     pattern = replace(pattern, fields={name: value for name, value in pattern.fields.items() if name not in choices})
     slots = []
     others: list[tuple[bool, int, str]] = []  # sorted below, closest first

@@ -137,7 +137,7 @@ class Moves:
             yield from self._matching_last_step(source, item)
         others, tags = self._without_last_step(source, item.actor)
         for arrival, step in self._possible(item, state):
-            whole = step if arrival is None else replace(step, notes=(*_sends(arrival), *step.notes))
+            whole = step if arrival is None else _joined(arrival, step)
             if step.successor is None or not self.matcher.accepts(item, state, whole):
                 continue
             if source.unrecorded and item.of_anyone:  # Only the transition says whose last step is over.
@@ -370,6 +370,13 @@ def delivery_of(item: RecordedStep) -> Link | None:
 
 def _sends(step: Transition) -> list[EvaluatedNote]:
     return [note for note in step.notes if note.note.kind in SENT_KINDS]
+
+
+def _joined(arrival: Transition, step: Transition) -> Transition:
+    """Add the sends and the choices of a delivery to the quorum step that it enables."""
+    taken = {binding.name for binding in step.bindings}
+    choices = (binding for binding in arrival.bindings if binding.shown and binding.name not in taken)
+    return replace(step, bindings=(*step.bindings, *choices), notes=(*_sends(arrival), *step.notes))
 
 
 def _with(others: Unrecorded, actor: Actor, mine: _Sent) -> Unrecorded:

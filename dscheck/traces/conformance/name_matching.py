@@ -258,7 +258,22 @@ def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:
 def argument_names(rule: Rule) -> frozenset[str]:
     """Return the names of the parameters and choices of a rule that an event can record."""
     choices = (effect.name for effect in effects_in(rule.body) if isinstance(effect, Choose) and effect.shown)
-    return frozenset((*(parameter.name for parameter in rule.parameters if parameter.shown), *choices))
+    parameters = (parameter.name for parameter in rule.parameters if parameter.shown)
+    return frozenset((*parameters, *choices, *_renamed_choices(rule).values()))
+
+
+def aliases(rule: Rule) -> dict[str, str]:
+    """Return the name in the spec of each choice that labels call otherwise, and of the senders after `from`."""
+    found = _renamed_choices(rule)
+    if rule.sender_name and rule.threshold is None:  # Otherwise a quorum has no parameter for its senders.
+        senders = next(parameter for parameter in rule.parameters[1:] if not parameter.shown)
+        found[senders.name] = rule.sender_name
+    return found
+
+
+def _renamed_choices(rule: Rule) -> dict[str, str]:
+    choices = (effect for effect in effects_in(rule.body) if isinstance(effect, Choose))
+    return {choice.name: choice.written for choice in choices if choice.written not in ("", choice.name)}
 
 
 def _names_of_rule(name: str) -> tuple[str, ...]:

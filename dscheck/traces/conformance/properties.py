@@ -45,14 +45,11 @@ class Properties:
             _slot_getter([slot for slot, (variable, _) in enumerate(slots) if variable.name in names])
             for names in variables
         )
+        self.read = frozenset[str]().union(*variables)
         self.count = len(self._monitored)
         # The variables whose changes can affect a verdict. A step property can fail even on a step without changes.
         has_step_property = any(declared.method is Method.STEPS for declared in self._monitored)
-        self.watched = (
-            frozenset(variable.name for variable in system.variables)
-            if has_step_property
-            else frozenset[str]().union(*variables)
-        )
+        self.watched = frozenset(variable.name for variable in system.variables) if has_step_property else self.read
 
     def violation(self, before: State | None, after: State) -> PropertyViolation | None:
         """Return the first property that is false or undefined.

@@ -4,7 +4,7 @@ Events of one node with the same `step` field record one step: an action and the
 without that field is either a step of its own or a message of the node's previous step; the search tries both.
 """
 
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
 from typing import Any
@@ -32,6 +32,7 @@ from dscheck.traces.conformance.event_classes import fingerprint, flat_value
 from dscheck.traces.conformance.name_matching import (
     Naming,
     UnknownName,
+    aliases,
     argument_names,
     messages_named,
     namesakes,
@@ -87,6 +88,7 @@ class StepMatcher:
             for kind in messages.kinds
         }
         self._arguments = tuple(map(argument_names, system.rules))
+        self._aliases = tuple(map(aliases, system.rules))
         rules = tuple(enumerate(system.rules))
         self._unhandled = frozenset(at for at, rule in rules if rule.kind == "discard" or rule.name.startswith(TALLY))
         self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
@@ -198,6 +200,8 @@ class StepMatcher:
             if name in variables or (is_argument and name in arguments):
                 if value not in [known[name] for known in (variables, arguments) if name in known]:
                     self._ignore(f"the plain field `{name}` of some events")
+                elif slot is not None and name in declared and (name in variables) != (name in arguments):
+                    self._assume_place(name, *(("vars", "args") if name in variables else ("args", "vars")))
             elif value is None and (is_argument or slot is None or not self._may_be_none(slot)):
                 self._ignore(f"the plain field `{name}` where it is null")
             elif is_argument:
@@ -217,7 +221,10 @@ class StepMatcher:
         """Record that a plain field is read as an entry of `place`, and report an `other` place that it may mean."""
         self.flat_fields[f"{place}.{name}"] = None
         if other:
-            self.names.assumed[f"the plain field `{name}` is `{place}.{name}`, not `{other}.{name}`"] = None
+            self._assume_place(name, place, other)
+
+    def _assume_place(self, name: str, place: str, other: str) -> None:
+        self.names.assumed[f"the plain field `{name}` is `{place}.{name}`, not `{other}.{name}`"] = None
 
     def _may_be_none(self, slot: int) -> bool:
         return isinstance(self.layout.slots[slot][0].domain, Optional)
@@ -240,7 +247,8 @@ class StepMatcher:
         fields = {name: value for name, value in of_send.items() if name in declared or name.isdecimal()}
         fields.update(event.arguments)
         for field in list(fields):
-            if not field.isdecimal() and field not in self.fields and not self._is_argument(field):
+            is_known = field.isdecimal() or field in self.fields or self._is_argument(field)
+            if not is_known and not (event.kind == "recv" and self._is_sender(field, event, kinds)):
                 self._ignore(f"`{field}`, which is not a message field of the spec")
                 del fields[field]
             elif event.kind == "send" and field not in declared:
@@ -250,6 +258,24 @@ class StepMatcher:
 
     def _is_argument(self, name: str) -> bool:
         return any(name in names for names in self._arguments)
+
+    def _is_sender(self, name: str, delivery: Event, kinds: frozenset[str] | None) -> bool:
+        """Return whether every handler that may take a delivery calls its sender by this name."""
+        actor = self.names.actors[delivery.node]
+        own = (rule for at in self._handlers if actor and (rule := self.system.rules[at]).process == actor[0])
+        return {rule.sender_name for rule in own if not kinds or rule.about in kinds} == {name}
+
+    def _aliased(self, step: Transition) -> list[Binding]:
+        """Return the bindings that a label omits or renames, under their names in the spec if those are free."""
+        if not (names := self._aliases[step.rule]):
+            return []
+        taken = {one.name for one in step.bindings if one.shown}
+        renamed = (replace(one, name=names[one.name], shown=True) for one in step.bindings if one.name in names)
+        return [one for one in renamed if one.name not in taken]
+
+    def _choices(self, step: Transition, names: Collection[str]) -> Iterator[Binding]:
+        """Yield the parameters, choices and senders of a transition that have some names."""
+        return (one for one in (*step.bindings, *self._aliased(step)) if one.shown and one.name in names)
 
     def _values(self, actor: Actor, recorded: Mapping[str, Any]) -> Iterator[ObservedValue]:
         for name, value in recorded.items():
@@ -366,7 +392,7 @@ class StepMatcher:
         """Return the messages that a transition from the state `origin` sent, with their receivers."""
         transfers = [transfer for transfer in step.notes if transfer.note.kind in SENT_KINDS]
         names = self._choices_of_sends
-        choices = tuple([one for one in step.bindings if one.shown and one.name in names]) if names else ()
+        choices = tuple(self._choices(step, names)) if names else ()
         sent = []
         for number, one in enumerate(transfers):
             sent.append(SentMessage(step.rule, one.message, ends_of(one)[1], number, origin, choices))
@@ -459,8 +485,15 @@ class StepMatcher:
         return True
 
     def receives(self, item: RecordedStep, step: Transition) -> bool:
-        """Return whether a transition consumes the message of a recorded delivery."""
-        return not any(self._message_mismatches(item.first, step, RECEIVED_KINDS))
+        """Return whether a transition consumes the message of a delivery, whose event may record another one too."""
+        constraint, pattern = item.first, item.first.message
+        assert pattern is not None
+        kinds = (self.kinds[note.message[0]] for note in step.notes if note.note.kind in RECEIVED_KINDS)
+        own = self._arguments[step.rule].union(name for kind in kinds for name, _ in kind.fields)
+        fields = {name: value for name, value in pattern.fields.items() if name in own or name.isdecimal()}
+        if len(fields) < len(pattern.fields):
+            constraint = replace(constraint, message=replace(pattern, fields=fields))
+        return not any(self._message_mismatches(constraint, step, RECEIVED_KINDS))
 
     def initial(self, recorded: Mapping[str, Any]) -> tuple[ObservedValue, ...]:
         """Resolve the header's initial values, which are keyed by variable (`n1.x`, `x`) or nested by node."""
@@ -489,7 +522,7 @@ class StepMatcher:
     def _message_mismatches(self, constraint: EventConstraint, step: Transition, kinds: set[str]) -> Iterator[Mismatch]:
         pattern = constraint.message
         assert pattern is not None
-        choices = _by_name(binding for binding in step.bindings if binding.shown and binding.name in pattern.fields)
+        choices = _by_name(self._choices(step, pattern.fields))
         extra = {name: value for name, value in pattern.fields.items() if name in choices}
         transfers = []
         for transfer in step.notes:
@@ -557,6 +590,7 @@ class StepMatcher:
     def _argument_mismatches(self, constraint: EventConstraint, step: Transition) -> Iterator[Mismatch]:
         if not constraint.arguments:
             return
+        rule = self.system.rules[step.rule]
         bound = _by_name(binding for binding in step.bindings if binding.shown)
         in_order = list(bound)
         bound |= {binding.name: [binding] for binding in step.bindings if binding.name == "self"}
@@ -565,11 +599,14 @@ class StepMatcher:
             sender, receiver = ends_of(note)
             for name, (at, domain) in self._field_layouts[sender[0], receiver[0], note.message[0]].items():
                 if name in bound and name in constraint.arguments and bound[name][0].value != note.message[at]:
-                    rule = self.system.rules[step.rule]
                     self.names.assumed[f"`{name}` is an argument of `{rule.name}`, not a field of the message"] = None
                 elif all(other.message[at] == note.message[at] for other in handled):
                     bound.setdefault(name, [Binding(name, note.message[at], domain)])
+        bound = _by_name(self._aliased(step)) | bound
         for name, recorded in constraint.arguments.items():
+            if name == rule.sender_name and name not in bound:
+                self._ignore(f"`{name}`, which `{rule.name}` does not read")
+                continue
             key = in_order[int(name)] if name.isdecimal() and int(name) < len(in_order) else name
             # in ITF, the acting process may be one of the picks
             if key not in bound and constraint.event.node == EVERYWHERE:

@@ -258,6 +258,26 @@ SPECS = {
     "swapped poll": POLL.replace("round: 1..2", "round: 1..2, next: 1..2")
     .replace("Vote(last)", "Vote(last, 2)")
     .replace("Vote(round)", "Vote(first, round)"),
+    "signed poll": POLL.replace(" kept", "").replace("on 2 Vote(round)", "on Vote(round) from q"),
+    "counting poll": POLL.replace("(round):\n        won = round", "(round) from Q:\n        won = len(Q)"),
+    "typed poll": POLL.replace("Vote(round):", "Vote(round) from Q in Voter:"),
+    "lossy poll": POLL.replace("message Open", "message Open kept").replace(
+        "check all", "network:\n    loss up to 1\n\ncheck all"
+    ),
+    "tossing tally": TALLY.replace("        heard = 0", "        choose k in {0, 1}:\n            heard = k").replace(
+        "heard = min(heard + 1, 2)", "choose j in {2}:\n            heard = j"
+    ),
+    "branching pipe": PIPE.replace(
+        "n += 1",
+        "if n == 0:\n            choose k in {1}:\n                n = k\n"
+        "        else:\n            choose k in {2}:\n                n = k",
+    ),
+    "looping pipe": PIPE.replace(
+        "n += 1", "for k in [0]:\n            n = k\n        choose k in {1}:\n            n = k"
+    ),
+    "settled pipe": PIPE.replace("1..2)", "1..2) kept").replace(
+        "check all", "invariant busy: not quiet or Reader.last == 0\n\ncheck all"
+    ),
     "causal": CAUSAL,
     "oblivious": CAUSAL.replace("Reader.got implies wrote -> seen", "not (wrote -> seen)"),
     "bursts": CAUSAL.replace("event wrote", "send Ping to Reader\n        event wrote\n        send Ping to Reader")
@@ -1111,3 +1131,52 @@ def test_acceptance_says_that_the_time_of_a_row_is_not_a_variable(tmp_path):
 
 def test_rejection_does_not_deny_that_a_step_exists():
     assert "`put` cannot match" in verdict("pipe", [send("m", action="put", message="Stop")]).reason
+
+
+BOTH_VOTES = [TOTAL, VOTES[0], VOTES[2]]
+
+
+@pytest.mark.parametrize(
+    ("spec", "before", "event", "name", "right", "wrong"),
+    [
+        ("signed poll", BOTH_VOTES[:2], act("on Vote", "Chair"), "q", "Voter[0]", "Voter[1]"),
+        ("signed poll", BOTH_VOTES[:2], recv(None, "Chair", message="Vote"), "q", "Voter[0]", "Voter[1]"),
+        ("counting poll", BOTH_VOTES, act("on Vote", "Chair"), "Q", ["Voter[1]", "Voter[0]"], ["Voter[0]"]),
+        ("branching pipe", [], act("put"), "k", 1, 2),
+        ("branching pipe", [act("put")], act("put"), "k", 2, 1),
+        ("branching pipe", [act("put")], send("m"), "k", 1, 0),
+        ("looping pipe", [], send("m", action="put"), "k", 1, 0),
+        ("tossing tally", TALLIED[:-1], LAST_VOTE, "k", 1, 2),
+        ("tossing tally", TALLIED[:-1], LAST_VOTE, "j", 2, 1),
+    ],
+)
+def test_senders_and_choices_are_compared_under_their_names_in_the_spec(spec, before, event, name, right, wrong):
+    outcomes = [verdict(spec, [*before, event | {"args": {name: value}}]).outcome for value in (right, wrong)]
+    assert outcomes == ["accepted", "rejected"]
+
+
+def test_plain_field_is_compared_with_a_choice_that_is_named_like_a_loop_variable():
+    assert [verdict("looping pipe", [act("put", k=k)]).outcome for k in (1, 0)] == ["accepted", "unknown"]
+
+
+@pytest.mark.parametrize(
+    ("spec", "records", "note"),
+    [
+        ("settled pipe", [*TWICE, recv("m1"), recv("m2")], "a copy may remain in its FIFO channel"),
+        ("signed poll", [VOTES[0], recv("v01", "Chair", q="Voter[1]")], "not compared: the plain field `q`"),
+        ("choosy pipe", [PUTS[0], recv("m1", w=2)], "not compared: the plain field `w`"),
+        ("lossy poll", BOTH_VOTES, "may be unrecorded: loss"),
+        ("lying poll", [VOTES[0], WON], "Byzantine messages"),
+        ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "not compared: `Q`, which `on Vote` does not read"),
+        ("pipe with namesakes", [send("m", args={"v": 1}, v=1)], "`v` is `args.v`, not `vars.v`"),
+    ],
+)
+def test_acceptance_names_what_it_leaves_open(spec, records, note):
+    finding = verdict(spec, records)
+    assert finding.outcome == "accepted"
+    assert note in finding.reason
+
+
+def test_plain_field_stays_listed_if_events_with_nothing_else_are_skipped():
+    finding = verdict("pipe", [act("put", last=2), *[{"node": "Reader", "n": 1}] * 3], sends_only=True)
+    assert "not compared: the plain field `last`" in finding.reason
