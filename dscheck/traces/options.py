@@ -107,7 +107,7 @@ def names_a_spec(model: object) -> bool:
     """
     if not isinstance(model, str):
         raise TypeError(
-            f"`model` cannot be {model!r}; pass a name or a path as a string, such as `register` or `FILE.py:CLASS`. "
+            f"`model` cannot be {model!r}; pass a name or a path as a string, such as `register` or `FILE.dsc`. "
             "For a Python object, pass its class to `assert_linearizable`"
         )
     return model.endswith(".dsc")

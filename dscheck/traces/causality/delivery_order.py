@@ -21,10 +21,15 @@ NOT_FIFO = "not in FIFO order"
 NOT_CAUSAL = "not in causal order"
 
 
-def first_deliveries(matching: Matching) -> SendOf:
-    """Return the first delivery of each message whose sender is known, with the first copy that was sent."""
+def first_deliveries(matching: Matching, *, once: bool = True) -> SendOf:
+    """Return the first delivery of each message whose sender is known, with the first copy that was sent.
+
+    Args:
+        once: duplicates are forbidden. Otherwise a delivery that may be one is omitted.
+    """
     edges = matching.edges()
-    return edges.selected(np.flatnonzero(~np.isin(edges.deliveries, [second for _, second in matching.again])))
+    duplicates = [*(second for _, second in matching.again), *(() if once else matching.maybe_again)]
+    return edges.selected(np.flatnonzero(~np.isin(edges.deliveries, duplicates)))
 
 
 def with_last_copies(matching: Matching, messages: SendOf) -> SendOf:

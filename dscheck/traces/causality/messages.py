@@ -71,6 +71,7 @@ class Matching:
         unreceived: sends without a delivery.
         repeated: pairs of sends with the same id and destination.
         again: pairs of deliveries of one message at one node.
+        maybe_again: deliveries that follow one of the same id at their node whose sender is not known.
         candidates: the possible sends of each ambiguous delivery, by node and in program order.
         unconfirmed: matched sends and deliveries whose peer is no node of the trace.
     """
@@ -81,6 +82,7 @@ class Matching:
     unreceived: tuple[int, ...]
     repeated: tuple[tuple[int, int], ...]
     again: tuple[tuple[int, int], ...]
+    maybe_again: tuple[int, ...]
     candidates: dict[int, tuple[int, ...]]
     unconfirmed: tuple[int, ...]
 
@@ -153,6 +155,7 @@ def matched_messages(events: Sequence[Event]) -> Matching:
         unreceived=tuple(sends[~matched[sends]].tolist()),
         repeated=tuple(sorted(shared.repeated)),
         again=tuple(sorted(shared.again, key=lambda pair: pair[1])),
+        maybe_again=tuple(sorted(shared.maybe_again)),
         candidates=shared.candidates,
         unconfirmed=tuple(np.flatnonzero(matched & (ends.peer == _FOREIGN)).tolist()),
     )
@@ -202,6 +205,7 @@ class _SharedIds:
         self.received: set[int] = set()
         self.repeated: list[tuple[int, int]] = []
         self.again: list[tuple[int, int]] = []
+        self.maybe_again: list[int] = []
 
     def match(self, sends: Numbers, deliveries: Numbers) -> None:
         """Match all sends and deliveries of some ids."""
@@ -256,6 +260,8 @@ class _SharedIds:
             sender = next(iter(copies)) if delivery.peer < 0 and len(copies) == 1 else delivery.peer
             if delivery.peer == _FOREIGN and not copies:  # Its sender has no events, and is known by that name alone.
                 sender = len(self._msg) + delivery.peer_code
+            if anonymous:
+                self.maybe_again.append(delivery.event)
             if sender < 0:
                 anonymous.append(delivery.event)
             elif first.setdefault(sender, delivery.event) != delivery.event:

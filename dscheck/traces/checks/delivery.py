@@ -145,7 +145,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     messages = _Messages(trace, matching, *(np.flatnonzero(kind & ~identified) for kind in (is_send, is_delivery)))
     order = happens_before(trace)
     columns = order.columns if isinstance(order, HappensBefore) else columns_of(trace)
-    orders = _orders(trace, assumed=False)
+    orders = _orders(trace, once=once, assumed=False)
     unsent = () if trace.header.gaps else matching.unsent
     lost = (matching.unreceived or (_surplus_sends(trace) if once else ())) if lossless else ()
     fault = (
@@ -170,7 +170,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     if early := _early_by_timestamps(trace, matching, assumed=True):
         omissions.append(Omission("clocks", f"{early.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
     if (fifo or causal) and matching.candidates:
-        assumed = _orders(trace, assumed=True)
+        assumed = _orders(trace, once=once, assumed=True)
         if overtaking := assumed.causal if causal else assumed.fifo:
             omissions.append(Omission("clocks", f"{overtaking.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
         orders = replace(orders, undecided=orders.undecided or assumed.undecided)
@@ -198,12 +198,12 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     )
 
 
-def _orders(trace: Trace, *, assumed: bool) -> _Orders:
+def _orders(trace: Trace, *, once: bool, assumed: bool) -> _Orders:
     """Check the order of the deliveries, with the copies that can have arrived; if `assumed`, by clocks that agree."""
     columns = columns_of(trace)
     order = _with_timely_copies(trace, assumed=assumed)
     matching = matching_of(trace)
-    first_copies = first_deliveries(matching)
+    first_copies = first_deliveries(matching, once=once)
     causal = None if isinstance(order, NoOrder) else causal_fault(order, first_copies)
     if causal is None and not isinstance(order, NoOrder):
         return _Orders(None)  # Causal order implies FIFO order.

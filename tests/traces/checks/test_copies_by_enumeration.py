@@ -1,0 +1,42 @@
+"""The checks choose among the sends that share an id without enumerating them. The oracle enumerates them."""
+
+from random import Random
+
+import pytest
+
+import dscheck
+from tests.support.retransmissions import has_valid_assignment, random_trace
+from tests.traces.checks.test_one_copy_for_all_rules import header, recv, send
+
+# After an ambiguous delivery, vector clocks may disagree about an event without one; docs/trace-checks.md says so.
+CLOCKS_DISAGREE = {64}
+
+
+def compare(seeds):
+    outcomes = set()
+    for seed in seeds:
+        first, events = random_trace(Random(seed), gossip=seed % 2 == 1)
+        report = dscheck.verify([first, *events])
+        outcomes.add(report.outcome)
+        # The oracle does not limit how often an id is sent.
+        is_sent_twice = any(finding.kind == "sent twice" for finding in report.traces[0].findings)
+        if report.outcome != "unknown" and not is_sent_twice and seed not in CLOCKS_DISAGREE:
+            assert has_valid_assignment(first, events) == (report.outcome == "accepted"), seed
+    assert outcomes >= {"accepted", "rejected"}
+
+
+@pytest.mark.second_tier
+def test_verdict_agrees_with_enumeration():
+    compare(range(40))
+
+
+@pytest.mark.slow
+def test_verdict_agrees_with_enumeration_on_many_traces():
+    compare(range(40, 1500))
+
+
+@pytest.mark.parametrize(("delivery", "expected"), [(["fifo", "duplicates"], "unknown"), (["fifo"], "rejected")])
+def test_delivery_without_a_sender_may_be_the_first_of_a_later_duplicate(delivery, expected):
+    sends = [send("a"), send("a", "n"), send("c")]
+    deliveries = [recv("b"), recv("b", "n"), recv("b", peer="a")]
+    assert dscheck.verify([header(*delivery), *sends, *deliveries]).outcome == expected
