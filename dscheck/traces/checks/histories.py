@@ -10,13 +10,14 @@ from dscheck.record import record
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.event_descriptions import listed_values
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import GROUP_SYNONYMS, Trace
 from dscheck.traces.events.history import (
     COMPARE,
     INDETERMINATE,
     NEVER,
     OK,
     OPEN,
+    OPERATION_KINDS,
     TRANSACTION,
     Groups,
     HistoryError,
@@ -25,6 +26,7 @@ from dscheck.traces.events.history import (
     history_of,
     operation_names,
 )
+from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.events.recorded_values import Truth, frozen, parts_of
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.formats.fields import typed
@@ -75,6 +77,7 @@ from dscheck.wording import counted
 _DEFAULT_SEARCH_SECONDS = 60.0
 _MALFORMED = "malformed history"
 _UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
+_OBJECT_FIELDS = frozenset({"lock", "group", *GROUP_SYNONYMS})
 _LOSSY = "some values were checked as text, a name, their elements or a copy, and are assumed to behave the same."
 ONLY_NULL = "Every read returned null."
 
@@ -278,7 +281,9 @@ def _needs_saved_form(trace: Trace, initial: Any) -> bool:
 
 
 def header_caveats(trace: Trace, *, has_initial: bool, has_variables: bool = False) -> Iterator[str]:
-    """Yield a sentence on missing events, and one on an `init` whose variables a model cannot take."""
+    """Yield sentences on missing events, on other names of objects, and on an `init` that a model cannot take."""
+    if (name := _distinguishing_field(trace)) is not None:
+        yield f"The operations differ in `{name}`, which is not taken to name an object."
     if trace.header.gaps:
         yield "The header declares `gaps`, so only the recorded operations are checked."
     elif (event := after_skipped_number(trace)) is not None:
@@ -288,6 +293,22 @@ def header_caveats(trace: Trace, *, has_initial: bool, has_variables: bool = Fal
             yield "The header's `init` has no `value`, so the default initial value applies."
         elif "value" in trace.header.initial:
             yield "Of the header's `init`, only `value` can give an initial value."
+
+
+def _distinguishing_field(trace: Trace) -> str | None:
+    """Return a field in which operations differ, and which names a lock or a shard for other checks."""
+    events = packed(trace.events)
+    marked = events.marks("lock") | events.marks("group") | events.with_other_fields(GROUP_SYNONYMS)
+    positions = (marked & kinds_of(events, OPERATION_KINDS)).nonzero()[0]
+    if not len(positions):
+        return None
+    locks, groups, others = map(events.column, ("lock", "group", "other"))
+    first: dict[str, object] = {}
+    for at in positions.data:
+        for name, value in (("lock", locks[at]), ("group", groups[at]), *others[at].items()):
+            if value is not None and name in _OBJECT_FIELDS and first.setdefault(name, frozen(value)) != frozen(value):
+                return name
+    return None
 
 
 def _is_jepsen(trace: Trace) -> bool:

@@ -69,11 +69,18 @@ def _split(events: PackedEvents) -> str:
     invoked = pair_invoked[operation]
     keys, values = zip(*(one if _is_pair(one) else (None, None) for one in (*pairs, None)), strict=True)
     key_codes = np.where(operations, np.where(pair < len(pairs), pair, invoked), -1)
-    # A missing key would match that of the invocation, so nil in its place gets a name.
     is_nil = np.array([key is None for key in keys])
-    key_codes[operations & is_nil[key_codes] & ~is_nil[invoked]] = len(keys)
+    is_late = operations & is_nil[invoked] & ~is_nil[key_codes]
+    # What no invocation names may be a version instead of a key.
+    may_be_versions = is_late.any() and is_nil[pair[invokes]].all()
+    # A missing key would match that of the other event, so nil in its place gets a name.
+    key_codes[operations & is_nil[key_codes] & (~is_nil[invoked] | may_be_versions)] = len(keys)
     keys += ("nil",)
     events.set_keys_and_values(CodedColumn(key_codes, keys), CodedColumn(np.where(operations, pair, -1), values))
+    if may_be_versions:
+        return "Each value is read as [key, value], but no invocation names a key, so there is one object."
+    if is_late.any():
+        return f"{_SPLIT} The key of the operation that ends at {events[int(is_late.argmax())].place} was nil at first."
     return _SPLIT
 
 

@@ -219,3 +219,40 @@ def test_an_unread_field_need_not_be_a_keyword() -> None:
 def test_a_read_may_name_its_key_only_in_the_result(tmp_path: Path) -> None:
     (file := tmp_path / "history.edn").write_text(edn(("write", "[1 5]", "[1 5]"), ("read", "[nil nil]", "[1 5]")))
     assert dscheck.verify(file).outcome == "accepted"
+
+
+def test_a_version_that_only_completions_have_is_not_a_key(tmp_path: Path) -> None:
+    calls = ("write", "[nil 3]", "[1 3]"), ("write", "[nil 4]", "[2 4]"), ("read", "[nil nil]", "[1 3]")
+    (file := tmp_path / "history.edn").write_text(edn(*calls))
+    assert dscheck.verify(file).outcome == "rejected"
+    file.write_text(edn(*calls[:2], ("read", "[nil nil]", "[2 4]")))
+    assert dscheck.verify(file).outcome == "unknown"
+    assert "log:2 was nil at first" in read(edn(calls[0], ("read", "[1 nil]", "[1 3]"))).notes[0]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "INFO jepsen.core - 2\t:ok\t:read\t7",
+        "INFO jepsen.db - starting2\t:ok\t:read\t7",
+        "INFO jepsen.util - c.2\t:ok\t:read\t7",
+        "INFO jepsen.util - c.2 :ok :read 7",
+        "INFO jepsen.util - 2\t:o\nk\t:read\t7",
+        "INFO jepsen.util - 2\t:OK\t:read\t7",
+    ],
+)
+def test_a_skipped_line_with_the_columns_of_an_operation_prevents_acceptance(line: str, tmp_path: Path) -> None:
+    (file := tmp_path / "jepsen.log").write_text("\n".join([*WRITTEN, "2\t:invoke\t:read\tnil", line, ""]))
+    assert dscheck.verify(file).outcome == "unknown"
+
+
+@pytest.mark.parametrize("columns", ["\t1", "1;2"])
+def test_the_column_of_a_value_is_not_empty_and_has_no_comment(columns: str) -> None:
+    with pytest.raises(TraceError, match="one function and one value"):
+        read("\n".join([*WRITTEN, "2\t:invoke\t:read\tnil", f"2\t:ok\t:read\t{columns}\n"]))
+
+
+@pytest.mark.parametrize("cut", ["2\t", "2\t:o", "2\t:ok"])
+def test_a_last_line_may_end_before_the_function(cut: str, tmp_path: Path) -> None:
+    (file := tmp_path / "jepsen.log").write_text("\n".join(f"INFO jepsen.util - {line}" for line in (*WRITTEN, cut)))
+    assert dscheck.verify(file).outcome == "accepted"

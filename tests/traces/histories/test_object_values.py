@@ -204,3 +204,18 @@ def test_edn_strings_are_compared_by_their_characters(tmp_path, one, other, outc
     ]
     (path := tmp_path / "history.edn").write_text("".join(lines), encoding="utf-8")
     assert dscheck.verify(path).outcome == outcome
+
+
+@pytest.mark.parametrize("workload", [None, "set"])
+@pytest.mark.parametrize("name", ["partition", "group", "lock"])
+@pytest.mark.parametrize("other", ["x", "y"])
+def test_an_acceptance_names_a_field_that_may_distinguish_objects(name: str, other: str, workload: str | None) -> None:
+    events = [
+        {"node": "a", "kind": "invoke", "f": "add", "value": 1, name: "x"},
+        {"node": "a", "kind": "ok", "f": "add"},
+        {"node": "a", "kind": "invoke", "f": "read", name: other},
+        {"node": "a", "kind": "ok", "f": "read", "value": [1]},
+    ]
+    report = dscheck.verify(events, workload=workload, checks=["workload" if workload else "linearizability"])
+    assert report.outcome == "accepted"
+    assert (f"differ in `{name}`" in str(report)) == (other != "x")

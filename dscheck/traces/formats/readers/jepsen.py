@@ -125,9 +125,14 @@ _OPERATION = lazy_pattern(
     rf"(?:{_LOGGED}|{_PLAIN})(?P<process>:?[\w-]+)\s+:(?P<type>invoke|ok|fail|info)\s+(?P<rest>\S.*?)\s*\Z"
 )
 _FROM_HERE = lazy_pattern(rf"{_LOGGED}:?[\w-]+\s+:[a-z]+\s")
-_DAMAGED = lazy_pattern(r"\s*\d+(?:\s+:(?:invoke|ok|fail|info)\b|\t:?\w+\t:)")
-_SECOND_OPERATION = lazy_pattern(rf"\t:(?:invoke|ok|fail|info)\t:|{_LOGGED}:?[\w-]+\s+:(?:invoke|ok|fail|info)\s")
+_COLUMNS = r"\t:(?:invoke|ok|fail|info)\t:"
+_DAMAGED = lazy_pattern(
+    rf"^\s*\d+(?:\s+:(?:invoke|ok|fail|info)\b|\t:?\w+\t:)|{_COLUMNS}"
+    rf"|{_LOGGED}(?:\d+\t\S*|\S+\s+:(?:invoke|ok|fail|info))\s"
+)
+_SECOND_OPERATION = lazy_pattern(rf"{_COLUMNS}|{_LOGGED}:?[\w-]+\s+:(?:invoke|ok|fail|info)\s")
 _SPLIT_NUMBER = lazy_pattern(r"\S+\s+-?[\d.]+[,\s]+-?\d")  # Without tabs, other text after a value may be an error.
+_UNREAD_COLUMN = lazy_pattern(r'[^\t]+\t(?: *\t|[^\s";\\]+;)')  # EDN would skip an empty value, or the rest of one
 _MAX_CACHED_LENGTH = 40
 _ANY_LOGGER = r"\t[A-Z]+\t\[[^]\n]*\] jepsen\.[\w.-]+: "  # the first operation may come much later
 _LOG_SIGNATURE = lazy_pattern(
@@ -152,7 +157,7 @@ def read_log(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...
     for number, line in lines:
         if (operation := _log_line(line, source.name, number)) is not None:
             history.add(operation, number)
-        elif _DAMAGED.match(line):
+        elif _DAMAGED.search(line if number == source.unterminated_line else f"{line}\n"):  # A crash may cut the last.
             skipped.add_damaged(number, line)
         elif line and not line.isspace():
             skipped.add(number)
@@ -169,7 +174,8 @@ def _log_line(line: str, file: str, number: int) -> dict[str, Any] | None:
         columns = columns or _parse_columns(rest, file, number)
         if "error" in columns and _SECOND_OPERATION.search(rest):
             raise TraceError(Place(file, number), "the line has two operations", "put each on a line of its own")
-        if "error" in columns and match["type"] in ("invoke", "ok") and match["process"].lstrip(":") != _NEMESIS:
+        is_doubtful = "error" in columns or _UNREAD_COLUMN.match(rest)
+        if is_doubtful and match["type"] in ("invoke", "ok") and match["process"].lstrip(":") != _NEMESIS:
             _require_one_value(rest, Place(file, number))
         return {"process": match["process"], "type": match["type"], **columns}
     if _FROM_HERE.search(line):
@@ -187,7 +193,7 @@ def _require_one_value(rest: str, place: Place) -> None:
     if "\t" not in rest and not _SPLIT_NUMBER.match(rest):
         return
     with suppress(TraceError):
-        if len(list(values(text, place.file, place.line))) <= len(("f", "value")):
+        if len(list(values(text, place.file, place.line))) <= len(("f", "value")) and not _UNREAD_COLUMN.match(rest):
             return
     raise TraceError(place, f"{shortened(text)} is not one function and one value", "put an error after another tab")
 
