@@ -180,9 +180,10 @@ class Runs:
     def _alone(self, part: Part) -> Part:
         """Finish a trace that will not be merged: name its clock entries, and drop its spans."""
         trace = part.trace
-        events = part.trace.events
-        events, assumed = with_names(events, (), part.file) if self.reading.among_others else (events, ())
-        return Part(part.file, replace(trace, events=events, notes=(*trace.notes, *assumed), spans=()))
+        events, nodes = trace.events, trace.declared_nodes
+        events, assumed = with_names(events, nodes, part.file) if self.reading.among_others else (events, ())
+        notes = (*trace.notes, *(note for note in assumed if note not in trace.notes))
+        return Part(part.file, replace(trace, events=events, notes=notes, spans=()))
 
 
 def _oldest_first(parts: list[Part]) -> list[Part]:
@@ -259,8 +260,9 @@ def _in_two(nodes: Iterable[str], file: str, whose: Mapping[str, str]) -> str:
 
 def _with_names(parts: list[Part]) -> tuple[list[Part], TraceError | None]:
     """Assign positional clock entries using the nodes of all parts. Return the parts, and the error if that fails."""
+    declared = max((part.trace.declared_nodes for part in parts), key=len)
     try:
-        names, assumed = names_of_entries([part.trace.events for part in parts], (), parts[0].file)
+        names, assumed = names_of_entries([part.trace.events for part in parts], declared, parts[0].file)
     except TraceError as error:
         return parts, error
     if not names:

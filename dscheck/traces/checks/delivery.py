@@ -148,9 +148,10 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     orders = _orders(trace, once=once, assumed=False)
     unsent = () if trace.header.gaps else matching.unsent
     lost = (matching.unreceived or (_surplus_sends(trace) if once else ())) if lossless else ()
+    too_early = _early_by_timestamps(trace, matching, assumed=False)
     fault = (
         _early(trace, columns, order, matching)
-        or _early_by_timestamps(trace, matching, assumed=False)
+        or too_early
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
         or _lost(trace, () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries))
@@ -163,7 +164,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
         "causal": orders.causal is None and not orders.undecided and not unordered,
     }
     if fault is not None:
-        return rejected(CHECK, fault, counts, kept)
+        return rejected(CHECK, fault, counts, kept | ({"by_timestamps": True} if fault is too_early else {}))
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
     if lossless and once and matching.candidates and not omissions and not messages.without_sender:
         omissions += _unexplained_copies(trace, matching, fifo=fifo or causal, causal=causal)

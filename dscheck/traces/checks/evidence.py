@@ -19,6 +19,7 @@ from dscheck.traces.causality.history_order import (
     why_numbers_are_ambiguous,
 )
 from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.checks import (
     CHECKS,
     CONFORMANCE,
@@ -357,12 +358,21 @@ def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]
     orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)
     # The reader of a table of operations derives their total order from the columns of times.
     is_ordered_by_times = bool(trace.unit_doubt) or not is_declared_total(trace)
-    if not finding.data.get("by_timestamps", orders_events and is_ordered_by_times):
+    compares_times = (orders_events and is_ordered_by_times) or _confirms_causes_by_times(trace, finding)
+    if not finding.data.get("by_timestamps", compares_times):
         return finding
     reason = _why_incomparable(scales) if len(scales) > 1 else trace.unit_doubt
     if finding.outcome is TraceOutcome.REJECTED:
         reason += f"\nTaken at face value, they show a violation: {finding.reason}"
     return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+
+
+def _confirms_causes_by_times(trace: Trace, finding: TraceFinding) -> bool:
+    """Whether an acceptance says that no effect precedes its cause by more than the declared errors of the clocks."""
+    if finding.outcome is not TraceOutcome.ACCEPTED or finding.check not in (causality.CHECK, delivery.CHECK):
+        return False
+    has_causes = any(map(finding.counts.get, ("messages", "learned entries", "receipts")))
+    return has_causes and bool(has_declared_error(trace).any())
 
 
 def _why_incomparable(scales: Mapping[str, str]) -> str:

@@ -254,6 +254,7 @@ class Trace:
         overlap: a sentence if the operations of a node are in several files, whose timestamps overlap.
         edges: the beginning and the end of its file.
         unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
+        declared_nodes: the `nodes` of a native header, whose order also applies to the other files of the run.
     """
 
     name: str
@@ -278,6 +279,7 @@ class Trace:
     overlap: str = field(default="", compare=False)
     edges: FileEdges = field(default_factory=FileEdges, compare=False, repr=False)
     unit_doubt: str = field(default="", compare=False)
+    declared_nodes: tuple[str, ...] = field(default=(), compare=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import chain
+from itertools import chain, pairwise
 from pathlib import Path
 from typing import Any, Literal
 
@@ -21,6 +21,7 @@ from dscheck.traces.events.event import ORDERS, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
+from dscheck.traces.formats.line_order import NEWEST_FIRST, has_falling_times
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.rotations import boundary_problems, joined_edges, with_continued_messages
@@ -86,6 +87,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max(trace.overlap for trace in traces),
         "edges": joined_edges(traces),
+        "declared_nodes": max((trace.declared_nodes for trace in traces), key=len),
     }
     spellings = Spellings()
     unread |= _compared_readings(traces, spellings, doubts)
@@ -124,11 +126,21 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
+    continued = [
+        Place(newer.name, 0)
+        for older, newer in pairwise(traces)
+        if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
+    ]
     events, assumed, overlap = _events(traces, several, wrapping, by_time=by_time, rotated=rotated)
     notes = (*notes, *assumed)
     unread["overlap"] = unread["overlap"] or overlap
     header = replace(header, nodes=tuple(nodes))
-    return doubts.attach_to(Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread))
+    whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
+    if continued and has_falling_times(whole):
+        doubts.doubt_at(continued[0], "continues a log that is to be sorted by time, but has no header with `sort`")
+    if header.order != "per-node" and NEWEST_FIRST in notes:
+        doubts.doubt(0, f"declares {header.order} order, but a file that continues it has its newest line first")
+    return doubts.attach_to(whole)
 
 
 def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: SkippedLines) -> dict[str, Any]:
@@ -144,13 +156,17 @@ def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: Sk
 
 
 def _relaxations(traces: Sequence[Trace]) -> Iterator[str]:
-    """Yield a note on each fault that only some of the headers allow."""
+    """Yield a note on each difference between the headers that weakens a check."""
     headers = [trace.header for trace in traces if trace.has_header or trace.header.gaps]
     gaps = {header.gaps for header in headers}
     duplicates = {"duplicates" in (header_value(header, "delivery") or ()) for header in headers}
     for name, values in (("gaps", gaps), ("duplicates", duplicates)):
         if len(values) > 1:
             yield f"Only some headers allow {name}, but that applies to all files."
+    if len({header_value(trace.header, "sort") for trace in traces}) > 1:
+        yield "Only some files ask to be sorted by timestamp. The others keep the order of their lines."
+    if len({trace.header.unit for trace in traces if trace.has_header and marks_of(trace.events, "hybrid").any()}) > 1:
+        yield "Hybrid clocks are compared as recorded, although the headers have different units of time."
 
 
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
@@ -254,15 +270,15 @@ def _shared_settings(part: Part) -> Iterator[tuple[str, Any]]:
 def _combined_fields(parts: Sequence[Part]) -> dict[str, Any]:
     """Combine the fields that cannot conflict: lists are united, and differing unknown fields are kept per file."""
     combined: dict[str, Any] = {}
-    headers = {part.file: part.trace.header for part in parts}
-    for name in dict.fromkeys(name for header in headers.values() for name in header.other):
-        values = {file: header.other[name] for file, header in headers.items() if name in header.other}
-        several = list(values.values())
+    headers = [part.trace.header for part in parts]  # Executions of one file, and recorders, share their name.
+    for name in dict.fromkeys(name for header in headers for name in header.other):
+        values = [(part.file, part.trace.header.other[name]) for part in parts if name in part.trace.header.other]
+        several = [value for _, value in values]
         if name not in HEADER_FIELDS:
-            combined[name] = several[0] if all(entry == several[0] for entry in several) else values
+            combined[name] = several[0] if all(entry == several[0] for entry in several) else dict(values)
         elif HEADER_FIELDS[name].kind == "texts":
             combined[name] = list(dict.fromkeys(chain.from_iterable(filter(None, several))))
-    if all(header_value(header, "sort") for header in headers.values()):
+    if all(header_value(header, "sort") for header in headers):
         combined["sort"] = "time"
     return combined
 

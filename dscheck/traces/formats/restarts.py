@@ -39,7 +39,7 @@ def resolve_restarts(
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
     of_operation, invokes = kinds_of(events, OPERATION_KINDS), kinds_of(events, ("invoke",))
     file = np.repeat(np.arange(len(sizes)), sizes)
-    restarted, overlapping, falling = [], [], []
+    restarted, overlapping, falling, inverted = [], [], [], []
     clocks_restart = False
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
@@ -48,6 +48,8 @@ def resolve_restarts(
         entries = np.concatenate([np.unique(clocks[part]) for part in in_files])
         clocks_restart |= _has_duplicates(entries[entries > 0])
         if not _has_duplicates(seq[own]):
+            if rotated and _falls_between_files(own, seq, file):
+                inverted.append(name)
             continue
         restarted.append(name)
         parts = _in_numbered_order(in_files, seq)
@@ -56,7 +58,7 @@ def resolve_restarts(
             falling.append(name)
         steps = _steps([seq[part] for part in parts], rotated=rotated)
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
-        if not rotated and name not in wrapping and timed[own].all():
+        if (by_time or not rotated) and name not in wrapping and timed[own].all():
             starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
             ranks = np.argsort(np.concatenate(starts), kind="stable")
             if not (must_pair and _falls_between_files(order[ranks], times, file)):
@@ -69,6 +71,8 @@ def resolve_restarts(
         notes = (f"Events of {_shown(restarted)} span several files, and are ordered by timestamp, or else by file.",)
     if falling:
         notes = (f"`seq` of {_shown(falling)} falls within a file, which is assumed to be a restart.", *notes)
+    if inverted:
+        notes += (f"`seq` of {_shown(inverted)} is assumed not to restart, so a newer file has earlier events.",)
     if clocks_restart:
         events.forget_clocks()
         notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")

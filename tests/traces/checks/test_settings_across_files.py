@@ -1,0 +1,100 @@
+"""What one header says must survive the joining of files."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import dscheck
+
+Line = dict[str, Any]
+
+
+def header(**fields: Any) -> Line:
+    return {"format": "dscheck-trace/1", **fields}
+
+
+def send(msg: str, **fields: Any) -> Line:
+    return {"node": "a", "kind": "send", "msg": msg, "peer": "b", **fields}
+
+
+def recv(msg: str, **fields: Any) -> Line:
+    return {"node": "b", "kind": "recv", "msg": msg, **fields}
+
+
+SENDS = [send("1", ts=1), send("2", ts=2)]
+OVERTAKEN = [recv("2", ts=5), recv("1", ts=6)]
+IN_ORDER = [recv("1", ts=5), recv("2", ts=6)]
+LATE = [*reversed(OVERTAKEN), {"node": "b", "ts": 9}]
+SORTED = header(delivery=["fifo"], sort="time")
+LISTED = [header(nodes=["b", "a"]), send("1", vc=[0, 1])]
+IN_UTC = send("1", ts="2024-03-05 10:00:05Z")
+ZONE_UNKNOWN = {"t": [IN_UTC, recv("1", ts="2024-03-05 11:00:01")]}
+CASES = {
+    "a guarantee of the first execution": (
+        {"t": [header(delivery=["fifo"]), *SENDS, header(), *OVERTAKEN]},
+        {"merge": True},
+        1,
+    ),
+    "a misspelling in the first execution": (
+        {"t": [header(delivry=["fifo"]), *SENDS, header(), *OVERTAKEN]},
+        {"merge": True},
+        3,
+    ),
+    "sorted rotations overlap": ({"t.1": [SORTED, *SENDS, LATE[0]], "t": [SORTED, *LATE[1:]]}, {}, 1),
+    "a continuation is not sorted": ({"t.1": [SORTED, *SENDS], "t": LATE}, {}, 3),
+    "a continuation needs no sorting": ({"t.1": [SORTED, *SENDS], "t": IN_ORDER}, {}, 0),
+    "a continuation is read in reverse": (
+        {"t.1": [header(order="total"), send("0", ts=0)], "t": [recv("1", ts=9), *reversed(SENDS)]},
+        {},
+        3,
+    ),
+    "an invalid list in a continuation": ({"t.1": LISTED, "t": [{"node": "b", "vc": [0, 1]}]}, {}, 1),
+    "a valid list in a continuation": ({"t.1": LISTED, "t": [{"node": "b", "vc": [1, 0]}]}, {}, 0),
+    "an invalid list in another log": ({"x": LISTED, "y": [{"node": "b", "vc": [0, 1]}]}, {}, 1),
+    "a zone may hide an early delivery": (ZONE_UNKNOWN, {"skew": 0, "checks": ["delivery"]}, 3),
+    "a zone may hide an early effect": (ZONE_UNKNOWN, {"skew": 0, "checks": ["causality"]}, 3),
+    "a zone without a skew": (ZONE_UNKNOWN, {}, 0),
+    "a zone may explain an early delivery": ({"t": [IN_UTC, recv("1", ts="2024-03-05 09:00:06")]}, {"skew": 0}, 3),
+}
+
+
+def verify(folder: Path, files: dict[str, list[Line]], **options: Any) -> Any:
+    paths = [folder / f"{name[0]}.jsonl{name[1:]}" for name in files]
+    for path, lines in zip(paths, files.values(), strict=True):
+        path.write_text("".join(f"{json.dumps(line)}\n" for line in lines))
+    return dscheck.verify(paths, **options)
+
+
+@pytest.mark.parametrize(("files", "options", "code"), CASES.values(), ids=CASES)
+def test_exit_code(tmp_path: Path, files: dict[str, list[Line]], options: dict[str, Any], code: int) -> None:
+    report = verify(tmp_path, files, **options)
+    assert report.exit_code() == code, str(report)
+
+
+def test_a_guarantee_of_the_first_of_two_recorders_with_one_name() -> None:
+    sender, receiver = dscheck.TraceRecorder(delivery=["fifo"]), dscheck.TraceRecorder()
+    for message in reversed([sender.send("a", "b", "hello") for _ in range(2)]):
+        receiver.receive("b", message)
+    assert dscheck.verify([sender, receiver]).exit_code() == 1
+
+
+@pytest.mark.parametrize(
+    ("files", "note"),
+    [
+        ({"t.1": [header(gaps=True), send("1", seq=5, lc=5)], "t": [send("2", lc=1)]}, "assumed not to restart"),
+        ({"x": [SORTED, *SENDS], "y": LATE}, "Only some files ask to be sorted"),
+        (
+            {
+                "x": [header(clock={"unit": "ms"}), send("1", hlc=[2, 0])],
+                "y": [header(clock={"unit": "us"}), recv("1", hlc=[1500, 0])],
+            },
+            "Hybrid clocks are compared as recorded",
+        ),
+    ],
+)
+def test_an_acceptance_names_its_reading(tmp_path: Path, files: dict[str, list[Line]], note: str) -> None:
+    report = verify(tmp_path, files)
+    assert report.ok
+    assert note in " ".join(report.traces[0].notes)
