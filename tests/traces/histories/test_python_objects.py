@@ -3,7 +3,7 @@
 import random
 import sys
 import threading
-from collections import Counter, OrderedDict
+from collections import Counter, OrderedDict, deque
 from types import SimpleNamespace
 
 import pytest
@@ -163,6 +163,22 @@ class Locked:
         self.item = item
 
 
+class Delegating:
+    def __init__(self):
+        self.items = []
+
+    def __getattr__(self, name):
+        return getattr(self.items, name)
+
+    def add(self, item) -> None:
+        self.append(item)
+
+
+class Uncopyable(Locked):
+    def __getstate__(self):
+        raise RuntimeError
+
+
 class Asynchronous:
     async def add(self, item) -> None:
         self.item = item
@@ -187,6 +203,8 @@ class NeedsArguments(SharedList):
         (SharedObject, "changed a class attribute"),
         (SharedCount, "changed a class attribute"),
         (Locked, "cannot be copied"),
+        (Delegating, "cannot be copied"),
+        (Uncopyable, "cannot be copied"),
         (Asynchronous, "without `async`"),
         (WronglyAnnotated, "Correct the annotation"),
         (NeedsArguments, "cannot be created"),
@@ -439,6 +457,8 @@ def test_an_acceptance_says_that_any_wrapper_hides_the_caller(function):
         ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted", "in any order"),
         ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted", "in any order"),
         (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted", "in any order"),
+        (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted", "in any order"),
+        ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted", "in any order"),
         ({"x": 1, "y": 2}.values(), [1, 2], "accepted", ""),
         ({"x": 1, "y": 2}.values(), [2, 1], "rejected", ""),
         (reversed([1]), [1], "unknown", "Return a list"),
@@ -602,3 +622,13 @@ def test_an_acceptance_names_a_parameter_that_was_filled_by_a_guess(call, text):
             return None
 
     assert finding_of(sequential_trace(("a", *call)), Store).reason.endswith(f"is linearizable.{text}")
+
+
+@pytest.mark.parametrize(("key", "is_said"), [("x", True), (None, False)])
+def test_an_acceptance_says_that_an_argument_replaces_a_key_that_other_operations_have(key, is_said):
+    class Counters:
+        def add(self, key, amount=1) -> None:
+            pass
+
+    trace = sequential_trace(("a", "add", 5, None, key), ("a", "add", 5, None))
+    assert ("receives its first argument as `key`" in finding_of(trace, Counters).reason) is is_said

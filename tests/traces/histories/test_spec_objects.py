@@ -627,6 +627,23 @@ def test_the_name_of_another_client_is_not_silently_a_caller(reader: str, result
     assert ("is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason) is is_said
 
 
+@pytest.mark.parametrize(
+    ("parameter", "first", "is_said"),
+    [
+        ("caller in 0..2", ("east-1", "acquire", None), True),
+        ("caller in 0..2", ("client-1", "acquire", None), False),
+        ("to in Client", ("1", "acquire", "1"), True),
+        ("to in Client", ("client-1", "acquire", "1"), False),
+    ],
+)
+def test_two_clients_are_not_silently_one_process(parameter: str, first: Any, is_said: bool) -> None:
+    owner = "to" if parameter.startswith("to") else "Client[caller]"
+    text = HOLDER.replace("[3]", "[3] ordered").replace("caller in Client", parameter).replace("= caller", f"= {owner}")
+    trace = sequential_trace((*first, None), ("client-1", "holder", None, "client-1"))
+    finding = check(trace, object_name=made(text).object({}))
+    assert (finding.outcome, "is taken for Client[1]" in finding.reason) == (ACCEPTED, is_said)
+
+
 @pytest.mark.parametrize(("initial", "is_said"), [({"value": 2}, True), ({"value": 2, "limit": 3}, False)])
 def test_an_acceptance_says_that_on_start_does_not_see_the_initial_value(initial, is_said, tmp_path):
     text = f"{ONCE}    on start:\n        limit = 3 - value\n"

@@ -98,6 +98,7 @@ def call_of(method: Method, operation: Operation) -> Call:
 def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation], *, is_keyed: bool) -> Iterator[str]:
     """Yield a sentence for each parameter that may not receive what was meant. `is_keyed`: some method has `key`."""
     doubts: dict[str, str] = {}  # the first for each method
+    has_keys = any(operation.key is not None for operation in operations)
     for operation in operations:
         method = named[operation.function.lower()]
         for name in method.hidden:
@@ -107,7 +108,12 @@ def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation]
         key = method.signature.parameters.get("key")
         if key and key.default is key.empty and operation.key is None and operation.argument is None:
             yield f"Without a recorded `key`, `{method.name}` receives None as `key`."
-        if key and key.default is not key.empty and operation.key is None and operation.argument is not None:
+        if (
+            key
+            and (has_keys or key.default is not key.empty)
+            and operation.key is None
+            and operation.argument is not None
+        ):
             first = next(name for name in method.signature.parameters if name != "caller")
             if first == "key" and not isinstance(operation.argument, Map):
                 yield f"Without a recorded `key`, `{method.name}` receives its first argument as `key`."

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, MutableMapping, Mutable
 from contextlib import contextmanager
 from enum import Enum
 from types import FunctionType
-from typing import Any
+from typing import Any, NoReturn
 from weakref import WeakKeyDictionary, WeakSet
 
 from dscheck.traces.histories.models.object_type import ModelError
@@ -52,14 +52,16 @@ class InstanceStates:
         output = io.BytesIO()
         try:
             _Pickler(output, identify or self._definition_id).dump(value)
-        except (pickle.PicklingError, TypeError, AttributeError, RecursionError) as error:
-            remedy = "Keep only plain data in its attributes."
-            raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}. {remedy}") from error
+        except Exception as error:  # noqa: BLE001  (an object may refuse `pickle` with any error)
+            self._refuse_copy(error)
         return output.getvalue()
 
     def unpickled(self, state: bytes) -> Any:
         """Return a new instance in a state."""
-        return _Unpickler(io.BytesIO(state), self._definitions).load()
+        try:
+            return _Unpickler(io.BytesIO(state), self._definitions).load()
+        except Exception as error:  # noqa: BLE001
+            self._refuse_copy(error)
 
     def require_unchanged_classes(self, culprit: str) -> None:
         """Raise `ModelError`, naming the culprit, if an attribute of a watched class has changed."""
@@ -93,6 +95,12 @@ class InstanceStates:
             self._require_unchanged(before, self._model.__name__, without_sets)
             self._watch(list(self._shared))
 
+    def _refuse_copy(self, error: Exception) -> NoReturn:
+        if isinstance(error, MemoryError):
+            raise error
+        remedy = "Keep only plain data in its attributes, so that `pickle` can save and load an instance."
+        raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}. {remedy}") from error
+
     def _watch(self, classes: Sequence[type]) -> None:
         self._shared = {owner: list(filter(self._is_watched, _attributes_of(owner))) for owner in classes}
         self._class_states = self._pickled_classes()
@@ -109,7 +117,7 @@ class InstanceStates:
             return False
         try:
             self.pickled(value)
-        except Exception:  # noqa: BLE001  (an object may refuse `pickle` with any error)
+        except ModelError:
             return isinstance(value, MutableSequence | MutableMapping | MutableSet)
         return True
 

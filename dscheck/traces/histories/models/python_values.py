@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import Any, NoReturn
 
 from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy, lossy_example
-from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain
+from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, parts_of, plain
 from dscheck.traces.events.typed_values import first_unpaired
 from dscheck.traces.histories.models.object_type import ModelError
 
@@ -98,7 +98,12 @@ def matches(returned: Any, recorded: Hashable) -> bool:
 
 def unordered_example(returned: object) -> str | None:
     """Return the text of a part of a result whose order `matches` ignores, if there is one."""
-    return lossy_example([returned], _loses_order)
+    for part, _ in parts_of(returned):
+        if isinstance(part, ValuesView) and (example := unordered_example(list(part))):
+            return example
+        if _loses_order(part):
+            return lossy_example([part], _loses_order)
+    return None
 
 
 def _loses_order(part: object) -> bool:
