@@ -74,9 +74,18 @@ SCALAR_TYPES = frozenset({type(None), int, str})  # common types whose values ar
 _ATOMIC_TYPES = SCALAR_TYPES | {bool, float, bytes}
 COLLECTIONS = (Mapping, list, tuple, set, frozenset)  # those that `plain` returns
 _PLAIN = frozenset({type(None), bool, int, float, str, list, tuple, dict, set, frozenset, Tuple, Map, Record})
+
+
+def _as_set(elements: AbstractSet[Any]) -> frozenset[Any] | list[Any]:
+    try:
+        return frozenset(elements)
+    except TypeError:  # The items of a dict need not be hashable.
+        return list(elements)
+
+
 _CONVERSIONS: tuple[tuple[type, Callable[[Any], Any]], ...] = (
     (Sequence, list),
-    (AbstractSet, frozenset),
+    (AbstractSet, _as_set),
     (Mapping, dict),
 )
 

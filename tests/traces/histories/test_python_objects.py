@@ -459,6 +459,9 @@ def test_an_acceptance_says_that_any_wrapper_hides_the_caller(function):
         (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted", "in any order"),
         (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted", "in any order"),
         ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted", "in any order"),
+        ({"x": [1]}.items(), [["x", [1]]], "accepted", ""),
+        ({"x": [1]}.items(), None, "rejected", ""),
+        ({"x": [1, 2]}.items(), [["x", [2, 1]]], "rejected", ""),
         ({"x": 1, "y": 2}.values(), [1, 2], "accepted", ""),
         ({"x": 1, "y": 2}.values(), [2, 1], "rejected", ""),
         (reversed([1]), [1], "unknown", "Return a list"),
@@ -632,3 +635,14 @@ def test_an_acceptance_says_that_an_argument_replaces_a_key_that_other_operation
 
     trace = sequential_trace(("a", "add", 5, None, key), ("a", "add", 5, None))
     assert ("receives its first argument as `key`" in finding_of(trace, Counters).reason) is is_said
+
+
+def test_a_rejection_stands_if_the_state_has_no_text():
+    class Mute:
+        def __repr__(self):
+            raise RuntimeError
+
+        def size(self):
+            return 0
+
+    assert finding_of(sequential_trace(("a", "size", None, 1)), Mute).outcome == "rejected"

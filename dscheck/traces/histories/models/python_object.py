@@ -151,7 +151,10 @@ class PythonObject(ObjectType):
     def describe(self, state: State, call: Call) -> str:
         instance = self._states.unpickled(state)
         attributes = getattr(instance, "__dict__", None)
-        text = ", ".join(f"{name} = {value!r}" for name, value in attributes.items()) if attributes else repr(instance)
+        try:
+            text = ", ".join(f"{name} = {value!r}" for name, value in (attributes or {}).items()) or repr(instance)
+        except Exception as error:  # noqa: BLE001  (a rejection does not depend on the model's `__repr__`)
+            text = f"`repr` raised {_described(error)}"
         return text if len(text) <= _MAX_DESCRIPTION_LENGTH else f"{text[: _MAX_DESCRIPTION_LENGTH - 1]}…"
 
 

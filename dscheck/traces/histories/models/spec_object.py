@@ -19,7 +19,7 @@ from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.evaluate import Failed
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.recorded_values import frozen, text_of
+from dscheck.traces.events.recorded_values import Truth, frozen, text_of
 from dscheck.traces.events.typed_values import TypedValues
 from dscheck.traces.histories.models.object_type import (
     Assumptions,
@@ -352,9 +352,11 @@ def _result(action: SpecAction, operation: Operation, clients: _Numbered) -> Has
     recorded = operation.result
     if action.result is None:
         if operation.outcome == "ok" and not is_acknowledgement(operation):
+            is_refusal = recorded is Truth.FALSE  # --ignore-result does not apply to it.
+            remedy = "record a refusal as `fail`" if is_refusal else "pass --ignore-result for this operation"
             raise ValueError(
                 f"{operation.completed or operation.invoked}: {action.name} returned {text_of(recorded)}, but in the "
-                "spec it has no parameter `result`. Add one, or pass --ignore-result for this operation"
+                f"spec it has no parameter `result`. Add one, or {remedy}"
             )
         return Unknown.RESULT
     if operation.outcome != "ok":
