@@ -1,6 +1,7 @@
 """Regular expressions that are compiled on first use. Compiling those of all log formats would delay every start."""
 
 import re
+from collections.abc import Iterable
 from typing import Any, cast
 
 
@@ -19,3 +20,19 @@ class _LazyPattern:
 def lazy_pattern(pattern: str, flags: int = 0) -> re.Pattern[str]:
     """Return an object with the attributes of the compiled pattern. The functions of `re` do not accept it."""
     return cast("re.Pattern[str]", _LazyPattern(pattern, flags))
+
+
+class KeywordPattern:
+    """A slow expression that is tried only on a text with a keyword, in any case. Every match must contain one."""
+
+    def __init__(self, keywords: Iterable[str], pattern: str, flags: int = 0) -> None:
+        self._keywords = tuple(keywords)
+        self._pattern = lazy_pattern(pattern, flags)
+
+    def search(self, text: str) -> re.Match[str] | None:
+        """Return the first match in a text."""
+        lower = text.lower()
+        for keyword in self._keywords:
+            if keyword in lower:
+                return self._pattern.search(text)
+        return None

@@ -13,17 +13,15 @@ from dscheck.traces.events.event import FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.formats.json_text import CUT_OFF
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
 ASSIGNED = r"""[\\"']{0,4}(?:\s*+(?:=>|[=:])\s*+|,\s?["']value["']:\s?\{["']\w+["']:\s?)[\\"':]{0,4}"""
 _FIELD_START = r"(?<![^\W_])(?<!-)(?<!\w_)"  # GELF puts an underscore before each name
-_STEP_FIELDS = {
-    name: lazy_pattern(rf"{_FIELD_START}{name}{ASSIGNED}(?:{values})\b", re.IGNORECASE)
-    for name, values in {"hold": "true|false", "kind": "send|recv|invoke|ok|fail|info"}.items()
-}
-_KEYWORD = lazy_pattern('lead|master|primary|node"')  # a cheap filter for the expression below
-_OTHER_FIELD = lazy_pattern(
+_HOLD = KeywordPattern(["hold"], rf"{_FIELD_START}hold{ASSIGNED}(?:true|false)\b", re.IGNORECASE)
+_KIND = KeywordPattern(["kind"], rf"{_FIELD_START}kind{ASSIGNED}(?:send|recv|invoke|ok|fail|info)\b", re.IGNORECASE)
+_OTHER_FIELD = KeywordPattern(
+    ["lead", "master", "primary", 'node"'],
     rf"""{_FIELD_START}(?:
         (?:role|state){ASSIGNED}\s?(?:state)?(?:leader|leading|master|primary)\b
         | (?:became|becomes|becoming|entering|promoted[ ]to)[ _](?:the[ ])?(?:leader|master|primary)\b
@@ -31,22 +29,23 @@ _OTHER_FIELD = lazy_pattern(
     )""",
     re.IGNORECASE | re.VERBOSE,
 )
-_DETAIL_KEYWORD = lazy_pattern(r"lc\b|v[cv]\b|vars\.|call\b")  # a cheap filter for the expression below
-_DETAIL = lazy_pattern(
+_DETAIL = KeywordPattern(
+    ["lc", "vc", "vv", "vars.", "return"],
     rf"{_FIELD_START}(?:lc{ASSIGNED}\d|(?:vc|vv|hlc){ASSIGNED}[\[{{]|vars\.\w++="
-    rf"|call{ASSIGNED}\d.{{0,500}}\breturn{ASSIGNED}\d)"
+    rf"|call{ASSIGNED}\d.{{0,500}}\breturn{ASSIGNED}\d)",
 )
-_ACTION = lazy_pattern(r"""(?<![\w.-])action(?:=|["']:) *+["']?\w++(?!=)""")
+_ACTION = KeywordPattern(["action"], r"""(?<![\w.-])action(?:=|["']:) *+["']?\w++(?!=)""")
 # The keys of a step. Prose uses some of them too.
 STEP_KEY = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|["']: ?)""")
 # Loggers and collectors word their losses in many ways, so any such verb next to a number of lines counts.
-_LOST = "(?:dropped|discarded|suppressed|lost|missed)"
+_LOSS_VERBS = ("dropped", "discarded", "suppressed", "lost", "missed")
+_LOST = f"(?:{'|'.join(_LOSS_VERBS)})"
 _LINES = r"(?:log (?:line|message|record|entr|event)\w*+|messages?|lines?|logs\b)"
-_LOSS_KEYWORD = lazy_pattern(f"{_LOST}|rate-limiting|drop mode")  # a cheap filter for the expression below
-_LOSS = lazy_pattern(
+_LOSS = KeywordPattern(
+    [*_LOSS_VERBS, "rate-limiting", "drop mode"],
     rf"\b{_LOST}:? [1-9]\d*+ {_LINES}|(?<![\w=])[1-9]\d*+ {_LINES} (?:(?:were|was|have been) )?{_LOST}"
     rf"|{_LINES} {_LOST}: [1-9]|logger {_LOST} {_LINES}"
-    r"|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting|to drop mode"
+    r"|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting|to drop mode",
 )
 _REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
 _COLOURS = "Colour codes are removed, so values that differ only in them are assumed to be equal."
@@ -65,12 +64,12 @@ _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
 
 def resembles_event(text: str) -> bool:
     """Return whether unparsed text seems to record a leader, a lock, a message, an operation or a step."""
-    return records_step(text) or bool(_KEYWORD.search(text.lower()) and _OTHER_FIELD.search(text))
+    return records_step(text) or _OTHER_FIELD.search(text) is not None
 
 
 def has_event_detail(text: str) -> bool:
     """Return whether text seems to record a logical clock, a variable or a whole operation."""
-    return bool(_DETAIL_KEYWORD.search(text) and _DETAIL.search(text))
+    return _DETAIL.search(text) is not None
 
 
 def may_hold_event(text: str) -> bool:
@@ -80,8 +79,7 @@ def may_hold_event(text: str) -> bool:
 
 def records_step(text: str, read: Container[str] = ()) -> bool:
     """Return whether text seems to give `hold` or `kind` a value, unless that field was `read`."""
-    lower = text.lower()
-    return any(name in lower and name not in read and field.search(text) for name, field in _STEP_FIELDS.items())
+    return bool(("hold" not in read and _HOLD.search(text)) or ("kind" not in read and _KIND.search(text)))
 
 
 def repeats_previous_line(text: str) -> bool:
@@ -191,14 +189,13 @@ class SkippedLines:
 
     def names_action(self, text: str) -> bool:
         """Return whether text seems to give an action that a spec would have to explain."""
-        return self.has_spec and "action" in text and _ACTION.search(text) is not None
+        return self.has_spec and _ACTION.search(text) is not None
 
     def watch_for_loss(self, line: int, text: str) -> None:
         """Report a line which says that others were discarded, or which stands for several steps."""
-        lower = text.lower()
         repetition = _REPETITION.search(text) if "repeated" in text else None
         repeated = repetition and self.translated(self._previous_text if repetition[1] else text)
-        if (_LOSS_KEYWORD.search(lower) and _LOSS.search(lower)) or (
+        if _LOSS.search(text.lower()) or (
             repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}")

@@ -70,7 +70,8 @@ class Spellings:
             if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):
                 self.problem(_ANY_TEXT, ("key", frozen(native.get("key"))), key[1], place)
         for field, noun in _TYPED_FIELDS.items():
-            value = native.get(field)
+            if (value := native.get(field)) is None:
+                continue
             if value.__class__ is int and (problem := self.problem(noun, value, str(value), place)):
                 return problem
             for number, text in self._spelled(_fractions_in(value), cells, noun):

@@ -7,6 +7,7 @@ translate that value. docs/mapping-files.md describes the syntax, and `header_fi
 import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field, replace
+from functools import cached_property
 from typing import Any, Literal
 
 from dscheck.record import record
@@ -140,7 +141,7 @@ class FieldMapping:
         paths = ((path, rule.name) for rule in self.rules for path in rule.paths)
         return [(key, name) for path, name in paths for key in (path, path.partition(".")[0])]
 
-    @property
+    @cached_property
     def is_partial(self) -> bool:
         """Whether the rules cannot describe an event by themselves, and so only amend the default interpretation."""
         return "node" not in self.fields or self.fields <= {"node", "ts"}

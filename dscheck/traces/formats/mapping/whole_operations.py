@@ -4,7 +4,7 @@
 `return` is indeterminate.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable
 from itertools import groupby, pairwise
 from typing import Any
 
@@ -26,7 +26,7 @@ class Endpoint:
     place: Place
 
 
-def is_operation(native: Mapping[str, Any]) -> bool:
+def is_operation(native: Container[str]) -> bool:
     """Return whether a record holds a whole operation."""
     return ("call" in native or "return" in native) and "f" in native
 

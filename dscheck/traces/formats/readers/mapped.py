@@ -258,33 +258,32 @@ class MappedReader:
 
     def _screen(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event, and account for what it says only in prose."""
-        self._role_count += "role" in entry.native
-        if words := leader_claim(entry.logged, entry.native):
-            self._pending_claims.append(Claim(entry.place.line, self._role_count, words, entry.logged, entry.native))
-        elif "role" not in entry.native:
-            self._claims.add_text(entry.place, message_text(entry.logged))
-        if "role" in entry.native or "hold" in entry.native or "kind" in entry.native:
-            other = {key: value for key, value in entry.native.get("other", {}).items() if value is not None}
-            rest = uninterpreted_text(other, self._read_keys)
-            if self.mapping.is_partial and records_step(rest, entry.native):
-                self.skipped.doubt(entry.place.line, f"has a field that was not understood: {shortened(rest)}")
+        place, logged, native = entry
+        text = message_text(logged)
+        self._role_count += "role" in native
+        if words := leader_claim(logged, native):
+            self._pending_claims.append(Claim(place.line, self._role_count, words, logged, native))
+        elif "role" not in native:
+            self._claims.add_text(place, text)
+        if "role" in native or "hold" in native or "kind" in native:
+            if self.mapping.is_partial:
+                other = {key: value for key, value in native.get("other", {}).items() if value is not None}
+                if records_step(rest := uninterpreted_text(other, self._read_keys), native):
+                    self.skipped.doubt(place.line, f"has a field that was not understood: {shortened(rest)}")
             return True
-        text = message_text(entry.logged)
-        rest = uninterpreted_text(entry.logged, (FILE,)) if self.mapping.is_partial else text
-        is_skipped = self.mapping.is_partial and EVENT_FIELDS.isdisjoint(entry.native)
-        has_detail = is_skipped and (has_event_detail(rest) or self.skipped.names_action(text))
-        if has_detail or ((self.mapping.is_partial or "role" in self.mapping.fields) and resembles_event(rest)):
+        is_partial, is_event = self.mapping.is_partial, not EVENT_FIELDS.isdisjoint(native)
+        rest = uninterpreted_text(logged, (FILE,)) if is_partial else text
+        has_detail = is_partial and not is_event and (has_event_detail(rest) or self.skipped.names_action(text))
+        if has_detail or ((is_partial or "role" in self.mapping.fields) and resembles_event(rest)):
             shown = text if may_hold_event(text) else rest
-            self.skipped.doubt(entry.place.line, f"looks like an event but was not understood: {shortened(shown)}")
-        if self.mapping.is_partial and (kind := unread_kind(entry.logged, entry.native)):
-            self.skipped.doubt(entry.place.line, f"may be an event, but its `kind` is {shortened(kind)}")
-        if not EVENT_FIELDS.isdisjoint(entry.native):
-            return True
+            self.skipped.doubt(place.line, f"looks like an event but was not understood: {shortened(shown)}")
+        if is_partial and (kind := unread_kind(logged, native)):
+            self.skipped.doubt(place.line, f"may be an event, but its `kind` is {shortened(kind)}")
         # A JSON record that only has a node is an event without details, as in the native format.
-        is_mapped_json = "node" in self.mapping.fields and not isinstance(entry.logged, TextRecord)
-        if is_mapped_json or ("node" in entry.native and not text):
+        is_mapped_json = "node" in self.mapping.fields and not isinstance(logged, TextRecord)
+        if is_event or is_mapped_json or ("node" in native and not text):
             return True
-        self.skipped.add(entry.place.line)
+        self.skipped.add(place.line)
         return False
 
     def _with_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:

@@ -7,6 +7,7 @@ of a term, so the trace must not be accepted.
 import re
 from bisect import bisect
 from collections.abc import Iterator, Mapping
+from functools import lru_cache
 from itertools import product
 from typing import Any, NamedTuple
 
@@ -14,14 +15,15 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, Place
 from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text, uninterpreted_text
 from dscheck.traces.formats.skipped_lines import ASSIGNED
-from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 UNREAD_TEXT = "Text without a role is assumed not to announce a leader"
 
-_LEADER = r"(?:leader|leading|master|primary)"
+_LEADER_WORDS = ("leader", "leading", "master", "primary")
+_LEADER = f"(?:{'|'.join(_LEADER_WORDS)})"
 _MENTIONS_LEADER = lazy_pattern(_LEADER, re.IGNORECASE)
-_KEYWORD = lazy_pattern(f"{_LEADER}|won")  # a cheap filter for the expression below
-_CLAIM = lazy_pattern(
+_CLAIM = KeywordPattern(
+    [*_LEADER_WORDS, "won"],
     rf"""(?<![\w.-])(?<!not[ ])(?:
         (?:(?:new|next|to|raft|current|node|my|self)[_.]?)?(?:role|state|status|mode){ASSIGNED}(?:some\()?{ROLE_PREFIX}{_LEADER}\b
         | (?:is_?)?{_LEADER}{ASSIGNED}true\b | is_?{_LEADER}{ASSIGNED}(?:1|yes)\b
@@ -33,7 +35,9 @@ _CLAIM = lazy_pattern(
     )""",
     re.VERBOSE,
 )
-_ABOUT_LEADERS = lazy_pattern(rf"{_LEADER}|(?<![a-z])(?:elect|promot)", re.IGNORECASE)
+_ABOUT_LEADERS = KeywordPattern(
+    [*_LEADER_WORDS, "elect", "promot"], rf"{_LEADER}|(?<![a-z])(?:elect|promot)", re.IGNORECASE
+)
 _TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
 
 _Leadership = tuple[str | None, str | None, str | None]  # a node, a term and a group; None matches any
@@ -57,11 +61,11 @@ def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     """Return the words by which a record announces a leader although its role does not, or an empty string."""
     if _has_leader_role(native):
         return ""
-    text = uninterpreted_text(logged).lower()
-    match = _KEYWORD.search(text) and _CLAIM.search(text)
+    match = _CLAIM.search(uninterpreted_text(logged).lower())
     return match[0] if match else ""
 
 
+@lru_cache(maxsize=256)
 def mentions_leader(role: str) -> bool:
     """Return whether the name of a role may denote a leader."""
     return _MENTIONS_LEADER.search(role) is not None

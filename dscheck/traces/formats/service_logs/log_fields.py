@@ -42,6 +42,7 @@ _ALIASES = {
     "value": ("result",),
 }
 _DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
+_MESSAGE_KINDS = ("send", "recv")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
 ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
@@ -89,7 +90,10 @@ def prefer_date_to_duration(record: LogRecord) -> None:
 
 def message_text(record: Mapping[str, Any]) -> str:
     """Return the human-readable message of a record, or an empty string."""
-    return next((text for key in TEXT_KEYS if isinstance(text := record.get(key), str)), "")
+    for key in TEXT_KEYS:
+        if key in record and isinstance(text := record[key], str):
+            return text
+    return ""
 
 
 def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> str:
@@ -99,12 +103,14 @@ def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> 
 
 def unread_kind(record: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     """Return a `kind` such as `return` that was not read, if other keys fit an operation or a message."""
-    kind = str(record.get("kind", ""))
-    if kind.lower().startswith("deliver") and "kind" not in native:
+    if "kind" in native or "kind" not in record:
+        return ""
+    kind = str(record["kind"])
+    if kind.lower().startswith("deliver"):
         return kind if any(normalized(key) in _ALIASES["msg"] for key in record) else ""
     has_value = not record.keys().isdisjoint(("key", "value", "result", "op"))
     is_like_operation = KIND_SYNONYMS.get(kind.lower()) in OPERATION_KINDS or kind.lower().startswith(_ENDINGS)
-    return kind if has_value and is_like_operation and "kind" not in native else ""
+    return kind if has_value and is_like_operation else ""
 
 
 def is_interpreted(key: str) -> bool:
@@ -158,7 +164,7 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
     if _has_level(record):
         return True
     text = message_text(record)
-    if not text or record.get("kind") in ("send", "recv"):
+    if not text or record.get("kind") in _MESSAGE_KINDS:
         return False
     return " " in text or "event" in record or "role" in record or "hold" in record
 
@@ -175,11 +181,18 @@ def is_timed_history(records: Sequence[Mapping[str, Any]]) -> bool:
 def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
     """Return, for each field that the record has under another name, that name."""
     aliases: dict[str, str] = {}
-    for field, key in _alias_candidates(tuple(record)):
-        value = record[key]
-        if field not in aliases and value is not None and _holds_field(record, key, field, aliases):
-            aliases[field] = key
+    for field, keys in _alias_candidates(tuple(record)).items():
+        for key in _best_times(record, keys) if field == "timestamp" and len(keys) > 1 else keys:
+            if record[key] is not None and _holds_field(record, key, field, aliases):
+                aliases[field] = key
+                break
     return aliases
+
+
+def _best_times(record: Mapping[str, Any], keys: Sequence[str]) -> list[str]:
+    """Return the keys whose values look most like a time. Next to a date, `time=12` is a duration."""
+    ranks = {key: _time_rank(record[key]) for key in keys}
+    return [key for key in keys if key == TIME or ranks[key] == max(ranks.values())]
 
 
 def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mapping[str, str]) -> bool:
@@ -190,31 +203,25 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "term":
             has_role = "role" in record or "role" in aliases
             return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
-        case "timestamp":  # next to a date, `time=12` is a duration
-            if key == TIME or (rank := _time_rank(record[key])) > 1:
-                return True
-            others = (record[name] for meaning, name in _alias_candidates(tuple(record)) if meaning == field)
-            return (rank > 0 or key.lower() != "t") and max(map(_time_rank, others)) == rank
+        case "timestamp":
+            return key.lower() != "t" or resembles_time(record[key])
         case "msg":
-            return _is_message(record) or ("msg" in record and _is_native("msg", record))
+            return _kind_of(record) in _MESSAGE_KINDS or "msg" in _native_keys(tuple(record), _kind_of(record))
         case "value":
             is_status = "value" in record and str(record[key]).lower() in ("ok", "success")
-            return str(record.get("kind")).lower() == "ok" and "call" not in record and not is_status
+            return _kind_of(record) == "ok" and "call" not in record and not is_status
     return True
 
 
 @lru_cache(maxsize=1024)
-def _alias_candidates(keys: tuple[str, ...]) -> list[tuple[str, str]]:
-    """Return pairs of a field and a key that may hold it, best first. A log has few distinct sets of keys."""
+def _alias_candidates(keys: tuple[str, ...]) -> dict[str, list[str]]:
+    """Return the keys that may hold each field, best first. A log has few distinct sets of keys."""
     present = {"timestamp" if key == "ts" else key for key in keys if key in ("role", "term", "ts")}
-    return [
-        (field, key)
+    candidates = {
+        field: [key for alias in aliases for key in reversed(keys) if normalized(key) == alias]
         for field, aliases in _ALIASES.items()
-        for alias in aliases
-        if field not in present
-        for key in reversed(keys)
-        if normalized(key) == alias
-    ]
+    }
+    return {field: names for field, names in candidates.items() if names and field not in present}
 
 
 def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
@@ -223,6 +230,8 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     pairs = record.following if isinstance(record, LogRecord) else ()  # Those before a JSON object have no types.
     aliases = aliases_in(record)
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
+    kind = _kind_of(record)
+    native_keys = _native_keys(tuple(renamed), kind)
     native: dict[str, Any] = {}
     other: dict[str, Any] = {}
     entries: dict[str, Any] = {}
@@ -232,11 +241,11 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         if written is None:  # A native field is then absent, but a value of the spec is `none`.
             if key.startswith(SPEC_VALUES):
                 entries[key] = None
-            elif not (key in FIELDS or _is_native(key, renamed) or _may_be_operation(record)):
+            elif not (key in FIELDS or key in native_keys or "f" in record or kind in OPERATION_KINDS):
                 other[key] = None
             continue
         untyped = is_text or (aliases.get(key, key) in pairs and isinstance(written, str))
-        if key == "group" or not _is_native(key, renamed):  # a group is typed like any other key
+        if key == "group" or key not in native_keys:  # a group is typed like any other key
             fields = native if key == "group" else other
             fields[key] = typed("value", written) if untyped and written.isdecimal() else written
             continue
@@ -267,29 +276,30 @@ def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> No
             del other[key]
 
 
-def _is_native(key: str, record: Mapping[str, Any]) -> bool:
-    """Return whether a key of this record has the meaning of the native field of that name."""
+@lru_cache(maxsize=1024)
+def _native_keys(keys: tuple[str, ...], kind: str) -> frozenset[str]:
+    """Return the keys of a record that have the meaning of the native field of that name. Only `kind` affects that."""
+    return frozenset(key for key in keys if _is_native(key, keys, kind))
+
+
+def _is_native(key: str, keys: Container[str], kind: str) -> bool:
     if key == "msg":
-        return _is_message(record) or ("peer" in record and not _has_level(record))
+        return kind in _MESSAGE_KINDS or ("peer" in keys and not _has_level(keys))
     if key == "kind":
-        return "f" in record or _resembles_kind(str(record[key]).lower())
+        return "f" in keys or _resembles_kind(kind)
     if "." in key:
         return key.startswith(_DOTTED_FIELDS)
-    if key == "result" and "kind" in record:  # without a kind, a mapping file may supply `call` and `return`
-        return is_operation(record)
-    return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in record)
+    if key == "result" and "kind" in keys:  # without a kind, a mapping file may supply `call` and `return`
+        return is_operation(keys)
+    return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in keys)
 
 
-def _is_message(record: Mapping[str, Any]) -> bool:
-    return str(record.get("kind")).lower() in ("send", "recv")
+def _kind_of(record: Mapping[str, Any]) -> str:
+    return str(record.get("kind")).lower()
 
 
-def _may_be_operation(record: Mapping[str, Any]) -> bool:
-    return "f" in record or str(record.get("kind")).lower() in OPERATION_KINDS
-
-
-def _has_level(record: Mapping[str, Any]) -> bool:
-    return any(key in record for key in LEVEL_KEYS)
+def _has_level(keys: Container[str]) -> bool:
+    return any(key in keys for key in LEVEL_KEYS)
 
 
 @lru_cache(maxsize=256)

@@ -15,16 +15,16 @@ from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_m
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim
 from dscheck.traces.formats.service_logs.log_fields import ROLE_WORDS
 from dscheck.traces.formats.skipped_lines import STEP_KEY, resembles_event
-from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line
 
-_ROLE_FIELD = lazy_pattern(rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
+_ROLE_FIELD = KeywordPattern(["role"], rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
 _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
 _LINE_END = lazy_pattern(r"\\n")  # as JSON writes it
 # The start of a record directly after another one. etcd writes `raft` before its dates.
 _JOINED_START = lazy_pattern(
-    r'\}(?:, ?)?\{"|(?<=[\w).}])(?<!\braft)(?<!\\n)'
+    r'\}(?:, ?)?\{"|(?=[\dIWEF:])(?<=[\w).}])(?<!\braft)(?<!\\n)'
     r"(?:\d{4}[-/]\d\d[-/]\d\d[ T]|(?P<header>[IWEF]\d{4} |:X \d\d \w{3} \d{4} ))\d\d:"
 )
 _MAX_TIMES = 8  # that are examined in one line
