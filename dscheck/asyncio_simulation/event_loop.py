@@ -17,16 +17,18 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import Context
 from inspect import iscoroutinefunction
+from random import Random
 from typing import Any
 
-from dscheck.asyncio_simulation.isolation import Escape, escape, is_user_code
-from dscheck.asyncio_simulation.jobs import Jobs, is_job_thread
+from dscheck.asyncio_simulation.isolation import Escape, Redirected, escape, is_user_code
+from dscheck.asyncio_simulation.jobs import UNLIMITED, Jobs, is_job_thread
 from dscheck.asyncio_simulation.sockets import Socket, SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
 from dscheck.host.watched_task import WatchedTask, guard_exception, is_shield
 
 CLOCK_RESOLUTION = 1e-9
 _MAX_CLEANUP_TURNS = 50
+_EMPTY_JOB = Redirected(lambda _: None, lambda: None)  # It needs no thread.
 _CATCHABLE_SIGNALS = signal.valid_signals() - {getattr(signal, name, None) for name in ("SIGKILL", "SIGSTOP")}
 
 
@@ -91,6 +93,15 @@ class _Task(WatchedTask):
         return self._hash
 
 
+class Future(asyncio.Future[Any]):
+    """A future whose hash the seed determines, like that of a task. Its `repr` shows the name of the class."""
+
+    _hash: int
+
+    def __hash__(self) -> int:
+        return self._hash
+
+
 class _TiedTimer(asyncio.TimerHandle):
     """A timer that was moved behind another one with its deadline. The program still sees that deadline."""
 
@@ -144,10 +155,12 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self.blocked_signals: set[int] = set()
         self.requested_deadlines: dict[float, float] = {}
         self._signal_callbacks: dict[int, asyncio.Handle] = {}
-        self._unread_signals: list[int] = []  # the content of a real loop's wake-up pipe
+        self._unread_signals: list[int] = []  # the content of a real loop's wake-up pipe; 0 only wakes it
         self._signalled_since = 0  # its place among the ready sockets
         self._assertions = assertions
         self._seed = seed
+        self._future_hashes = Random(f"futures {seed} {table.host.name}")
+        self._has_used_default_executor = False
         self._early_timers = early_timers
         self._thread_calls = thread_calls
         self._tasks: dict[Any, None] = {}
@@ -220,10 +233,13 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def notice_signal(self, number: int) -> None:
         """Let the callback of `add_signal_handler` run, as it does even if `signal.signal` has set a later handler."""
         if self._signal_callbacks:
-            if not self._unread_signals:
-                self._signalled_since = next(self.table.network.serials)
-            self._unread_signals.append(number)
-            self.has_new_work = True
+            self._write_to_pipe(number)
+
+    def _write_to_pipe(self, number: int) -> None:
+        if not self._unread_signals and self._signal_callbacks:
+            self._signalled_since = next(self.table.network.serials)
+        self._unread_signals.append(number)
+        self.has_new_work = True
 
     @property
     def has_signal_callbacks(self) -> bool:
@@ -238,6 +254,10 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         """Return the hash of a new task. Consecutive ones would keep a set in the order of creation."""
         serial = next(self.table.network.serials)
         return serial if self._early_timers else hash((self._seed, serial))
+
+    def next_future_hash(self) -> int:
+        """Return a number that the seed determines, and that is unrelated to the one before it."""
+        return self._future_hashes.getrandbits(30)
 
     def watch_future(self, future: asyncio.Future[Any]) -> None:
         """Treat the exception of a future like that of a task."""
@@ -317,7 +337,9 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         process(events)
 
     def create_future(self) -> asyncio.Future[Any]:
-        future = super().create_future()
+        future = super().create_future() if self._early_timers else Future(loop=self)
+        if isinstance(future, Future):
+            future._hash = self.next_future_hash()
         if is_shield(sys._getframe(1)):
             self.watch_future(future)
         return future
@@ -383,15 +405,18 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             self._check_callback(func, "run_in_executor")
         if executor is None:
             self._check_default_executor()
+            self._has_used_default_executor = True
             executor = self._default_executor
         future = self.create_future()
         self.jobs.submit(executor, future, func, args)
         self.watch_future(future)
         return future
 
-    async def shutdown_default_executor(self, *args: Any, **kwargs: Any) -> None:
+    async def shutdown_default_executor(self, *_: Any, **__: Any) -> None:
         self.jobs.shut_down(self._default_executor, needs_idle=True)
-        await super().shutdown_default_executor(*args, **kwargs)
+        self._executor_shutdown_called = True
+        if (self._has_used_default_executor or self._default_executor is not None) and not self._early_timers:
+            await self.run_in_executor(UNLIMITED, _EMPTY_JOB)  # A real loop waits for the thread that ends the others.
 
     async def _sock_sendfile_native(self, *args: Any) -> Any:
         kind: Any = BaseSelectorEventLoop if self._early_timers else asyncio.SelectorEventLoop  # The first falls back.
@@ -399,7 +424,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def _finish_job(self, future: asyncio.Future[Any], result: object, error: BaseException | None) -> None:
         def complete() -> None:
-            if future.done():
+            # A future that the program has resolved itself makes this callback fail, as on a real loop.
+            if future.cancelled() or (future.done() and self._early_timers):
                 return
             if error is None:
                 future.set_result(result)
@@ -414,9 +440,11 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def _write_to_self(self) -> None:
         if threading.get_ident() != self._thread_id and not is_job_thread():
             self._thread_calls.add(self.table.host.name)
+        elif not self._early_timers:  # The next iteration reads the pipe, with any signal that has arrived by then.
+            self._write_to_pipe(0)
 
     def _ignore(self, *_: Any, **__: Any) -> Any:
-        """Do nothing: there is no wake-up pipe, and the loop owns no real resource."""
+        """Do nothing: the loop owns no real resource."""
 
     def _refuse(self, *_: Any, **__: Any) -> Any:
         escape("a subprocess, pipe or Unix socket")

@@ -8,6 +8,7 @@ a result that the schedule delays, because a real thread can be preempted betwee
 import asyncio
 import ctypes
 import math
+import operator
 import threading
 import time
 from _thread import LockType
@@ -20,6 +21,7 @@ from functools import partial, wraps
 from importlib import import_module
 from queue import Queue, SimpleQueue
 from typing import Any
+from weakref import WeakValueDictionary
 
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
 from dscheck.asyncio_simulation.network import Packet, require_duration
@@ -193,7 +195,8 @@ class Jobs:
         if 0 < pool.max_backlog <= pool.unfinished - pool.size:
             escape("waiting for an executor whose queue is full")
         pool.unfinished += 1
-        job = _Job(partial(function, *args), future, isinstance(function, Redirected) and function is not time.sleep)
+        is_pure = isinstance(function, Redirected) and function is not time.sleep
+        job = _Job(partial(operator.call, function, *args), future, is_pure)
         if self._table.early_timers:
             job.is_cancellation_known = True
         else:
@@ -354,10 +357,11 @@ def sleep(_run: object, seconds: float, /) -> None:
 
 def job_replacements() -> Iterator[tuple[Any, str, Any]]:
     """Yield the methods through which code waits for a job, each with its replacement."""
+    takers: WeakValueDictionary[int, Any] = WeakValueDictionary()
     for kind in (LockType, type(threading.RLock())):
         for name in ("acquire", "acquire_lock", "__enter__"):
             if hasattr(kind, name):
-                yield kind, name, _cooperative(kind.acquire)
+                yield kind, name, _cooperative(kind.acquire, takers)
     with suppress(ImportError, AttributeError):  # Some platforms have no semaphores.
         semaphore = import_module("_multiprocessing").SemLock
         take = _without_waiting(semaphore.acquire)
@@ -397,18 +401,30 @@ def _without_waiting(original: Callable[..., bool]) -> Callable[..., bool]:
     return acquire
 
 
-def _cooperative(original: Callable[..., bool]) -> Callable[..., bool]:
-    """Wrap the `acquire` of a lock. Really waiting for a suspended job would hang, because it could never resume."""
+def _cooperative(original: Callable[..., bool], takers: "WeakValueDictionary[int, Any]") -> Callable[..., bool]:
+    """Wrap the `acquire` of a lock. Really waiting for simulated code would hang, because that could never resume.
+
+    `takers` holds, by the id of a lock, the node that took it last, or the run if its scenario did.
+    """
 
     def acquire(lock: Any, blocking: bool = True, timeout: float = -1) -> bool:
         run = active_run()
+        if not take(run, lock, blocking, timeout):
+            return False
+        if run is not None:
+            takers[id(lock)] = run.current or run
+        elif id(lock) in takers:
+            takers.pop(id(lock), None)
+        return True
+
+    def take(run: Any, lock: Any, blocking: bool, timeout: float) -> bool:
         if run is None or not blocking or timeout == 0:
             return original(lock, blocking, timeout)
         if timeout != -1:
             require_duration(timeout)
         if original(lock, False):
             return True
-        if not run.suspended_jobs:
+        if not (run.suspended_jobs or (is_job_thread() and takers.get(id(lock)) in (run, run.current))):
             return original(lock, True, REAL_LOCK_SECONDS) or escape("waiting for a threading lock that no job holds")
         if _state.worker is None:
             escape("an event loop that waits for a job's threading lock")

@@ -9,7 +9,7 @@ import socket
 import ssl
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from functools import cache, partial, wraps
@@ -61,6 +61,7 @@ def patched() -> Iterator[None]:
         attributes = list(_attributes())
         undo.enter_context(assertion_hooks())
         undo.enter_context(simulated_datetimes())
+        undo.enter_context(replaced(asyncio.tasks, "set", Redirected(_set_of_awaitables, set)))
         for module, name, simulated in _functions():
             function = getattr(module, name, None)  # Not every platform has every function.
             if isinstance(function, BuiltinFunctionType) and function.__name__ in (name, name.lstrip("_")):
@@ -154,6 +155,16 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
             methods += [(poller, name, what) for name in ("register", "poll", "control") if hasattr(poller, name)]
     for owner, name, what in methods:
         yield owner, name, _forbidden(getattr(owner, name), what)
+
+
+def _set_of_awaitables(run: Cluster, awaitables: Iterable[Any] = (), /) -> Any:
+    """Let the seed, instead of their addresses, decide the order in which `as_completed` starts coroutines."""
+    if run.current is None or run.early_timers:
+        return NotImplemented
+    distinct, loop = dict.fromkeys(awaitables), run.current.loop
+    if all(map(asyncio.isfuture, distinct)):
+        return set(distinct)
+    return sorted(distinct, key=lambda _: loop.next_future_hash())
 
 
 def _fail_gather(future: Any, error: BaseException) -> None:

@@ -84,6 +84,11 @@ class Scheduler:
                 cluster.unknown = f"{name} has not finished after {self._limits.until:g} s; raise `until`"
             elif node.table.undecoded or any(sock.unframed for sock in node.table.sockets.values()):
                 cluster.unknown = f"{name} wrote bytes in which `world.frame` found no complete message"
+        for name in (job.table.host.name for job in cluster.suspended_jobs if job.table.alive and job.lock is not None):
+            if self.is_quiescent():
+                cluster.log.add_doubt(f"an executor job of {name} waits forever for a threading lock")
+            else:
+                cluster.log.caveats.add(f"the rest of a job of {name} that still waits for a lock at `until`")
         last_event = self._network.now
         if not (self.is_quiescent() or cluster.early_timers):
             self._network.now = self._limits.until

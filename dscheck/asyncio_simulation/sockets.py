@@ -416,6 +416,8 @@ class DatagramSocket(Socket):
     @_with_real_arguments
     def connect(self, address: Address) -> None:
         _, (self._ip, _), self._remote = self._route(address)
+        if not address[1]:  # Linux then accepts datagrams from every port, and other systems refuse the call.
+            self._table.log.add_doubt("a UDP socket that is connected to port 0 cannot be simulated")
 
     @_with_real_arguments
     def send(self, data: bytes, flags: int = 0) -> int:

@@ -649,6 +649,7 @@ def send_from_localhost(sock):
         (socket.SOCK_STREAM, lambda s: socket.getaddrinfo("", 80)),
         (socket.SOCK_STREAM, lambda s: socket.getaddrinfo("a", 80, flags=socket.AI_CANONNAME)),
         (socket.SOCK_DGRAM, send_from_localhost),
+        (socket.SOCK_DGRAM, lambda s: s.connect(("b", 0))),
         (socket.SOCK_STREAM, lambda s: os.fdopen(s.fileno(), "rb", closefd=False)),
         (socket.SOCK_STREAM, lambda s: socket.dup(s.fileno())),
         (socket.SOCK_STREAM, lambda s: os.fstat(fd=s.fileno())),
@@ -822,6 +823,30 @@ def test_a_set_of_tasks_does_not_keep_the_order_of_creation(size):
 
     with pytest.raises(dscheck.SimulationFailure):
         explore_node(main, samples=20)
+
+
+async def order_of_coroutines(numbers):
+    return [await result for result in asyncio.as_completed([asyncio.sleep(0, number) for number in numbers])]
+
+
+async def order_of_futures(numbers):
+    futures = [asyncio.get_running_loop().create_future() for _ in numbers]
+    for future, number in zip(futures, numbers, strict=True):
+        future.set_result(number)
+    done, _ = await asyncio.wait(futures)
+    return [future.result() for future in done]
+
+
+@pytest.mark.parametrize("program", [order_of_coroutines, order_of_futures])
+def test_the_seed_decides_the_order_of_a_set_of_awaitables(program):
+    orders = set()
+
+    async def main(node):
+        orders.add(order := tuple(await program(range(3))))
+        await asyncio.sleep(1 + order[0])  # A repetition must show the same timer.
+
+    explore_node(main, samples=40)
+    assert len(orders) == 6
 
 
 async def connect(kind, address):

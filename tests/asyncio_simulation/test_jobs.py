@@ -77,6 +77,37 @@ async def lock_of_the_loop():
     return await asyncio.gather(*jobs)
 
 
+async def lock_across_an_await(in_job):
+    lock = threading.Lock()
+    order = []
+    assert await asyncio.to_thread(lock.acquire) if in_job else lock.acquire(blocking=False)
+    waiter = asyncio.create_task(asyncio.to_thread(lambda: lock.acquire() and order.append("taken")))
+    await asyncio.sleep(0.001)
+    order.append("released")
+    lock.release()
+    await waiter
+    return order
+
+
+async def shutdown_of_the_default_executor(how):
+    loop = asyncio.get_running_loop()
+    calls = []
+    if how == "used":
+        await asyncio.to_thread(int)
+    elif how == "set":
+        loop.set_default_executor(ThreadPoolExecutor(1))
+    loop.call_soon(calls.append, "other work")
+    await loop.shutdown_default_executor()
+    with pytest.raises(RuntimeError):
+        await asyncio.to_thread(int)
+    return calls.copy()
+
+
+async def job_that_is_not_callable():
+    job = asyncio.get_running_loop().run_in_executor(None, None)
+    return repr(await asyncio.gather(job, return_exceptions=True))
+
+
 async def lock_by_its_old_name():
     lock = threading.Lock()
     lock.acquire()
@@ -101,6 +132,9 @@ async def dropped_results():
         job_after_shutdown,
         lock_with_timeout,
         lock_of_the_loop,
+        *(partial(lock_across_an_await, in_job) for in_job in (False, True)),
+        *(partial(shutdown_of_the_default_executor, how) for how in ("unused", "used", "set")),
+        job_that_is_not_callable,
         lock_by_its_old_name,
         dropped_results,
     ],
@@ -284,6 +318,33 @@ def test_a_job_can_return_after_a_later_one_only_on_another_thread(workers):
 
     with pytest.raises(SimulationFailure, match="stale entry") if workers > 1 else nullcontext():
         explore_node(main, bound=1, samples=20)
+
+
+def test_a_job_fails_if_the_program_has_resolved_its_future():
+    async def main(node):
+        asyncio.get_running_loop().run_in_executor(None, time.sleep, 1).set_result("timed out")
+
+    with pytest.raises(SimulationFailure, match="InvalidStateError"):
+        explore_node(main)
+
+
+@pytest.mark.parametrize(("finishes", "error"), [(True, SimulationFailure), (False, SimulationUnknown)])
+def test_a_job_that_never_gets_its_lock_is_no_pass(finishes, error):
+    async def main(node):
+        with (lock := threading.Lock()):
+            await asyncio.to_thread(lock.acquire)
+
+    with pytest.raises(error, match="waits forever"):
+        assert_explored(lambda world: world.node("a", main, finishes=finishes), samples=0)
+
+
+def test_a_pass_says_that_a_job_still_waits_for_a_lock_when_the_run_is_cut_off():
+    async def main(node):
+        with (lock := threading.Lock()):
+            await asyncio.gather(asyncio.to_thread(lock.acquire), asyncio.sleep(2))
+
+    result = assert_explored(lambda world: world.node("a", main, server=True), samples=0, until=1)
+    assert "still waits for a lock" in str(result)
 
 
 def test_a_late_result_stays_within_the_delay():

@@ -129,7 +129,18 @@ def test_a_signal_that_a_node_sends_to_itself_reaches_its_handler(installer, sen
     assert assert_explored(scenario, samples=0).runs
 
 
-@pytest.mark.parametrize("steps", ["add raise", "add install raise", "add raise remove", "install remove raise"])
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "add raise",
+        "add install raise",
+        "add raise remove",
+        "install remove raise",
+        "wake add soon",
+        "add wake soon",
+        "add soon",
+    ],
+)
 def test_the_loop_calls_back_when_a_real_one_does(steps):
     async def program():
         loop = asyncio.get_running_loop()
@@ -139,6 +150,8 @@ def test_the_loop_calls_back_when_a_real_one_does(steps):
             "add": lambda: loop.add_signal_handler(signal.SIGWINCH, lambda: calls.append(step.get())),
             "install": lambda: signal.signal(signal.SIGWINCH, lambda number, _: calls.append(repr(number))),
             "raise": lambda: signal.raise_signal(signal.SIGWINCH),
+            "wake": lambda: loop.call_soon_threadsafe(int),
+            "soon": lambda: loop.call_soon(signal.raise_signal, signal.SIGWINCH),
             "remove": lambda: calls.append(loop.remove_signal_handler(signal.SIGWINCH)),
         }
         for name in steps.split():
