@@ -107,7 +107,7 @@ class SpecRuns:
         self.notes: tuple[str, ...] = ()
         self.steps = Steps(system, STEPPER)
         self._known: dict[State, tuple[Label, ...]] = {}
-        self._observer = StepMatcher(system, match_nodes(system, self.nodes), {})
+        self._observer = StepMatcher(system, match_nodes(system, self.nodes))
         monitored = [prop for prop in system.properties if KINDS[prop.kind].is_monitored]
         self._invariants = [prop for prop in monitored if prop.method is Method.STATES]
         self._step_properties = [prop for prop in monitored if prop.method is Method.STEPS]
@@ -197,7 +197,7 @@ class SpecRuns:
         observations: list[ObservedValue] = []
         for name, value in values.items():
             self._observer.ignored.clear()
-            observations += self._observer.initial({name: value})
+            observations += self._observer.variables.initial({name: value})
             if self._observer.ignored:
                 known = ", ".join(self.variables[:12]) + (", …" if len(self.variables) > 12 else "")
                 raise UnknownVariable(f"`{name}` is observed, but {self.system.protocol} has: {known}")
@@ -212,7 +212,7 @@ class SpecRuns:
     def variables(self) -> tuple[str, ...]:
         """The names of the observable variables, such as `Client[0].mode`."""
         return tuple(
-            self._observer.slot_text(slot)
+            self._observer.text.slot(slot)
             for slot, (variable, indices) in enumerate(self._observer.layout.slots)
             if variable.role in {"variable", "shared", "timer"} and not variable.ghost and len(indices) < 2
         )
@@ -220,7 +220,7 @@ class SpecRuns:
     def values(self, state: State) -> dict[str, Any]:
         """Return the values of the observable variables as JSON values, with records as dicts."""
         return {
-            self._observer.slot_text(slot): self._python(state[slot], variable.domain)
+            self._observer.text.slot(slot): self._python(state[slot], variable.domain)
             for slot, (variable, indices) in enumerate(self._observer.layout.slots)
             if variable.role in {"variable", "shared", "timer"} and not variable.ghost and len(indices) < 2
         }

@@ -19,6 +19,7 @@ from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.coverage import coverage_of, uncovered, unread_fields
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
+from dscheck.traces.conformance.event_translation import EventTranslator
 from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
@@ -137,18 +138,18 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
 
     A log may mean something else by such a field, so it cannot be the only reason for a rejection.
     """
-    matcher = _matcher(problem, problem.classes.flat_names)
-    finding = _validate(problem, matcher, unread)
+    translator = _translator(problem, problem.classes.flat_names)
+    finding = _validate(problem, translator, unread)
     if finding.outcome is not TraceOutcome.REJECTED:
         return finding
     rest = _without_flat_events(problem)
-    if rest is problem and not matcher.flat_fields:
+    if rest is problem and not translator.flat_fields:
         return finding
-    unused = () if matcher.flat_fields else problem.classes.flat_names  # These are only listed.
-    plain = _validate(rest, _matcher(rest, unused), unread) if rest.chosen else _NO_STEPS
-    if plain.outcome is TraceOutcome.REJECTED or not matcher.flat_fields:
+    unused = () if translator.flat_fields else problem.classes.flat_names  # These are only listed.
+    plain = _validate(rest, _translator(rest, unused), unread) if rest.chosen else _NO_STEPS
+    if plain.outcome is TraceOutcome.REJECTED or not translator.flat_fields:
         return plain
-    fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in matcher.flat_fields], 3)
+    fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in translator.flat_fields], 3)
     remedy = "Record such a field under that name, or rename it if it means something else."
     return undecided(finding, f"The trace is rejected if its fields are read as the spec names them: {fields}.", remedy)
 
@@ -164,7 +165,7 @@ def _without_flat_events(problem: _Problem) -> _Problem:
     return replace(problem, chosen=chosen, distinct=distinct)
 
 
-def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
+def _translator(problem: _Problem, flat_names: Sequence[str]) -> EventTranslator:
     system = problem.steps.system
     events = problem.distinct
     outside = {NETWORK, EVERYWHERE} if _may_be_anyone(system, events, problem.nodes) else {NETWORK}
@@ -174,16 +175,17 @@ def _matcher(problem: _Problem, flat_names: Sequence[str]) -> StepMatcher:
     nodes = dict.fromkeys((*problem.trace.header.nodes, *(event.node for event in events)))
     require_distinct(system, names, nodes, problem.nodes)
     require_known_peers(system, names, [peer for peer in peers if peer not in problem.nodes], nodes)
-    return StepMatcher(system, names, problem.words, flat_names)
+    return EventTranslator(StepMatcher(system, names), problem.words, flat_names)
 
 
-def _validate(problem: _Problem, matcher: StepMatcher, unread: Sequence[str]) -> TraceFinding:
+def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[str]) -> TraceFinding:
     """Return the first acceptance among the readings of a trace, or else an unknown result or the latest rejection."""
     trace = problem.trace
+    matcher = translator.matcher
     system = matcher.system
     send_of = matching_of(trace).send_of
     tallies = unmarked_tallies(trace, problem.steps)
-    grouped = group_steps(problem.classes, matcher, problem.chosen, send_of, tallies, ungrouped=problem.sends_only)
+    grouped = group_steps(problem.classes, translator, problem.chosen, send_of, tallies, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
@@ -214,7 +216,7 @@ def _validate_steps(
     trace = problem.trace
     system = matcher.system
     properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
-    pattern = matcher.initial(trace.header.initial)
+    pattern = matcher.variables.initial(trace.header.initial)
     initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
     moves = Moves(problem.steps, matcher, hidden, grouped)
     validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)

@@ -15,7 +15,7 @@ from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import column_of, marks_of
 from dscheck.traces.formats.tagged_values import decode
 
-# All that `StepMatcher.constraint` and `RecordedStep` take from an event, apart from its place in a step.
+# All that `EventTranslator` and `RecordedStep` take from an event, apart from its place in a step.
 _COMPARED_FIELDS = ("node", "kind", "peer", "action", "arguments", "variables", "before")
 _COMPARED_OTHER_FIELDS = ("message", "torn", "observes")
 _GROUPING_FIELDS = ("step", "step_of")

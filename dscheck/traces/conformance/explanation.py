@@ -65,7 +65,7 @@ class _NearMiss:
 
 def explain_initial_mismatch(matcher: StepMatcher, trace: Trace) -> str:
     """Explain that no initial state agrees with the header."""
-    pattern = matcher.initial(trace.header.initial)
+    pattern = matcher.variables.initial(trace.header.initial)
     shown = (
         ", ".join(f"{observed.name} = {text_of(observed.recorded)}" for observed in pattern)
         or "no initial state at all"
@@ -154,7 +154,7 @@ def _explain_observation(matcher: StepMatcher, item: RecordedStep, states: Itera
     event = item.first.event
     seen = (*item.first.before, *item.first.after)
     nearest = min((tuple(matcher.values(seen, state)) for state in states), key=len, default=())
-    lines = [matcher.difference(mismatch) for mismatch in nearest[:_MAX_VALUES]]
+    lines = [matcher.text.difference(mismatch) for mismatch in nearest[:_MAX_VALUES]]
     if len(nearest) > _MAX_VALUES:
         lines.append(f"and {len(nearest) - _MAX_VALUES} more differ")
     lines = lines or ["the spec reaches this state, but it is not quiescent"]
@@ -234,7 +234,7 @@ def _refused(moves: Moves, item: RecordedStep, source: Configuration, step: Tran
         return _NearMiss((8 if mismatches else 1, 0), (text,))
     if not mismatches:
         return _NearMiss((0, 0), (_refused_by_messages(moves, item, source, step),))
-    differences = [matcher.difference(mismatch) for mismatch in mismatches[:_MAX_VALUES]]
+    differences = [matcher.text.difference(mismatch) for mismatch in mismatches[:_MAX_VALUES]]
     text = f"`{rule.name}` is enabled, but {'; '.join(differences)}"
     slots = tuple(mismatch.place for mismatch in mismatches if mismatch.place >= 0)
     structural = sum(mismatch.place < 0 for mismatch in mismatches)
@@ -295,7 +295,7 @@ def _blocked(matcher: StepMatcher, item: RecordedStep, state: State, index: int,
     if not slots:
         return _NearMiss((6, 0), (f"`{rule.name}` has no such arguments",))
     of = "; ".join(
-        f"{matcher.slot_text(slot)}: {matcher.shown(state[slot], matcher.layout.slots[slot][0].domain)}"
+        f"{matcher.text.slot(slot)}: {matcher.text.value(state[slot], matcher.layout.slots[slot][0].domain)}"
         for slot in slots
     )
     return _NearMiss((6, 0), (f"`{rule.name}` has nothing to choose from: {of}",), slots)

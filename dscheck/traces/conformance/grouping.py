@@ -8,8 +8,8 @@ from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.conformance.candidates import CandidateRules, argument_readings
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
+from dscheck.traces.conformance.event_translation import EventTranslator, switch_of
 from dscheck.traces.conformance.message_links import MessageLinks
-from dscheck.traces.conformance.step_matcher import StepMatcher, switch_of
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import kinds_of, marks_of
@@ -40,7 +40,7 @@ class GroupedSteps:
 
 def group_steps(
     classes: EventClasses,
-    matcher: StepMatcher,
+    translator: EventTranslator,
     chosen: Sequence[int],
     send_of: SendOf,
     tallies: Mapping[int, frozenset[int]],
@@ -54,6 +54,7 @@ def group_steps(
         tallies: further candidate rules for some deliveries.
         ungrouped: ignore the fields that tie an event to a step, so that each event is a step.
     """
+    matcher = translator.matcher
     class_of = classes.class_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
     groups, undelivered, late = ({at: [at] for at in chosen}, [], []) if ungrouped else _groups(classes, chosen, labels)
@@ -80,12 +81,12 @@ def group_steps(
             if key not in constraints:
                 event_class, send_class = key
                 send_event = None if send_class is None else classes.representatives[send_class]
-                constraints[key] = matcher.constraint(classes.representatives[event_class], send_event)
+                constraints[key] = translator.constraint(classes.representatives[event_class], send_event)
                 matcher.names.assumed.update(dict.fromkeys(argument_readings(matcher, constraints[key])))
         group = [constraints[key] for key in group_keys]
         if index in maybe_torn or any(event.torn for event in group):  # Events before the crash may still say `false`.
             group = [replace(event, torn=event.torn or None) for event in group]
-        distinct[index] = _recorded_step(matcher, index, group, is_labelled=labels[index] is not None)
+        distinct[index] = _recorded_step(translator, index, group, is_labelled=labels[index] is not None)
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
     for index, step in distinct.items():
@@ -182,15 +183,15 @@ def _splits_a_step(classes: EventClasses, groups: Mapping[int, Sequence[int]], l
 
 
 def _recorded_step(
-    matcher: StepMatcher, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
+    translator: EventTranslator, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
 ) -> RecordedStep:
     first, *sends = group
     observation = switch_of(first.event, "observes", "quiet")
     observes = not sends and bool(observation)
     if observes:
-        matcher.ignore_all_but_variables(first.event)
+        translator.ignore_all_but_variables(first.event)
     is_lone_send = not sends and first.event.kind == "send" and not is_labelled and not observes
-    actor = matcher.names.actors[first.event.node]
+    actor = translator.matcher.names.actors[first.event.node]
     return RecordedStep(actor, index, first, tuple(sends), is_lone_send, observes, observes and observation == "quiet")
 
 

@@ -57,9 +57,9 @@ def explain_undeliverable(
             if not mismatches:
                 reason = "other messages are ahead of it"
             elif at == 0 or not isinstance(variable.domain, List):
-                text = matcher.shown(message, messages_of(variable))
+                text = matcher.text.value(message, messages_of(variable))
                 text += "" if pattern.peer else f" from {matcher.system.process_name(*sender)}"
-                differences = "; ".join(map(matcher.difference, mismatches[:_MAX_VALUES]))
+                differences = "; ".join(map(matcher.text.difference, mismatches[:_MAX_VALUES]))
                 others.append(
                     (
                         any(mismatch.what == "the message" for mismatch in mismatches),
@@ -67,7 +67,7 @@ def explain_undeliverable(
                         f"  {text}: {differences}",
                     )
                 )
-    text = matcher.pattern_text(item.first)
+    text = matcher.text.pattern(item.first)
     if not others:
         return (f"{text} cannot be delivered: no message is in flight",), tuple(slots)
     others.sort(key=lambda mismatch: mismatch[:2])
@@ -93,7 +93,7 @@ def explain_other_message(
             "it was sent elsewhere or later, dropped, or already delivered"
         )
     sender, content, ahead = found
-    text = f"{name} is {matcher.content_text(content, sender, item.actor)} from {matcher.system.process_name(*sender)}"
+    text = f"{name} is {matcher.text.content(content, sender, item.actor)} from {matcher.system.process_name(*sender)}"
     if ahead:
         return f"{text}, and {counted_with(ahead, 'message', 'is', 'are')} ahead of it in the FIFO channel"
     return f"{text}, but only the delivery of another message matches this event"
@@ -124,14 +124,14 @@ def compare_lone_send(
         name = "on start" if sent.rule in STARTS else matcher.system.rules[sent.rule].name
         if item.first.is_broadcast and not matcher.broadcasts(item.actor, sent, mine):
             of_values.append(Mismatch("the other end", "a broadcast", "not every node"))
-        differences = "; ".join(map(matcher.difference, (*mismatches, *of_values))) or OUT_OF_ORDER
-        lines = [f"the previous step, `{name}`, sends {matcher.message_text(item.actor, sent)}: {differences}"]
+        differences = "; ".join(map(matcher.text.difference, (*mismatches, *of_values))) or OUT_OF_ORDER
+        lines = [f"the previous step, `{name}`, sends {matcher.text.message(item.actor, sent)}: {differences}"]
         slots = tuple(mismatch.place for mismatch in of_values if mismatch.place >= 0)
         if mismatches and sent.rule not in STARTS:
             slots = tuple(_decisive(matcher, item, sent.rule))
             plain = [slot for slot in slots if not isinstance(matcher.layout.slots[slot][0].domain, List | Map | Bag)]
             context = ", ".join(
-                f"{matcher.slot_text(slot)} is {matcher.shown(state[slot], matcher.layout.slots[slot][0].domain)}"
+                f"{matcher.text.slot(slot)} is {matcher.text.value(state[slot], matcher.layout.slots[slot][0].domain)}"
                 for slot in plain[:_MAX_VALUES]
             )
             lines += [f"  where {context}"] if context else []

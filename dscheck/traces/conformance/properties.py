@@ -117,7 +117,7 @@ def _changes(matcher: StepMatcher, violation: PropertyViolation) -> Iterator[str
             return
         shown += 1
         domain = variable.domain
-        yield f"{matcher.slot_text(slot)}: {matcher.shown(one, domain)}, then {matcher.shown(other, domain)}"
+        yield f"{matcher.text.slot(slot)}: {matcher.text.value(one, domain)}, then {matcher.text.value(other, domain)}"
 
 
 def reason_lines(reasons: Sequence[Reason], depth: int = 0) -> list[str]:
