@@ -122,6 +122,8 @@ def unread_fields(classes: EventClasses, system: System, ignored: Collection[str
     for name in (*classes.reserved_names, *plain):
         if name not in recorded:
             yield f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
+    for name in classes.foreign_names:
+        yield f"the plain field `{name}`, whose prefix is not a node with events"
     for name in dict.fromkeys(name for rule in system.rules for name in (*rule.field_names, rule.sender_name)):
         if name and name not in classes.flat_names and classes.has_other_field(name):
             yield f"the plain field `{name}`, which is only a handler's name for a sender or a message field"

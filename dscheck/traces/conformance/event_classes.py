@@ -64,6 +64,7 @@ class EventClasses:
         class_of: the class of each event.
         representatives: the first event of each class, in order of appearance.
         flat_names: the names of the spec that events have as fields of their own, outside `vars` and `args`.
+        foreign_names: the fields such as `http.status`, whose last part is a name of the spec, but the rest no node.
         reserved_names: the other names of the spec that events have as fields, which mean something else there.
     """
 
@@ -74,16 +75,18 @@ class EventClasses:
         self._others = column_of(events, "other")
         self._other_names: set[str] = set().union(*self._others)
         columns = list(map(self.column, _COMPARED_FIELDS))
-        own = names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS}
+        own = set(names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS})
+        dotted = sorted(name for name in self._other_names if "." in str(name) and name.partition(".")[0] in _OBJECTS)
+        qualified = {name for name in self._other_names - names if str(name).rpartition(".")[2] in names} - {*dotted}
+        nodes = set(self.column("node")) if qualified else ()
+        own |= {name for name in qualified if name.rpartition(".")[0] in nodes}
+        self.foreign_names = tuple(sorted(qualified - own))
         native = {name: column_of(events, attribute) for name, attribute in NATIVE_FIELDS.items() if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
         reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}
         reserved |= names & {"seq", "src"}  # An event has these whether or not they are recorded.
         self.reserved_names = tuple(sorted((reserved | (names & self._other_names)) - own))
-        dotted = sorted(
-            name for name in self._other_names if str(name).startswith(tuple(f"{one}." for one in _OBJECTS))
-        )
         columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own, *dotted)), *native.values()]
         # A null differs from a missing field.
         columns += [[name in other for other in self._others] for name in (*own, *dotted)]

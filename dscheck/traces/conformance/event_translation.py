@@ -75,9 +75,11 @@ class EventTranslator:
         if name:
             rules = self._rules_named(name)
             if event.kind in ("send", "recv") and (kinds := self._kinds_of_action(event)):
+                if event.kind == "send" and (steps := self._namesakes(rules - self._handlers, actor and actor[0])):
+                    self._names.assumed[f"`{event.action}` on a send is the message, not {' or '.join(steps)}"] = None
                 rules = None
-            elif event.kind != "recv" and (steps := self._namesakes(rules, actor and actor[0])):
-                self._names.assumed[f"`{event.action}` may be {steps}"] = None
+            elif event.kind != "recv" and len(steps := self._namesakes(rules, actor and actor[0])) > 1:
+                self._names.assumed[f"`{event.action}` may be {' or '.join(steps)}"] = None
         if event.kind in ("send", "recv"):
             kinds = self._kinds(event, kinds, known)
         elif event.other.get("message") != event.action:
@@ -121,7 +123,10 @@ class EventTranslator:
     # Steps and messages
 
     def _word(self, name: str | None) -> str:
-        return "" if name is None else self._words.get(name, without_module(name))
+        if name is None:
+            return ""
+        short = without_module(name)
+        return self._words.get(name, self._words.get(short, short))
 
     def _kinds_of_action(self, event: Event) -> frozenset[str] | None:
         """Return the message kinds that the action of a send or delivery names, or None if it may name a step."""

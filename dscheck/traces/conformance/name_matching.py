@@ -240,11 +240,11 @@ def rules_named(system: System, name: str) -> frozenset[int]:
     )
 
 
-def namesakes(system: System, rules: frozenset[int], process: str | None) -> str:
-    """List the different steps of a process set, or of any if it is None, among some rules. Empty if there is one."""
+def namesakes(system: System, rules: frozenset[int], process: str | None) -> tuple[str, ...]:
+    """Describe the different steps of a process set, or of any if it is None, among some rules."""
     own = (system.rules[at] for at in sorted(rules) if process in (None, system.rules[at].process))
     steps = dict.fromkeys(f"the {'action' if rule.kind == 'action' else 'step'} `{rule.name}`" for rule in own)
-    return " or ".join(steps) if len(steps) > 1 else ""
+    return tuple(steps)
 
 
 def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:

@@ -4,11 +4,11 @@ Events of one node with the same `step` field record one step: an action and the
 without that field is either a step of its own or a message of the node's previous step; the search tries both.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck.model.domains import Value
+from dscheck.model.domains import Map, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
@@ -296,14 +296,7 @@ class StepMatcher:
         bound = _by_name(binding for binding in step.bindings if binding.shown)
         in_order = list(bound)
         bound |= {binding.name: [binding] for binding in step.bindings if binding.name == "self"}
-        handled = [note for note in step.notes if note.note.kind in ("received", "heard")]
-        for note in handled[:1]:
-            sender, receiver = ends_of(note)
-            for name, (at, domain) in self._field_layouts[sender[0], receiver[0], note.message[0]].items():
-                if name in bound and name in constraint.arguments and bound[name][0].value != note.message[at]:
-                    self.names.assumed[f"`{name}` is an argument of `{rule.name}`, not a field of the message"] = None
-                elif all(other.message[at] == note.message[at] for other in handled):
-                    bound.setdefault(name, [Binding(name, note.message[at], domain)])
+        self._bind_fields(bound, constraint.arguments, step)
         bound = _by_name(self._aliased(step)) | bound
         for name, recorded in constraint.arguments.items():
             if name == rule.sender_name and name not in bound:
@@ -319,6 +312,28 @@ class StepMatcher:
                 yield Mismatch(f"argument {name}", recorded_text(recorded), "not declared")
             elif mismatch := self._argument_mismatch(name, recorded, bound[key]):
                 yield mismatch
+
+    def _bind_fields(self, bound: dict[str, list[Binding]], recorded: Mapping[str, Any], step: Transition) -> None:
+        """Add the fields of the handled messages to the bindings of a step, also under the names of its handler."""
+        handled = [note for note in step.notes if note.note.kind in ("received", "heard")]
+        if not handled:
+            return
+        rule, first = self.system.rules[step.rule], handled[0]
+        sender, receiver = ends_of(first)
+        layout = self._field_layouts[sender[0], receiver[0], first.message[0]]
+        taken = set(bound)
+        for name, (at, domain) in layout.items():
+            if name in bound and name in recorded and bound[name][0].value != first.message[at]:
+                self.names.assumed[f"`{name}` is an argument of `{rule.name}`, not a field of the message"] = None
+            elif all(other.message[at] == first.message[at] for other in handled):
+                bound.setdefault(name, [Binding(name, first.message[at], domain)])
+        for name, (at, domain) in zip(rule.field_names, layout.values(), strict=False):
+            if rule.kind == "arrival":
+                bound.setdefault(name, [Binding(name, first.message[at], domain)])
+            elif name not in taken and isinstance(recorded.get(name), Mapping):  # an `each` field, by sender
+                pairs = tuple(sorted({note.sender: note.message[at] for note in handled}.items()))
+                if name not in bound or self._argument_mismatch(name, recorded[name], bound[name]):
+                    bound[name] = [Binding(name, pairs, Map(first.note.sender.domain, domain))]
 
     def _argument_mismatch(self, name: str, recorded: Any, bindings: Sequence[Binding]) -> Mismatch | None:
         """Compare an argument. A choice that a step makes several times is recorded as a list."""

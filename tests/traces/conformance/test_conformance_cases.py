@@ -278,6 +278,10 @@ SPECS = {
     "settled pipe": PIPE.replace("1..2)", "1..2) kept").replace(
         "check all", "invariant busy: not quiet or Reader.last == 0\n\ncheck all"
     ),
+    "beating pipe": PIPE.replace("action put", "timer put\n    on timeout put").replace(
+        "action twice", "action again:\n        send Put(1) to Reader\n        send Stop to Reader\n    action twice"
+    ),
+    "varied poll": POLL.replace("(round):\n        won = round", "(each round):\n        won = len(round)"),
     "causal": CAUSAL,
     "oblivious": CAUSAL.replace("Reader.got implies wrote -> seen", "not (wrote -> seen)"),
     "bursts": CAUSAL.replace("event wrote", "send Ping to Reader\n        event wrote\n        send Ping to Reader")
@@ -1142,6 +1146,9 @@ BOTH_VOTES = [TOTAL, VOTES[0], VOTES[2]]
         ("signed poll", BOTH_VOTES[:2], act("on Vote", "Chair"), "q", "Voter[0]", "Voter[1]"),
         ("signed poll", BOTH_VOTES[:2], recv(None, "Chair", message="Vote"), "q", "Voter[0]", "Voter[1]"),
         ("counting poll", BOTH_VOTES, act("on Vote", "Chair"), "Q", ["Voter[1]", "Voter[0]"], ["Voter[0]"]),
+        ("choosy pipe", PUTS[:1], act("on Put", "Reader"), "w", 1, 2),
+        ("varied poll", BOTH_VOTES, act("on Vote", "Chair"), "round", {"0": 1, "1": 1}, {"0": 1, "1": 2}),
+        ("varied poll", BOTH_VOTES, act("on Vote", "Chair"), "round", 1, 2),
         ("branching pipe", [], act("put"), "k", 1, 2),
         ("branching pipe", [act("put")], act("put"), "k", 2, 1),
         ("branching pipe", [act("put")], send("m"), "k", 1, 0),
@@ -1180,3 +1187,26 @@ def test_acceptance_names_what_it_leaves_open(spec, records, note):
 def test_plain_field_stays_listed_if_events_with_nothing_else_are_skipped():
     finding = verdict("pipe", [act("put", last=2), *[{"node": "Reader", "n": 1}] * 3], sends_only=True)
     assert "not compared: the plain field `last`" in finding.reason
+
+
+@pytest.mark.parametrize(
+    ("spec", "records", "note"),
+    [
+        ("beating pipe", [send("m", action="put")], "`put` on a send is the message, not the step `timeout put`"),
+        ("beating pipe", [send("m", action="STOP")], "`STOP` on a send is the message, not the action `stop`"),
+        ("pipe", [act("put", **{"n2.last": 2})], "not compared: the plain field `n2.last`"),
+    ],
+)
+def test_acceptance_names_its_reading_of_a_name(spec, records, note):
+    finding = verdict(spec, records)
+    assert finding.outcome == "accepted"
+    assert note in finding.reason
+
+
+def test_plain_field_may_be_qualified_with_a_node():
+    findings = [verdict("pipe", [act("put", "w", **{"w.n": n})], nodes={"w": "Writer"}) for n in (1, 2)]
+    assert [finding.outcome for finding in findings] == ["accepted", "unknown"]
+
+
+def test_word_translates_an_action_that_is_qualified_with_a_module():
+    assert verdict("pipe", [act("pipe::put")], words={"put": "stop"}).outcome == "rejected"
