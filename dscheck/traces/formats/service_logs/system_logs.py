@@ -24,7 +24,7 @@ _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
 _LINE_END = lazy_pattern(r"\\n")  # as JSON writes it
 # The start of a record directly after another one. etcd writes `raft` before its dates.
 _JOINED_START = lazy_pattern(
-    r'\}(?:, ?)?\{"|(?=[\dIWEF:])(?<=[\w).}])(?<!\braft)(?<!\\n)'
+    r'\}(?:, ?)?\{"|(?<=[\w).}])(?<!\braft)(?<!\\n)'
     r"(?:\d{4}[-/]\d\d[-/]\d\d[ T]|(?P<header>[IWEF]\d{4} |:X \d\d \w{3} \d{4} ))\d\d:"
 )
 _MAX_TIMES = 8  # that are examined in one line
