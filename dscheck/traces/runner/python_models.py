@@ -13,6 +13,8 @@ from dscheck.spelling import hint
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.options import VerifyOptions, names_a_spec
 
+_NEIGHBOURS: dict[str, Path] = {}  # the folder of each module that a model file has imported from beside it
+
 
 def with_python_model(options: VerifyOptions) -> VerifyOptions:
     """Replace a model of the form `FILE.py:CLASS` by that class. This executes the file.
@@ -52,11 +54,17 @@ def _classes_in(path: str) -> dict[str, type]:
 
 @contextmanager
 def _importing_from(folder: Path) -> Iterator[None]:
-    """Let imports find the modules in a folder, even if modules of the same names were loaded from elsewhere."""
+    """Let imports find the modules in a folder, even if modules of the same names were loaded from elsewhere.
+
+    The neighbours of earlier model files are hidden too: they may have been edited, or not be meant for this one.
+    """
     names = {found.name for found in iter_modules([str(folder)])}
     names |= {part.name for part in folder.glob("*/") if _file_of(part.name) is None}  # packages without `__init__.py`
+    new = names - sys.modules.keys()
     names -= {*sys.stdlib_module_names, "dscheck"}
     taken = {name for name in names if name in sys.modules and not _is_loaded_from(name, folder)}
+    on_path = {Path(entry).resolve() for entry in sys.path}
+    taken |= {name for name, home in _NEIGHBOURS.items() if home not in on_path and _is_loaded_from(name, home)}
     others = {name: sys.modules.pop(name) for name in list(sys.modules) if name.partition(".")[0] in taken}
     sys.path.insert(0, str(folder))
     try:
@@ -66,6 +74,7 @@ def _importing_from(folder: Path) -> Iterator[None]:
         for name in [name for name in sys.modules if name.partition(".")[0] in taken]:
             del sys.modules[name]
         sys.modules.update(others)
+        _NEIGHBOURS.update((name, folder) for name in new & sys.modules.keys() if _is_loaded_from(name, folder))
 
 
 def _is_loaded_from(name: str, folder: Path) -> bool:

@@ -4,6 +4,7 @@ import random
 import sys
 import threading
 from collections import Counter, OrderedDict, deque
+from importlib import invalidate_caches
 from types import SimpleNamespace
 
 import pytest
@@ -646,3 +647,24 @@ def test_a_rejection_stands_if_the_state_has_no_text():
             return 0
 
     assert finding_of(sequential_trace(("a", "size", None, 1)), Mute).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("name", "folder", "changed"),
+    [("chunk_limits", "b", "library"), ("tabnanny", "b", "b"), ("edited_limits", "a", "a")],
+    ids=["from the path", "named like a standard module", "edited"],
+)
+def test_a_model_file_does_not_get_a_module_that_an_earlier_one_imported(name, folder, changed, tmp_path, monkeypatch):
+    for own in ("a", "b", "library"):
+        (tmp_path / own).mkdir()
+        (tmp_path / own / "m.py").write_text(f"from {name} import N\nclass M:\n    def size(self): return N\n")
+    monkeypatch.syspath_prepend(tmp_path / "library")
+    trace = sequential_trace(("a", "size", None, 1))
+    try:
+        (tmp_path / "a" / f"{name}.py").write_text("N = 1\n")
+        assert finding_of(trace, f"{tmp_path / 'a' / 'm.py'}:M").outcome == "accepted"
+        (tmp_path / changed / f"{name}.py").write_text("N = 22\n")
+        invalidate_caches()
+        assert finding_of(trace, f"{tmp_path / folder / 'm.py'}:M").outcome == "rejected"
+    finally:
+        sys.modules.pop(name, None)

@@ -673,3 +673,8 @@ def test_an_acceptance_says_that_a_bound_is_not_checked(tmp_path):
 def test_an_acceptance_says_that_the_settings_of_an_unused_spec_do_not_apply(option, tmp_path):
     options = {"model": "register", "checks": "linearizability", **option}
     assert "have no effect" in verified(tmp_path, ONCE, WRITES[:1], {"spec": "m.dsc"}, **options)[1]
+
+
+def test_an_acceptance_says_which_of_two_names_of_a_variable_gives_its_initial_value(tmp_path):
+    report = verified(tmp_path, ONCE, WRITES[:1], {}, model="m.dsc", initial={"limit": 0, "P.limit": 1})[1]
+    assert "`P.limit` replaces `limit` in the initial value." in report

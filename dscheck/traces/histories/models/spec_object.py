@@ -261,6 +261,9 @@ class _SpecObject(ObjectType):
         if given is None or not set(given) <= names:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
         self._note_omitted(given)
+        for name, full_name in zip(self._slots, self._full_names, strict=True):
+            if name != full_name and name in given and full_name in given:
+                self._initial_note = f"`{full_name}` replaces `{name}` in the initial value."
         states: dict[State, None] = {}
         for first in self._first:
             values = [self._given(assumed, given, slot, value) for slot, value in enumerate(first)]
