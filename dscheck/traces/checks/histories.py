@@ -1,8 +1,9 @@
 """Steps that all checks of histories share: pairing events, choosing the model, and collecting evidence."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from itertools import islice
+from numbers import Number
 from typing import Any
 
 from dscheck.host.terminal import shell_command
@@ -252,9 +253,7 @@ def prepare(
         sentences += transaction_caveats(history, assumed)
     elif len(parts) > 1:
         keys = dict.fromkeys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
-        sentences += similar_keys(keys)
-        if None in keys and len(keys) > 1:
-            sentences.append("The operations without `key` are taken to use an object of their own.")
+        sentences += key_caveats(keys)
     caveats = _caveats(counts) + drain_caveats + "".join(f" {sentence}" for sentence in sentences if sentence)
     return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, caveats)
 
@@ -293,6 +292,13 @@ def header_caveats(trace: Trace, *, has_initial: bool, has_variables: bool = Fal
             yield "The header's `init` has no `value`, so the default initial value applies."
         elif "value" in trace.header.initial:
             yield "Of the header's `init`, only `value` can give an initial value."
+
+
+def key_caveats(keys: Collection[Hashable]) -> Iterator[str]:
+    """Yield sentences on distinct keys that may be meant to name one object."""
+    yield from similar_keys(keys)
+    if None in keys and len(keys) > 1:
+        yield "The operations without `key` are taken to use an object of their own."
 
 
 def _distinguishing_field(trace: Trace) -> str | None:
@@ -426,7 +432,7 @@ def unannounced_writes(history: OperationTable) -> Iterator[Omission]:
     suspects = history.select((history.outcomes == INDETERMINATE) & (history.ends != OPEN))
     for operation, (_, completed) in zip(suspects, suspects.values(), strict=True):
         function = operation.function.lower()
-        is_amount = function in INCREMENT | DECREMENT and isinstance(frozen(completed), int | float) and completed != 1
+        is_amount = function in INCREMENT | DECREMENT and isinstance(frozen(completed), Number) and completed != 1
         if (operation.argument is None and completed is not None and (function in WRITE or is_amount)) or (
             function in TRANSACTION and has_other_updates(frozen(completed), operation.argument)
         ):

@@ -27,6 +27,7 @@ from dscheck.traces.checks.histories import (
     assumptions_of,
     conventions_of,
     header_caveats,
+    key_caveats,
     misread_results,
     model_of,
     unannounced_writes,
@@ -180,7 +181,8 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
     caveats += f" Each of the {len(by_key):,} keys was tested separately." if len(by_key) > 1 else ""
     caveats += f" --ignore-result left the results of {listed_values(sorted(ignored))} unchecked." if ignored else ""
     argument = ignored_argument(chain.from_iterable(by_key.values()), workload.queries, "a query")
-    caveats += "".join(f" {one}" for one in (argument, *header_caveats(trace, has_initial=assumed.given)) if one)
+    sentences = (argument, *key_caveats(by_key), *header_caveats(trace, has_initial=assumed.given))
+    caveats += "".join(f" {one}" for one in sentences if one)
     unannounced = islice(unannounced_writes(history), 1)
     omissions = (*misread_results(history, ignored), *unannounced, *_unread_keys(workload, by_key))
     finding = _finding(workload, history, observations, caveats, omissions)

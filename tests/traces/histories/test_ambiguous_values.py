@@ -2,6 +2,7 @@
 
 import csv
 from decimal import Decimal
+from fractions import Fraction
 from math import inf, nan
 
 import pytest
@@ -416,3 +417,37 @@ def test_a_header_may_name_a_model_by_its_synonym():
 def test_a_misspelled_word_of_the_header_is_reported():
     (result,) = with_header([("a", "put", 1, None), ("a", "get", None, 1)], words={"put": "enqeue"}).traces
     assert "put=enqeue is not used" in " ".join(result.notes)
+
+
+@pytest.mark.parametrize("number", [Decimal, Fraction])
+@pytest.mark.parametrize(
+    ("calls", "outcome"),
+    [
+        ([("add", 5, 1), ("add", 5, 1), ("contains", 5, 1)], "rejected"),
+        ([("add", 5, 1), ("add", 5, 0), ("contains", 5, 1)], "accepted"),
+        ([("put", 5, None), ("delete", None, 0)], "rejected"),
+        ([("incr", 1, 1), ("incr", 1, 1), read(2)], "unknown"),
+        ([("incr", None, 1), ("incr", None, 1), read(2)], "rejected"),
+        ([("fetch-add", 0.5, 0), read(0.5)], "accepted"),
+        ([("acquire", 0, 0), ("release", None, None), ("acquire", 1, 1), ("acquire", 2, 0)], "rejected"),
+        ([("add", None, 5, "info"), read(1)], "unknown"),
+    ],
+)
+def test_a_flag_or_an_echo_may_be_any_kind_of_number(number, calls, outcome):
+    converted = [
+        (function, argument, result if result is None or function == "read" else number(result), *rest)
+        for function, argument, result, *rest in calls
+    ]
+    assert verify(calls).outcome == verify(converted).outcome == outcome
+
+
+@pytest.mark.parametrize(("keys", "caveat"), [((1, "1"), "taken to be two keys"), ((1, None), "without `key`")])
+def test_a_workload_names_keys_that_may_be_one(keys, caveat):
+    events = [
+        {"node": "a", "kind": kind, "f": "generate", "key": key, "value": value}
+        for key in keys
+        for number in (1, 2)
+        for kind, value in (("invoke", None), ("ok", number))
+    ]
+    (result,) = dscheck.verify(events).traces
+    assert caveat in " ".join(result.assumptions)

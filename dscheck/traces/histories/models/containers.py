@@ -29,6 +29,7 @@ from dscheck.traces.histories.models.object_type import (
     invalid_result,
     is_acknowledgement,
     is_flag_or_acknowledgement,
+    number_returned,
     reported_flag,
     require_success,
     result_of,
@@ -123,7 +124,7 @@ class Counter(_CountingContainer):
         if not has_numeric_result(operation, assumed):
             return Call("add", amount, None)
         # The new count cannot stand for the previous one, because different doubles can round to the same sum.
-        return Call("fetch-add" if function in RETURNS_PREVIOUS else "add", amount, result)
+        return Call("fetch-add" if function in RETURNS_PREVIOUS else "add", amount, number_returned(operation))
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         function = operation.function.lower()
@@ -206,7 +207,7 @@ def _adds_decimals(operations: Sequence[Operation]) -> bool:
 def is_numeric_echo(operation: Operation, assumed: Assumptions) -> bool:
     """Whether the operation is an update whose result is a number that counts as an echo of its argument."""
     is_update = operation.function.lower() not in READ
-    return is_update and isinstance(operation.result, int | float) and not has_numeric_result(operation, assumed)
+    return is_update and number_returned(operation) is not None and not has_numeric_result(operation, assumed)
 
 
 class _Set(_CountingContainer):

@@ -303,15 +303,22 @@ def boolean_result(operation: Operation) -> bool | None:
     return _BOOLEANS.get(operation.result)
 
 
+def number_returned(operation: Operation) -> float | None:
+    """Return a numeric result. Another type, such as `Decimal`, counts wherever it would pass for a flag or an echo."""
+    if isinstance(operation.result, int | float | None):
+        return operation.result
+    equal = (number for number in (0, 1, operation.argument) if number == operation.result)
+    return next((number for number in equal if isinstance(number, int | float)), None)
+
+
 def with_own_numbers(operations: Iterable[Operation]) -> frozenset[str]:
     """Return the names of the operations that return numbers of their own. One that is not an echo proves it."""
-    numeric = (operation for operation in operations if isinstance(operation.result, int | float))
-    return frozenset(operation.function.lower() for operation in numeric if operation.result != operation.argument)
+    return frozenset(one.function.lower() for one in operations if number_returned(one) not in (None, one.argument))
 
 
 def has_numeric_result(operation: Operation, assumed: Assumptions) -> bool:
     """Whether the result is a number that does not count as an echo."""
-    return isinstance(operation.result, int | float) and operation.function.lower() in assumed.numeric_results
+    return operation.function.lower() in assumed.numeric_results and number_returned(operation) is not None
 
 
 def reported_flag(update: Operation, assumed: Assumptions) -> bool | None:
