@@ -234,7 +234,9 @@ def prepare(
         reason = "No successful read returned a value, so the history tests nothing."
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
-    sentences = [chosen.ignored_fields(groups.representatives)]
+    # A spec matches clients by number, and a result may name one whose operations have all failed.
+    refused = history.failed.grouped_by("process").representatives if chosen.has_variables and history.failed else ()
+    sentences = [chosen.ignored_fields([*groups.representatives, *refused] if refused else groups.representatives)]
     sentences += header_caveats(trace, has_initial=assumed.given, has_variables=chosen.has_variables)
     if isinstance(chosen, Lock) and frozen(assumed.value) == 0:
         sentences.append("The initial value 0 is taken for a free lock, not for the name of its holder.")

@@ -678,3 +678,14 @@ def test_an_acceptance_says_that_the_settings_of_an_unused_spec_do_not_apply(opt
 def test_an_acceptance_says_which_of_two_names_of_a_variable_gives_its_initial_value(tmp_path):
     report = verified(tmp_path, ONCE, WRITES[:1], {}, model="m.dsc", initial={"limit": 0, "P.limit": 1})[1]
     assert "`P.limit` replaces `limit` in the initial value." in report
+
+
+def test_a_client_whose_operations_all_failed_is_not_silently_a_caller(tmp_path):
+    (tmp_path / "m.dsc").write_text(HOLDER)
+    calls = [("1", "other", "fail", None), ("east-1", "acquire", "ok", None), ("c2", "holder", "ok", "1")]
+    records = [
+        {"node": node, "f": function, **fields}
+        for node, function, kind, value in calls
+        for fields in ({"kind": "invoke"}, {"kind": kind, "value": value})
+    ]
+    assert "`1` is taken for Client[1]" in " ".join(str(verify(records, model=str(tmp_path / "m.dsc"))).split())

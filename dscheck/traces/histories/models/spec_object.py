@@ -226,7 +226,7 @@ class _SpecObject(ObjectType):
         ways = " and ".join(sorted(self._clients.partial))
         partial = ways and f"The history gives {ways}, so the rest of that value is not checked."
         guess = self._clients.guess({operation.process for operation in operations})
-        names = dict.fromkeys(operation.function for operation in operations)
+        names = dict.fromkeys(operation.function for operation in operations if operation.outcome != "fail")
         doubts = (doubtful_name(name, self._named[name.lower()].name, self._actions) for name in names)
         return " ".join(filter(None, (partial, guess, *doubts, self._initial_note, self._omitted_note)))
 
