@@ -33,7 +33,8 @@ _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes 
 def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
     """Apply the options that state facts, and note the timestamps that contradict an order."""
     header = trace.header
-    if options.reading.order is not None and not trace.files:  # The option describes the lines of a single file.
+    # The option describes the lines of a single file. A rotated log has it already, and a merged run drops it.
+    if options.reading.order is not None and (not trace.files or header.order != "per-node"):
         header = header_with_order(header, options.reading.order)
         if header.order != "per-node" and header_value(trace.header, "sort"):
             trace = replace(trace, notes=(*trace.notes, _AFTER_SORTING.format(header.order)))

@@ -356,7 +356,7 @@ class _Versions:
                 writes.sort()
                 self._last_writes[replica] = list(self._last_of_each_writer(writes))
         exact = [entry for entry in (event.dot, *(event.siblings or ())) if not isinstance(entry, Mapping | None)]
-        for node, number in (*_named_writes(event).items(), *exact):
+        for node, number in dict.fromkeys((*_named_writes(event).items(), *_all_entries(event))):
             writes = self._numbers.get((key, node), [])
             at = bisect_right(writes, (number, len(self._row))) - 1
             missing = number and (
@@ -425,12 +425,17 @@ def _version(event: Event) -> Version | None:
     return Version(context, event.dot)
 
 
+def _all_entries(event: Event) -> Iterator[Dot]:
+    """Yield the replica and the number of each entry in any version of an event."""
+    for entry in (event.version, event.context, event.dot, *(event.siblings or ())):
+        yield from () if entry is None else entry.items() if isinstance(entry, Mapping) else (entry,)
+
+
 def _named_writes(event: Event) -> dict[str, int]:
     """Return the largest number of each replica in any version of an event."""
     named: dict[str, int] = {}
-    for entry in (event.version, event.context, event.dot, *(event.siblings or ())):
-        for node, number in () if entry is None else entry.items() if isinstance(entry, Mapping) else (entry,):
-            named[node] = max(named.get(node, 0), number)
+    for node, number in _all_entries(event):
+        named[node] = max(named.get(node, 0), number)
     return named
 
 

@@ -57,7 +57,7 @@ from dscheck.traces.events.packed_events import (
 from dscheck.traces.events.recorded_values import parts_of
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, is_from_recorder
-from dscheck.traces.formats.time_bases import scale_name, time_bases_of
+from dscheck.traces.formats.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.options import UNSET, VerifyOptions
@@ -353,15 +353,18 @@ def _scales(trace: Trace) -> dict[str, str]:
 
 def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]) -> TraceFinding:
     """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
-    if (len(scales) < 2 and not trace.unit_doubt) or finding.outcome is TraceOutcome.NOT_ASKED:
+    # A bound on drift relates the timestamps of one node, and so does one on skew, by their order.
+    uses_drift = finding.check == could_precede.CHECK and trace.header.drift_ppm is not None
+    is_mixed = (uses_drift or finding.check == clock_bounds.CHECK) and any(MIXED_AT in scale for scale in scales)
+    if not (len(scales) > 1 or trace.unit_doubt or is_mixed) or finding.outcome is TraceOutcome.NOT_ASKED:
         return finding
     orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)
     # The reader of a table of operations derives their total order from the columns of times.
     is_ordered_by_times = bool(trace.unit_doubt) or not is_declared_total(trace)
     compares_times = (orders_events and is_ordered_by_times) or _confirms_causes_by_times(trace, finding)
-    if not finding.data.get("by_timestamps", compares_times):
+    if not (finding.data.get("by_timestamps", compares_times) or is_mixed or (uses_drift and trace.unit_doubt)):
         return finding
-    reason = _why_incomparable(scales) if len(scales) > 1 else trace.unit_doubt
+    reason = _why_incomparable(scales) if len(scales) > 1 or is_mixed else trace.unit_doubt
     if finding.outcome is TraceOutcome.REJECTED:
         reason += f"\nTaken at face value, they show a violation: {finding.reason}"
     return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())

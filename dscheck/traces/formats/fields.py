@@ -339,7 +339,7 @@ class EventBuilder:
                 place, "the event has no `node`", "add `node` to the record; for a service log, pass --from log"
             )
         if self._nodes and node not in self._nodes:
-            raise TraceError(place, f"the header does not name the node `{node}`", _names(self._nodes))
+            raise undeclared_node(place, node, self._nodes)
         if event_draft.seq is None:
             event_draft.seq = self._last.get(node, 0) + 1
             if event_draft.seq > _LARGEST:
@@ -421,9 +421,11 @@ def _keep(other: dict[str, Any], name: str, value: Any) -> None:
         other[name] = value
 
 
-def _names(nodes: frozenset[str]) -> str:
+def undeclared_node(place: Place, node: str, nodes: frozenset[str]) -> TraceError:
+    """Return the error for an event whose node is not among the `nodes` of its header."""
     shown = sorted(nodes)[:10]
-    return f"it names {', '.join(shown)}{', …' if len(nodes) > len(shown) else ''}"
+    names = f"it names {', '.join(shown)}{', …' if len(nodes) > len(shown) else ''}"
+    return TraceError(place, f"the header does not name the node `{node}`", names)
 
 
 def _likely_word(name: str, value: str) -> str:

@@ -18,9 +18,16 @@ from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Event, Place, Trace, TraceHeader
-from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, times_of
+from dscheck.traces.events.packed_events import at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value, resolve_spec_path, with_specs
+from dscheck.traces.formats.fields import undeclared_node
+from dscheck.traces.formats.header_fields import (
+    HEADER_FIELDS,
+    has_durations,
+    header_value,
+    resolve_spec_path,
+    with_specs,
+)
 from dscheck.traces.formats.line_order import NEWEST_FIRST, has_falling_times
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
@@ -30,7 +37,13 @@ from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
 from dscheck.traces.formats.spans import in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
-from dscheck.traces.formats.time_bases import depends_on_unit, in_common_unit, joined_time_bases, wrapping_nodes
+from dscheck.traces.formats.time_bases import (
+    depends_on_unit,
+    has_plain_times,
+    in_common_unit,
+    joined_time_bases,
+    wrapping_nodes,
+)
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _CALLS = ("invoke", "ok", "fail", "info")
@@ -61,9 +74,10 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         rotated: the parts are the rotations of one log, oldest first.
 
     Raises:
-        TraceError: two headers conflict, or one names a spec whose fields were dropped when another file was
-            read.
+        TraceError: two headers conflict, one omits a node of its continuation, or one names a spec whose fields were
+            dropped when another file was read.
     """
+    parts[:] = _under_their_headers(parts) if rotated else parts
     parts[:] = map(Part, [part.file for part in parts], in_common_unit([part.trace for part in parts]))
     header = _header(parts)
     if header.spec is not None:
@@ -81,7 +95,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "skipped": sum(trace.skipped for trace in traces),
         "unparsed": tuple(sentence for trace in traces for sentence in trace.unparsed),
         "advice": max((trace.advice for trace in traces), key=rule_length),
-        "has_header": all(trace.has_header for trace in traces),
+        "has_header": (any if rotated else all)(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
@@ -141,6 +155,23 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if header.order != "per-node" and NEWEST_FIRST in notes:
         doubts.doubt(0, f"declares {header.order} order, but a file that continues it has its newest line first")
     return doubts.attach_to(whole)
+
+
+def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
+    """Apply the nodes and the unit of each header to the rotations that continue it without one."""
+    declaring: Trace | None = None
+    for part in parts:
+        trace = part.trace
+        if trace.has_header:
+            declaring = trace
+        elif declaring is not None:
+            nodes = frozenset(declaring.declared_nodes)
+            if nodes and not (is_named := at_nodes(trace.events, nodes)).all():
+                event = trace.events[int(is_named.argmin())]
+                raise undeclared_node(event.place, event.node, nodes)
+            if has_plain_times(trace) and not has_durations(trace.header):
+                trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit))
+        yield Part(part.file, trace)
 
 
 def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: SkippedLines) -> dict[str, Any]:

@@ -29,6 +29,7 @@ from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
+MIXED_AT = ", mixed at "  # in the scale of a node whose own timestamps cannot be compared
 MINUTE = 60 * SECOND
 
 _ONE_ZONE = (
@@ -186,7 +187,7 @@ def _combined(node: str, bases: Sequence[TimeBase], size: int = 1) -> TimeBase:
     """Return the base of a node that writes in several ways. Its resolution is in units of `size` times theirs."""
     scales = sorted({base.scale for base in bases})
     # The name makes the scale unique, because two such mixtures are not comparable either.
-    scale = scales[0] if len(scales) == 1 else f"{' and '.join(map(scale_name, scales))}, mixed at {node}"
+    scale = scales[0] if len(scales) == 1 else f"{' and '.join(map(scale_name, scales))}{MIXED_AT}{node}"
     resolution = max(base.resolution for base in bases)
     return TimeBase(max(1, resolution // size), scale, max(base.period for base in bases))
 
@@ -212,6 +213,11 @@ def time_range(trace: Trace) -> tuple[int, int] | None:
 def depends_on_unit(trace: Trace) -> bool:
     """Return whether a file has timestamps, or a header of its own with durations."""
     return bool(marks_of(trace.events, "time").any()) or (trace.has_header and has_durations(trace.header))
+
+
+def has_plain_times(trace: Trace) -> bool:
+    """Return whether a trace has timestamps, and all were read as numbers that do not show their unit."""
+    return bool(marks_of(trace.events, "time").any()) and not any(base.scale for base in trace.time_bases.values())
 
 
 def in_common_unit(traces: Sequence[Trace]) -> list[Trace]:

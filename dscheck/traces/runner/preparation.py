@@ -14,6 +14,7 @@ from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nod
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.readers import itf
+from dscheck.traces.formats.time_bases import has_plain_times
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
@@ -32,8 +33,10 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     has_count = any(in_unit(duration, "ns") for duration in durations.values() if not has_unit(duration))
     if has_count and trace.header.unit == "ns" and any(base.scale for base in trace.time_bases.values()):
         trace = replace(trace, notes=(*trace.notes, "A duration without a unit is read in ns, the unit of the trace."))
-    if trace.has_header and (given := options.reading.times.unit) not in (None, trace.header.unit):
-        note = f"The unit {given} is not used, because the header declares {trace.header.unit}."
+    given = options.reading.times.unit
+    if given not in (None, trace.header.unit) and (trace.has_header or has_plain_times(trace)):
+        source = "the header declares" if trace.has_header else "the trace was read in"
+        note = f"The unit {given} is not used, because {source} {trace.header.unit}."
         trace = replace(trace, notes=(*trace.notes, note))
     exact_units = [
         unit

@@ -31,7 +31,45 @@ SORTED = header(delivery=["fifo"], sort="time")
 LISTED = [header(nodes=["b", "a"]), send("1", vc=[0, 1])]
 IN_UTC = send("1", ts="2024-03-05 10:00:05Z")
 ZONE_UNKNOWN = {"t": [IN_UTC, recv("1", ts="2024-03-05 11:00:01")]}
+IN_MS = header(clock={"unit": "ms"})
+SLOW = [send("1", ts=1), recv("1", ts=90)]
+TWO_ZONES = {"t": [{"node": "a", "ts": "2024-03-05 10:00:05Z"}, {"node": "a", "ts": "2024-03-05 11:00:01"}]}
 CASES = {
+    "a continuation has the unit of the header": ({"t.1": [IN_MS, SLOW[0]], "t": SLOW[1:]}, {}, 0),
+    "a continuation is too slow in that unit": (
+        {"t.1": [IN_MS], "t": SLOW},
+        {"skew": 0, "delay_max": "5ms", "time_unit": "us"},
+        1,
+    ),
+    "a continuation has an undeclared node": (
+        {"t.1": [header(nodes=["a", "b"]), send("1", peer=None), recv("1")], "t": [recv("1", node="B")]},
+        {},
+        2,
+    ),
+    "a rotated log has a duration but no timestamp": (
+        {
+            "t.1": [header(clock={"unit": "us", "skew": 0}, delay={"max": 500}), {"node": "c", "lc": 1}],
+            "t": [{"node": "c", "lc": 2}],
+            "y": [IN_MS, *SLOW],
+        },
+        {"merge": True},
+        1,
+    ),
+    "the option declares the order of sorted rotations": (
+        {"t.1": [header(sort="time"), {"node": "a", "ts": 1}], "t": [header(sort="time"), {"node": "b", "ts": 1}]},
+        {"order": "total", "skew": 5, "could_precede": ("b#1", "a#1")},
+        1,
+    ),
+    "the only clock has two zones": (TWO_ZONES, {"skew": 0}, 3),
+    "a drift relates two zones": (TWO_ZONES, {"drift_ppm": 0, "could_precede": (":1", ":2")}, 3),
+    "a drift relates two units": (
+        {
+            "x": [IN_MS, send("1", ts=1_700_000_000_000), {"node": "a", "ts": 1_700_000_000_050}],
+            "y": [recv("1", ts=1), {"node": "b", "ts": 100}],
+        },
+        {"drift_ppm": 0, "could_precede": ("b#2", "a#2")},
+        3,
+    ),
     "a guarantee of the first execution": (
         {"t": [header(delivery=["fifo"]), *SENDS, header(), *OVERTAKEN]},
         {"merge": True},
@@ -98,3 +136,27 @@ def test_an_acceptance_names_its_reading(tmp_path: Path, files: dict[str, list[L
     report = verify(tmp_path, files)
     assert report.ok
     assert note in " ".join(report.traces[0].notes)
+
+
+def test_a_unit_that_comes_after_reading_is_named(tmp_path: Path) -> None:
+    verify(tmp_path, {"t": SLOW})
+    report = dscheck.verify(dscheck.read_trace(tmp_path / "t.jsonl", time_unit="us"), time_unit="ms")
+    assert "The unit ms is not used" in " ".join(report.traces[0].notes)
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        [{"f": "put", "dot": ["a", 2], "vv_context": {"a": 1}}],
+        [{"f": "put", "vv": {"a": 5}, "vv_context": {"a": 4}}],
+        [
+            {"f": "put", "vv": {"a": 5}},
+            {"node": "b", "f": "put", "vv": {"b": 1}},
+            {"node": "c", "f": "get", "siblings": [{"a": 5}, {"a": 1, "b": 1}]},
+        ],
+    ],
+)
+def test_a_greater_entry_hides_no_missing_write(fields: list[Line]) -> None:
+    events = [{"node": "a", **event} for event in fields]
+    assert dscheck.verify(events).exit_code() == 1
+    assert dscheck.verify([header(gaps=True), *events]).ok
