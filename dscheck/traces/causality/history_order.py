@@ -40,6 +40,9 @@ def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
             trace = replace(trace, notes=(*trace.notes, _AFTER_SORTING.format(header.order)))
     elif header_value(header, "sort") == "time":  # Sorted lines say no more than their timestamps.
         header = replace(header, order="per-node")
+    if options.reading.order not in (None, header.order):
+        note = f"--order {options.reading.order} is not used, because the trace is joined from several inputs."
+        trace = replace(trace, notes=(*trace.notes, note))
     if options.sends_only:
         header = header_with_field(header, "sends_only", value=True)
     if "duplicates" in options.delivery:

@@ -136,7 +136,7 @@ class Runs:
             return [group[0] for group in groups]
         oldest = groups[0][0].file
         return [
-            Part(oldest, replace(part.trace, files=part.trace.files or (part.file,)))
+            Part(oldest, replace(self._with_order(part.trace), files=part.trace.files or (part.file,)))
             for group in groups
             for part in (self._join_rotations(group) if len(group) > 1 else group)
         ]
@@ -152,8 +152,10 @@ class Runs:
         except TraceError as error:
             self._refuse(error)
             return []
-        header = replace(trace.header, order=self.reading.order or trace.header.order)
-        return [Part(oldest, replace(trace, header=header))]
+        return [Part(oldest, trace)]
+
+    def _with_order(self, trace: Trace) -> Trace:
+        return replace(trace, header=replace(trace.header, order=self.reading.order or trace.header.order))
 
     def _together(self, held: list[Part], why: str, unclear: TraceError | None) -> Iterator[Part]:
         first = held[0].file

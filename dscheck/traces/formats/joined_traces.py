@@ -262,6 +262,8 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
         group, dot, rest = name.partition(".")
         if dot:
             grouped.setdefault(group, {})[rest] = value
+    if declaring := [part for part in parts if part.trace.has_header]:  # Hybrid clocks have a unit without any `ts`.
+        settings.setdefault("unit", (declaring[0].trace.header.unit, declaring[0]))
     header = TraceHeader(
         gaps=any(part.trace.header.gaps for part in parts),
         initial=grouped.pop("init"),

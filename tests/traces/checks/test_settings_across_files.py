@@ -60,6 +60,11 @@ CASES = {
         {"order": "total", "skew": 5, "could_precede": ("b#1", "a#1")},
         1,
     ),
+    "the option declares the order of an execution that is not continued": (
+        {"t.1": [header(), recv("1"), send("1"), header(), send("2")], "t": [recv("2")]},
+        {"order": "causal"},
+        1,
+    ),
     "the only clock has two zones": (TWO_ZONES, {"skew": 0}, 3),
     "a drift relates two zones": (TWO_ZONES, {"drift_ppm": 0, "could_precede": (":1", ":2")}, 3),
     "a drift relates two units": (
@@ -122,6 +127,10 @@ def test_a_guarantee_of_the_first_of_two_recorders_with_one_name() -> None:
     ("files", "note"),
     [
         ({"t.1": [header(gaps=True), send("1", seq=5, lc=5)], "t": [send("2", lc=1)]}, "assumed not to restart"),
+        (
+            {"t.1": [IN_MS], "t": [send("1", hlc=[2, 0])], "y": [header(), recv("1", hlc=[1500, 0])]},
+            "Hybrid clocks are compared as recorded",
+        ),
         ({"x": [SORTED, *SENDS], "y": LATE}, "Only some files ask to be sorted"),
         (
             {
@@ -160,3 +169,9 @@ def test_a_greater_entry_hides_no_missing_write(fields: list[Line]) -> None:
     events = [{"node": "a", **event} for event in fields]
     assert dscheck.verify(events).exit_code() == 1
     assert dscheck.verify([header(gaps=True), *events]).ok
+
+
+def test_an_order_that_comes_after_joining_is_named(tmp_path: Path) -> None:
+    verify(tmp_path, {"t.1": [recv("1")], "t": [send("1")]})
+    report = dscheck.verify(dscheck.read_trace(sorted(tmp_path.iterdir())), order="causal")
+    assert "--order causal is not used" in " ".join(report.traces[0].notes)
