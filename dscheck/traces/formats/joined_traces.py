@@ -20,6 +20,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import undeclared_node
 from dscheck.traces.formats.header_fields import (
     HEADER_FIELDS,
@@ -169,6 +170,8 @@ def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
             if nodes and not (is_named := at_nodes(trace.events, nodes)).all():
                 event = trace.events[int(is_named.argmin())]
                 raise undeclared_node(event.place, event.node, nodes)
+            events, notes = with_names(trace.events, declaring.declared_nodes, part.file, among_others=True)
+            trace = replace(trace, events=events, notes=(*trace.notes, *notes))
             if has_plain_times(trace) and not has_durations(trace.header):
                 trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit))
         yield Part(part.file, trace)

@@ -95,6 +95,11 @@ CASES = {
     ),
     "an invalid list in a continuation": ({"t.1": LISTED, "t": [{"node": "b", "vc": [0, 1]}]}, {}, 1),
     "a valid list in a continuation": ({"t.1": LISTED, "t": [{"node": "b", "vc": [1, 0]}]}, {}, 0),
+    "a list follows the nearest header": (
+        {"t.2": [header(nodes=["a", "b"])], "t.1": LISTED, "t": [{"node": "b", "vc": [0, 1]}]},
+        {},
+        1,
+    ),
     "an invalid list in another log": ({"x": LISTED, "y": [{"node": "b", "vc": [0, 1]}]}, {}, 1),
     "a zone may hide an early delivery": (ZONE_UNKNOWN, {"skew": 0, "checks": ["delivery"]}, 3),
     "a zone may hide an early effect": (ZONE_UNKNOWN, {"skew": 0, "checks": ["causality"]}, 3),
