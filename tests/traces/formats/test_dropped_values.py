@@ -112,6 +112,11 @@ def test_repeated_column_of_cloudwatch_is_an_error(verify):
     assert "two columns have the same name" in report.errors[0].message
 
 
+def test_cloudwatch_may_repeat_a_column_with_the_same_values(verify):
+    rows = "".join(f"2025-03-14 10:00:00,role=leader term=1,{node},{node}\n" for node in "ab")
+    assert verify(f"@timestamp,@message,@logStream,@logStream\n{rows}").outcome == "rejected"
+
+
 def test_comment_after_a_translation_makes_the_result_unknown(verify):
     report = verify(ROLES, mapping="keep = action\n  x -> false # a dry run")
     assert report.outcome == "unknown"

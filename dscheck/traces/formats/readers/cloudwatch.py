@@ -219,10 +219,14 @@ def _csv_events(source: Source) -> _Events:
     rows = csv.reader(io.StringIO(source.text()), delimiter=separator[0] if separator else ",", strict=True)
     try:
         names = next(rows, [])
-        if twice := next((name for at, name in enumerate(names) if name and name in names[:at]), None):
-            raise TraceError(Place(source.name, 1), f"two columns have the same name: {twice}", "remove one of them")
+        repeated = [(at, name) for at, name in enumerate(names) if name and name in names[at + 1 :]]
         for row in filter(any, rows):
-            yield rows.line_num, dict(zip(names, row, strict=True))
+            event = dict(zip(names, row, strict=True))
+            for at, name in repeated:
+                if row[at] != event[name]:
+                    message = f"two columns have the same name, but different values: {name}"
+                    raise TraceError(Place(source.name, rows.line_num), message, "remove one of them")
+            yield rows.line_num, event
     except (csv.Error, ValueError) as error:
         message = str(error) if isinstance(error, csv.Error) else "the row does not have the columns of the header"
         raise TraceError(Place(source.name, rows.line_num), message, "download the events again, or as JSON") from None
