@@ -76,6 +76,12 @@ def test_address_in_a_file_name_is_no_time(verified, name):
     assert verified(files, merge=True).outcome == "rejected"
 
 
+@pytest.mark.parametrize("time", ["10-{}", "10.{}", "100{}00123", "9-0{}-00", "10-0{}-00_123456", "17419464{}0"])
+def test_time_or_counter_in_a_file_name_is_no_node(verified, time):
+    files = {f"a-2025-03-14-{time.format(number)}.log": role(number, "", 2) for number in (1, 2)}
+    assert verified(files | {"z.log": role(3, "", 3)}, merge=True).outcome == "accepted"
+
+
 @pytest.mark.parametrize(("host", "expected"), [("b", "unknown"), ("a", "accepted")])
 def test_rotations_from_two_hosts(verified, host, expected):
     files = {"app.log.1": role(1, "host=a", 2), "app.log": role(2, f"host={host}", 2), "z.log": role(3, "", 3)}
