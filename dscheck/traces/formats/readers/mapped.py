@@ -32,6 +32,7 @@ from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaim
 from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, uninterpreted_text, unread_kind
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events
@@ -122,7 +123,10 @@ class MappedReader:
             TraceError: a record is invalid, or none is an event.
         """
         options = self._options
-        events = self._events(self._with_nodes(self._translated(records)))
+        entries = self._with_nodes(self._translated(records))
+        if self.mapping.detect is not None:
+            entries = with_one_scale(entries, options.times, self._notes)
+        events = self._events(entries)
         if not events:
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):

@@ -438,3 +438,50 @@ def test_the_last_line_of_a_kubernetes_leader_is_not_lost(start, message, outcom
     last = f"{start}I0314 10:05:00.000000 1 a.go:1] {message}"
     logs = {"a": [renewed(0), renewed(1), last], "b": [renewed(3), renewed(6)]}
     assert verify(as_files(logs), tmp_path).outcome == outcome
+
+
+LAYOUTS = {
+    "klog": "I0314 10:0{minute}:{second}.500000 1 a.go:1] {text}",
+    "zap": "1.{digits}5e+09\tINFO\t{text}",
+    "json": '{{"ts":{unix}.5,"msg":"{text}"}}',
+    "iso": "2025-03-14T11:0{minute}:{second}.500+0100\tINFO\t{text}",
+    "go": "2025/03/14 10:0{minute}:{second} {text}",
+    "local go": "2025/03/14 11:0{minute}:{second} {text}",
+    "utc": '{{"timestamp":"2025-03-14T10:0{minute}:{second}.5Z","msg":"{text}"}}',
+    "offset": "2025-03-14 10:0{minute}:{second}.5 +0000 {text}",
+}
+
+
+def in_layout(name, minute, text, second=10):
+    unix = 1741946400 + 60 * minute + second
+    return LAYOUTS[name].format(minute=minute, second=second, unix=unix, digits=str(unix)[1:], text=text)
+
+
+@pytest.mark.parametrize(
+    ("own", "other", "options"),
+    [
+        ("klog", "zap", {}),
+        ("klog", "zap", {"year": 2025}),
+        ("klog", "offset", {}),
+        ("klog", "iso", {"time_zone": "UTC"}),
+        ("json", "go", {}),
+        ("json", "local go", {"time_zone": "+01:00"}),
+        ("iso", "local go", {}),
+        ("iso", "utc", {}),
+    ],
+)
+def test_signs_of_life_in_another_layout_need_no_year_or_zone(own, other, options, tmp_path):
+    def renewals(*minutes):
+        return [in_layout(own, minute, "successfully renewed lease ns/x") for minute in minutes]
+
+    for last, outcome in ((1, "accepted"), (6, "rejected")):
+        a = [in_layout(other, 0, "Starting"), *renewals(0, 1), in_layout(other, last, "Working")]
+        report = verify(as_files({"a": a, "b": renewals(3, 9)}), tmp_path, **options)
+        notes = " ".join(report.traces[0].notes)
+        assert (report.outcome, "in two layouts" in notes, "backwards" in notes) == (outcome, True, False)
+
+
+@pytest.mark.parametrize("line", ['  "timestamp": "2024-01-01T00:00:00Z",', "Found a job: timestamp=1700000000, done"])
+def test_a_timestamp_in_data_is_no_sign_of_life(line, tmp_path):
+    a, b = ([in_layout("klog", at, "successfully renewed lease ns/x") for at in (start, start + 1)] for start in (1, 3))
+    assert verify(as_files({"a": [*a, line], "b": b}), tmp_path).ok
