@@ -64,16 +64,20 @@ def _importing_from(folder: Path) -> Iterator[None]:
     names -= {*sys.stdlib_module_names, "dscheck"}
     taken = {name for name in names if name in sys.modules and not _is_loaded_from(name, folder)}
     on_path = {Path(entry).resolve() for entry in sys.path}
-    taken |= {name for name, home in _NEIGHBOURS.items() if home not in on_path and _is_loaded_from(name, home)}
+    earlier = {name for name, home in _NEIGHBOURS.items() if home not in on_path and _is_loaded_from(name, home)}
+    taken |= earlier
     others = {name: sys.modules.pop(name) for name in list(sys.modules) if name.partition(".")[0] in taken}
     sys.path.insert(0, str(folder))
     try:
         yield
     finally:
         sys.path.remove(str(folder))
+        reloaded = earlier & sys.modules.keys()  # These stay, so that an import in a method finds the same module.
+        taken -= reloaded
         for name in [name for name in sys.modules if name.partition(".")[0] in taken]:
             del sys.modules[name]
-        sys.modules.update(others)
+        sys.modules.update({name: module for name, module in others.items() if name.partition(".")[0] in taken})
+        new |= reloaded
         _NEIGHBOURS.update((name, folder) for name in new & sys.modules.keys() if _is_loaded_from(name, folder))
 
 

@@ -668,3 +668,17 @@ def test_a_model_file_does_not_get_a_module_that_an_earlier_one_imported(name, f
         assert finding_of(trace, f"{tmp_path / folder / 'm.py'}:M").outcome == "rejected"
     finally:
         sys.modules.pop(name, None)
+
+
+def test_a_method_imports_the_same_neighbour_as_its_file_in_every_check(tmp_path):
+    (tmp_path / "shared_marks.py").write_text("EMPTY = object()\n")
+    (tmp_path / "cell.py").write_text(
+        "import shared_marks\n"
+        "class Cell:\n"
+        "    def is_empty(self):\n"
+        "        from shared_marks import EMPTY\n"
+        "        return EMPTY is shared_marks.EMPTY\n"
+    )
+    call = {"node": "a", "f": "is_empty"}
+    events = [{**call, "kind": "invoke"}, {**call, "kind": "ok", "value": True}]
+    assert [dscheck.verify(events, model=f"{tmp_path}/cell.py:Cell").outcome for _ in range(3)] == ["accepted"] * 3
