@@ -297,6 +297,7 @@ class TraceSpecs:
         notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
         if _is_another(path, owner := _configured_spec(trace, as_model=True), file):
             applied = {
+                "check": _shares_check(path, trace, file) and not self._options.spec_check,
                 "set": (constants.keys() & self._read(path).constants) - self._options.constants.keys(),
                 "words": header_value(trace.header, "words") and not self._overrides_header(trace, file),
             }
@@ -346,6 +347,8 @@ class TraceSpecs:
         checked = self._read(path)
         another = _is_another(path, _configured_spec(trace, as_model=as_model), file)
         check = header_value(trace.header, "check")
+        if another and not (as_model and _shares_check(path, trace, file)):
+            check = None
         settings = header_value(trace.header, "set") or {}
         constants = {
             name: setting_text(value) for name, value in trace.header.initial.items() if name in checked.constants
@@ -353,7 +356,7 @@ class TraceSpecs:
         known = checked.constants if another else settings
         constants |= {name: setting_text(value) for name, value in settings.items() if name in known}
         constants |= self._options.constants
-        return checked, self._options.spec_check or (None if another else check), constants
+        return checked, self._options.spec_check or check, constants
 
     def _objects_of(
         self, path: str, checked: CheckedSpec, name: str | None, constants: Mapping[str, str]
@@ -377,6 +380,14 @@ def _configured_spec(trace: Trace, *, as_model: bool) -> str | None:
     """Return the spec that the header's `check` and `set` are for: its `spec`, or else, for a model, its `model`."""
     model = header_value(trace.header, "model") if as_model else None
     return trace.header.spec or (model if isinstance(model, str) and names_a_spec(model) else None)
+
+
+def _shares_check(path: str, trace: Trace, file: str) -> bool:
+    """Whether a header has the form that `assert_explored` saves, whose `check` has also configured this model."""
+    header = trace.header
+    is_saved = header_value(header, "sends_only") and header_value(header, "hidden") is not None
+    model = header_value(header, "model")
+    return bool(is_saved and header_value(header, "check") and model and not _is_another(path, model, file))
 
 
 def _is_another(path: str | None, named: str | None, file: str) -> bool:

@@ -689,3 +689,11 @@ def test_a_client_whose_operations_all_failed_is_not_silently_a_caller(tmp_path)
         for fields in ({"kind": "invoke"}, {"kind": kind, "value": value})
     ]
     assert "`1` is taken for Client[1]" in " ".join(str(verify(records, model=str(tmp_path / "m.dsc"))).split())
+
+
+def test_the_check_of_a_saved_simulation_configures_its_model_too(tmp_path):
+    text = ONCE.replace("value < limit", "value < N") + "check loose: N = 3 expect holds\n"
+    (tmp_path / "old.dsc").write_text(text.replace("Once", "Old"))
+    header = {"spec": "old.dsc", "sends_only": True, "hidden": [], "check": "loose", "model": "m.dsc"}
+    code, report = verified(tmp_path, text, WRITES[:2], header, checks="linearizability")
+    assert (code, "`check` is for old.dsc, but applies to the model" in report) == (0, True), report
