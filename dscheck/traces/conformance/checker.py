@@ -47,6 +47,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.header_fields import has_settings
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
@@ -126,7 +127,7 @@ def conforms(
         trace, steps if sends_only else steps.with_receipts, nodes or {}, words or {}, hidden, sends_only, invariants,
         effort, classes, chosen, list(distinct.values()),
     )  # fmt: skip
-    unread = [*unapplied, *unread_fields(classes, system, ignored)]
+    unread = [*unapplied, *unread_fields(classes, system, ignored, is_generated=has_settings(trace.header))]
     try:
         return _with_flat_fields(problem, unread)
     except UnknownName as unknown:
@@ -230,9 +231,7 @@ def _validate_steps(
     if finding.outcome is TraceOutcome.ACCEPTED:
         assert validation.execution is not None
         actors = {node: matcher.names.actors[node] for node in acting}
-        notes += assumed_send_times(
-            trace, grouped, validation.execution, actors, sends_only=problem.sends_only, is_fifo=moves.tags.is_fifo
-        )
+        notes += assumed_send_times(trace, grouped, moves, validation.execution, actors, sends_only=problem.sends_only)
         notes += [f"assumed that {text}" for text in system.assumptions]
         is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
         if is_seen and moves.tags.is_fifo and persistent_kinds(system):

@@ -109,14 +109,19 @@ def coverage_of(grouped: GroupedSteps) -> Coverage:
     return Coverage(actions, messages, len(grouped.links.linked), arguments, variables, quiet, blank)
 
 
-def unread_fields(classes: EventClasses, system: System, ignored: Collection[str]) -> Iterator[str]:
+def unread_fields(
+    classes: EventClasses, system: System, ignored: Collection[str], *, is_generated: bool
+) -> Iterator[str]:
     """Describe the fields that never reach the comparison of steps, except those of the `ignored` actions.
 
     These are the fields of operation events, which are not steps, reserved fields that the spec names too, and the
-    `key` and `value` of steps if it does not.
+    `key` and `value` of steps if it does not. That some events have a name in `args` or `vars` says nothing about
+    the field in others, unless the trace `is_generated` or the field is their position or time.
     """
     events = [event for event in classes.representatives.values() if event.action not in ignored]
     recorded = {name for event in events for name in (*event.arguments, *event.before, *event.variables)}
+    if not is_generated:
+        recorded &= {"seq", "src", "ts"}
     implicit = dict.fromkeys(one.name.rpartition(".")[2] for one in system.variables if one.role in ("clock", "timer"))
     plain = (name for name in implicit if name not in classes.flat_names and classes.has_other_field(name))
     for name in (*classes.reserved_names, *plain):
@@ -129,13 +134,16 @@ def unread_fields(classes: EventClasses, system: System, ignored: Collection[str
             yield f"the plain field `{name}`, which is only a handler's name for a sender or a message field"
     optional = (one.name.rpartition(".")[2] for one in system.variables if isinstance(one.domain, Optional))
     for name in optional:
-        if name in NATIVE_FIELDS and name not in recorded:  # Readers take a null there for a missing field.
+        # Readers take a null there for a missing field.
+        if name in NATIVE_FIELDS and name not in recorded and any(name not in event.variables for event in events):
             yield f"the field `{name}` where it is null (record that in `vars`)"
     is_step = kinds_of(classes.events, ("internal", "send", "recv"))
     for name in ("key", "value"):
         if name not in classes.flat_names and (is_step & marks_of(classes.events, name)).any():
             yield f"the field `{name}`, which is no variable or argument of the spec"
     flat_names = [name for name in classes.flat_names if name not in ("key", "value")]  # Operations have their own.
+    if any(event.kind in OPERATION_KINDS for event in events):
+        yield "`f`, `key` and `value` of operation events"
     for event in events:
         if event.kind in OPERATION_KINDS:
             if event.action is not None:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.search import Explanation
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.event import EVERYWHERE, Event, Trace
@@ -12,11 +13,11 @@ from dscheck.traces.events.packed_events import marks_of
 def assumed_send_times(
     trace: Trace,
     grouped: GroupedSteps,
+    moves: Moves,
     execution: Explanation,
     actors: Mapping[str, Actor],
     *,
     sends_only: bool,
-    is_fifo: bool,
 ) -> Iterator[str]:
     """Yield a note for each way in which the recorded position of a send may differ from the one that was checked.
 
@@ -28,11 +29,14 @@ def assumed_send_times(
         yield f"assumed that sends took place in their steps, though some follow a later step, as at {place}"
     elif _may_share_a_process(actors) and any(step.sends for step in grouped.steps.values()):
         yield "assumed that sends took place in their steps, though several nodes may record the steps of one process"
-    if sends_only and is_fifo and any(step.is_lone_send for step in grouped.steps.values()):
+    if sends_only and moves.tags.is_fifo and any(step.is_lone_send for step in grouped.steps.values()):
         yield "assumed that messages enter a FIFO channel in the order of their steps, and not of their send events"
-    delivery = _first_without_id(grouped)
+    handlers = frozenset(at for at, rule in enumerate(moves.steps.system.rules) if rule.kind == "arrival")
+    delivery = None if sends_only else _first_without_id(grouped, handlers)
     if delivery is not None and (_declares_causes(trace) or _has_later_sends(grouped, execution)):
         yield f"assumed that a delivery without the id of one send, as at {delivery.place}, follows its send event"
+    elif (moves.deliveries.assumed or handlers & moves.hidden) and _declares_causes(trace):
+        yield "assumed that an unrecorded delivery follows its send, even if the trace shows them as concurrent"
 
 
 def _may_share_a_process(actors: Mapping[str, Actor]) -> bool:
@@ -54,9 +58,16 @@ def _has_later_sends(grouped: GroupedSteps, execution: Explanation) -> bool:
     return any(step.sends for step in steps) or without_transition > sum(step.observes for step in steps)
 
 
-def _first_without_id(grouped: GroupedSteps) -> Event | None:
-    """Return the first validated delivery that no id ties to exactly one send."""
+def _first_without_id(grouped: GroupedSteps, handlers: frozenset[int]) -> Event | None:
+    """Return the first delivery that no id ties to exactly one send, which may be any step of the `handlers`."""
+    receivers = set()  # A lone send of such a process is taken to belong to a recorded delivery.
     for index, step in grouped.steps.items():
-        if step.first.event.kind == "recv" and not step.observes and not grouped.links.is_certain(index):
+        if step.observes:
+            continue
+        if step.first.event.kind == "recv":
+            if not grouped.links.is_certain(index):
+                return grouped.events[index]
+            receivers.add(step.actor)
+        elif step.rules and step.rules <= handlers and not (step.is_lone_send and step.actor in receivers):
             return grouped.events[index]
     return None

@@ -189,6 +189,7 @@ SPECS = {
     .replace("    var n:", "    var last: 0..2 = 0\n    var v: 0..2 = 0\n    var term: 0..2 = 0\n    var n:")
     .replace("when n == 2:\n        send Stop", "when n == 0:\n        send Stop(2)")
     .replace("on Stop:", "on Stop(t):"),
+    "vague pipe": PIPE.replace("    var n:", "    var f: 0..2 = 0\n    var term: 0..2? = 1\n    var n:"),
     "relay": RELAY,
     "poll": POLL,
     "noisy poll": NOISY_POLL,
@@ -1210,3 +1211,30 @@ def test_plain_field_may_be_qualified_with_a_node():
 
 def test_word_translates_an_action_that_is_qualified_with_a_module():
     assert verdict("pipe", [act("pipe::put")], words={"put": "stop"}).outcome == "rejected"
+
+
+CLOCKED_PUT = act("put", vc={"Writer": 1})
+
+
+@pytest.mark.parametrize(
+    ("spec", "records", "hidden", "note"),
+    [
+        ("vague pipe", [act("put", vars={"term": 1}), act("put", term=None)], (), "`term` where it is null"),
+        ("vague pipe", [act("put", vars={"f": 0}), act("put", f="2")], (), "the field `f` with the spec's `f`"),
+        (
+            "beating pipe",
+            [act("again", vars={"put": False}), act("again", put=True)],
+            (),
+            "the field `put` with the spec's `put`",
+        ),
+        ("pipe", [act("put"), {"node": "Writer", "kind": "invoke", "f": "stop"}], (), "`value` of operation events"),
+        ("pipe", [CLOCKED_PUT, act("on Put", "Reader", vc={"Reader": 1})], (), "as at run.jsonl:2, follows its send"),
+        ("pipe", [act("put"), send("m"), act("on Put", "Reader")], (), "as at run.jsonl:3, follows its send"),
+        ("relay", [send("m", "Middle", lc=1)], ("think", "ask"), "as at run.jsonl:1, follows its send"),
+        ("pipe", [CLOCKED_PUT], ("on Put",), "an unrecorded delivery follows its send"),
+    ],
+)
+def test_acceptance_names_what_only_some_events_leave_open(spec, records, hidden, note):
+    finding = verdict(spec, records, hidden=hidden)
+    assert finding.outcome == "accepted"
+    assert note in finding.reason
