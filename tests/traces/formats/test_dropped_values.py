@@ -138,3 +138,8 @@ def test_pairing_in_order_says_that_it_counts_within_each_file(verify):
 @pytest.mark.parametrize("header", ["host,state,role", "node,2024,role"])
 def test_appended_table_with_the_same_fields_under_other_names(verify, header):
     assert verify(f"node,role,x\na,leader,1\nc,follower,1\n{header}\nb,up,leader\n").outcome == "unknown"
+
+
+def test_a_row_whose_cells_are_named_like_their_columns_is_no_header(verify):
+    rows = ["invoke,write,key,value", "ok,write,key,", "invoke,read,key,", "ok,read,key,value"]
+    assert verify("client,type,f,key,value\n" + "".join(f"client,{row}\n" for row in rows)).outcome == "accepted"

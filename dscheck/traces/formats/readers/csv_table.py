@@ -163,6 +163,7 @@ _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be 
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
 _FALSE = ("FALSCH", "FAUX", "FALSO", "ONWAAR", "FAŁSZ")
 _TRUTH = {**dict.fromkeys(_TRUE, "true"), **dict.fromkeys(_FALSE, "false")}
+_KIND_CELLS = frozenset(("kind", kind) for kind in ("send", "recv", "invoke", "ok", "fail"))  # Only events have these.
 _ERRORS = frozenset(
     ("#N/A", "#NV", "#REF!", "#BEZUG!", "#VALUE!", "#WERT!", "#DIV/0!", "#NAME?", "#NULL!", "#NUM!", "#ZAHL!")
 )
@@ -318,6 +319,8 @@ def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozen
         own: those of the table.
         node: that of its nodes, if it is known.
     """
+    if len(cells) == len(table.fields) and not _KIND_CELLS.isdisjoint(zip(table.fields, cells, strict=True)):
+        return False
     words = set(map(str.lower, cells))
     if words <= titles:
         return any(words)
