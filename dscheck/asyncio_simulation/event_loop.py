@@ -120,7 +120,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         errors: the exceptions that reached the loop's exception handler.
         jobs: its executors.
         has_new_work: whether anything was scheduled since `wake_time` was last called.
-        blocked_signals: the signal mask of its thread.
         requested_deadlines: those of the timers that were moved, by the time at which they fire.
     """
 
@@ -152,11 +151,11 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self.errors: list[BaseException] = []
         self.has_new_work = False
         self.jobs = Jobs(table, self._finish_job)
-        self.blocked_signals: set[int] = set()
         self.requested_deadlines: dict[float, float] = {}
         self._signal_callbacks: dict[int, asyncio.Handle] = {}
         self._unread_signals: list[int] = []  # the content of a real loop's wake-up pipe; 0 only wakes it
         self._signalled_since = 0  # its place among the ready sockets
+        self._interruptions: deque[asyncio.Handle] = deque()
         self._assertions = assertions
         self._seed = seed
         self._future_hashes = Random(f"futures {seed} {table.host.name}")
@@ -170,6 +169,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._watched: dict[asyncio.Future[Any], None] = {}
         self._unannounced = 0  # ready callbacks that a job has added without waking the loop
         self._unannounced_timers: list[asyncio.TimerHandle] = []
+        self._stale_deadline = math.inf  # of a timer that a job has cancelled, for which the loop still waits
         self._deadlines: dict[float, float] = {}
         self._rounded_down: set[float] = set()  # deadlines that may end a duration early
         self._clock_resolution = CLOCK_RESOLUTION
@@ -186,8 +186,11 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             self._reach_due_timers()
         self._unannounced = 0
         self._unannounced_timers.clear()
+        self._stale_deadline = math.inf
         asyncio._set_running_loop(self)
         try:
+            while self._interruptions:
+                self._interruptions.popleft()._run()
             self._run_once()
             if not self._early_timers:
                 self._drop_finished()
@@ -213,7 +216,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         """
         end = self.time() + self._clock_resolution
         if self._scheduled and self._scheduled[0]._when < end:
-            due = [timer._when for timer in self._scheduled if timer._when < end and not timer.cancelled()]
+            due = [timer._when for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
             due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
             self.table.host.reached = max([self.table.host.reached, *due])
         self._clock_resolution = math.ulp(self.time())
@@ -222,10 +225,16 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         """Return the virtual time at which the loop next has work, or infinity."""
         self.has_new_work = False
         now = self.table.network.now
-        if len(self._ready) > self._unannounced or self._unread_signals or self._selector.select():
+        if (
+            len(self._ready) > self._unannounced
+            or self._unread_signals
+            or self._interruptions
+            or self._selector.select()
+        ):
             return now
         timers = (timer for timer in self._scheduled if timer not in self._unannounced_timers)
         deadline: float = min((timer._when for timer in timers if not timer.cancelled()), default=math.inf)
+        deadline = min(deadline, self._stale_deadline)
         if deadline < self.time() + CLOCK_RESOLUTION:
             return now
         return (deadline - self.table.host.origin) / self.table.host.rate
@@ -235,8 +244,12 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         if self._signal_callbacks:
             self._write_to_pipe(number)
 
+    def interrupt(self, handler: Callable[..., object], *args: object) -> None:
+        """Call a signal handler on the loop's thread, before any callback."""
+        self._interruptions.append(asyncio.Handle(handler, args, self, Context()))
+
     def _write_to_pipe(self, number: int) -> None:
-        if not self._unread_signals and self._signal_callbacks:
+        if not self._unread_signals:
             self._signalled_since = next(self.table.network.serials)
         self._unread_signals.append(number)
         self.has_new_work = True
@@ -393,6 +406,12 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         if is_job_thread(self.table):
             self._unannounced_timers.append(timer)
         return timer
+
+    def _timer_handle_cancelled(self, timer: Any) -> None:
+        super()._timer_handle_cancelled(timer)  # type: ignore[misc]
+        is_awaited = is_job_thread(self.table) and timer._scheduled and timer not in self._unannounced_timers
+        if is_awaited and not self._early_timers:
+            self._stale_deadline = min(self._stale_deadline, timer._when)
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
         if self.table.alive and context.get("exception") is not None:

@@ -9,6 +9,7 @@ import asyncio
 import ctypes
 import math
 import operator
+import signal
 import threading
 import time
 from _thread import LockType
@@ -48,7 +49,7 @@ class _Worker:
         lock: what it waits for, while it is suspended; None if it sleeps.
     """
 
-    def __init__(self, table: SocketTable, name: str) -> None:
+    def __init__(self, table: SocketTable, name: str, blocked_signals: set[int]) -> None:
         self.table = table
         self.task: Callable[[], None] | None = None
         self.packet: Packet | None = None
@@ -64,11 +65,13 @@ class _Worker:
         _acquire(self._yielded)
         run = active_run()
         with entered(None):
-            self._thread = threading.Thread(target=self._serve, args=(run,), name=name, daemon=True)
+            self._thread = threading.Thread(target=self._serve, args=(run, blocked_signals), name=name, daemon=True)
             self._thread.start()
 
-    def _serve(self, run: Any) -> None:
+    def _serve(self, run: Any, blocked_signals: set[int]) -> None:
         _state.worker = self
+        if blocked_signals:
+            signal.pthread_sigmask(signal.SIG_BLOCK, blocked_signals)
         with entered(run), run.assertions.active(), suppress(Escape):
             _acquire(self._proceed)
             while self.task is not None and not self._is_ending:
@@ -154,6 +157,7 @@ class _Job:
     function: Callable[[], object]
     future: asyncio.Future[Any]
     is_pure: bool  # whether it is one of our own functions, which needs no thread
+    blocked_signals: set[int]  # at its submission; a thread that is started for it inherits them
     name: str = ""  # that of the packet which brings it to its pool
     latest: float = 0.0  # the time until which its result can be delayed
     is_cancellation_known: bool = False  # The executor learns of it from a callback, one iteration later.
@@ -169,6 +173,7 @@ class _Pool:
     max_backlog: int = 0  # 0 for no limit
     idle: list[_Worker] = field(default_factory=list)
     backlog: deque[_Job] = field(default_factory=deque)
+    arriving: int = 0
     running: int = 0
     unfinished: int = 0
     is_shut_down: bool = False
@@ -196,16 +201,19 @@ class Jobs:
             escape("waiting for an executor whose queue is full")
         pool.unfinished += 1
         is_pure = isinstance(function, Redirected) and function is not time.sleep
-        job = _Job(partial(operator.call, function, *args), future, is_pure)
+        job = _Job(partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals)
         if self._table.early_timers:
             job.is_cancellation_known = True
         else:
             future.add_done_callback(lambda _: setattr(job, "is_cancellation_known", True))
-        lane: object = None
-        if pool.size == 1:  # Nodes can share an executor object, as they do a global, but each has its own queue.
-            lane = executor if self._table.early_timers else (self, executor)
+        lane = executor if pool.size == 1 and self._table.early_timers else None
         packet = self._send(partial(self._arrive, pool, job), lane=lane)
         job.name, job.latest = packet.name, packet.latest
+        if pool.running + pool.arriving < pool.size or self._table.early_timers:
+            pool.arriving += 1
+        else:  # Earlier jobs get all the threads, however late these start.
+            self._table.network.in_flight.remove(packet)
+            pool.backlog.append(job)
 
     def shut_down(self, executor: ThreadPoolExecutor | None, *, needs_idle: bool) -> None:
         """Refuse further jobs. The real executor stays usable, because other nodes and runs may share it."""
@@ -235,11 +243,10 @@ class Jobs:
         return table.network.send("job", table.host, table.host, lambda _: effect() if table.alive else None, lane=lane)
 
     def _arrive(self, pool: _Pool, job: _Job) -> None:
-        if self._is_skipped(job):
-            pool.unfinished -= 1
-        elif pool.running < pool.size:
+        pool.arriving -= 1
+        if pool.running < pool.size:
             pool.running += 1
-            self._start(pool, job)
+            self._take_over(pool, job)
         else:
             pool.backlog.append(job)
 
@@ -268,7 +275,7 @@ class Jobs:
         index = int(has_rival and self._choose(job, "the thread for", "reuse", "change") == "change")
         if index == len(pool.idle):
             suffix = "" if pool is self._unlimited else f"_{pool.running - 1 + index}"
-            self._workers.append(_Worker(self._table, pool.thread_name_prefix + suffix))
+            self._workers.append(_Worker(self._table, pool.thread_name_prefix + suffix, job.blocked_signals))
             pool.idle.append(self._workers[-1])
         worker = pool.idle.pop(-1 if pool is self._unlimited else index)
         if pool is self._unlimited:

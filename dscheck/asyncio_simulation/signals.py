@@ -55,7 +55,7 @@ def _blocked(run: Cluster) -> set[int]:
     """Return the signals that the current node or the calling thread has blocked."""
     with entered(None):
         real = _builtin.pthread_sigmask(signal.SIG_BLOCK, ()) if hasattr(_builtin, "pthread_sigmask") else set()
-    return real if run.current is None else real | run.current.loop.blocked_signals
+    return real if run.current is None else real | run.current.table.blocked_signals
 
 
 def _change_mask(run: Cluster, how: int, numbers: Iterable[int], /) -> Any:
@@ -65,7 +65,7 @@ def _change_mask(run: Cluster, how: int, numbers: Iterable[int], /) -> Any:
     previous = _blocked(run)
     given = set(filter(can_handle_signal, numbers))
     masks: dict[int, set[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
-    run.current.loop.blocked_signals = masks.get(how, given)
+    run.current.table.blocked_signals = masks.get(how, given)
     return previous
 
 
@@ -91,7 +91,7 @@ def _raise(run: Cluster, number: int, /) -> Any:
     if run.current is not None and is_job_thread():  # Handlers run on the main thread.
         if not run.current.loop.has_signal_callbacks:
             run.log.caveats.add("a loop that stays asleep after a job's signal, because it has no add_signal_handler")
-        run.current.loop.call_soon_threadsafe(handler, int(number), sys._getframe())
+        run.current.loop.interrupt(handler, int(number), sys._getframe())
     else:
         handler(int(number), sys._getframe())
     return None

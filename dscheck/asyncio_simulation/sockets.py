@@ -83,6 +83,7 @@ class SocketTable:
     Attributes:
         alive: false after a crash or the end of the run, when the node can neither send nor record.
         signal_handlers: the handlers that the node has installed, by signal number.
+        blocked_signals: the signal mask of its loop's thread.
         undecoded: whether a stream was closed in the middle of a message.
         free_descriptors: a heap of those of closed sockets.
         early_timers: as in `Schedule`.
@@ -96,6 +97,7 @@ class SocketTable:
         self.sockets: dict[int, Socket] = {}
         self.alive = True
         self.signal_handlers: dict[int, Any] = {}
+        self.blocked_signals: set[int] = set()
         self.undecoded = False
         self.free_descriptors: list[int] = []
 
@@ -536,6 +538,7 @@ class StreamSocket(Socket):
             raise self._would_block()
         self._table.log.traffic |= {"accept", f"accept {self._host.name}"}
         connection = self._inbox.popleft()
+        connection.timeout = socket.getdefaulttimeout()
         return connection._handed_out(), connection._remote
 
     @_with_real_arguments

@@ -363,3 +363,17 @@ def test_the_timeout_of_a_lock_is_never_cut_short(seconds, drift):
         await asyncio.gather(asyncio.to_thread(hold, lock), asyncio.to_thread(wait, lock))
 
     explore_node(main, drift=drift, bound=0, samples=4)
+
+
+def test_many_timers_with_one_deadline_fire_in_one_iteration():
+    async def main(node):
+        await asyncio.sleep(2 * DAY)
+        loop = asyncio.get_running_loop()
+        calls = []
+        deadline = loop.time() + 1
+        for _ in range(50):
+            loop.call_at(deadline, lambda: (calls.append("timer"), loop.call_soon(calls.append, "next")))
+        await asyncio.sleep(2)
+        assert calls == ["timer"] * 50 + ["next"] * 50
+
+    explore_node(main, until=3 * DAY)

@@ -397,7 +397,7 @@ async def sent_file(**options):
             return count, file.tell(), receiver.recv(9)
 
 
-async def signal_between_sockets():
+async def signal_between_sockets(is_woken=False):
     loop = asyncio.get_running_loop()
     order = []
 
@@ -405,13 +405,48 @@ async def signal_between_sockets():
         loop.remove_writer(sock)
         loop.call_soon(order.append, name)
 
-    loop.add_signal_handler(signal.SIGUSR1, order.append, "signal")
     with socket.socket(type=socket.SOCK_DGRAM) as first, socket.socket(type=socket.SOCK_DGRAM) as second:
         loop.add_writer(first, serve, first, "first")
+        if is_woken:
+            loop.call_soon_threadsafe(int)
+        loop.add_signal_handler(signal.SIGUSR1, order.append, "signal")
         signal.raise_signal(signal.SIGUSR1)
         loop.add_writer(second, serve, second, "second")
         await asyncio.sleep(SETTLE)
     return order
+
+
+async def signal_of_a_job():
+    loop = asyncio.get_running_loop()
+    order = []
+    thread = contextvars.ContextVar("thread", default="loop")
+
+    def job():
+        time.sleep(SETTLE)
+        thread.set("job")
+        loop.call_soon(order.append, "callback")
+        signal.raise_signal(signal.SIGUSR1)
+
+    loop.add_signal_handler(signal.SIGUSR1, int)
+    signal.signal(signal.SIGUSR1, lambda *_: order.append(thread.get()))
+    await asyncio.to_thread(job)
+    return order
+
+
+async def signal_mask_of_a_job():
+    previous = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+    job = asyncio.get_running_loop().run_in_executor(None, signal.pthread_sigmask, signal.SIG_BLOCK, [])
+    signal.pthread_sigmask(signal.SIG_SETMASK, previous)
+    return await job
+
+
+async def default_timeout_of_an_accepted_socket():
+    with socket.create_server(("127.0.0.1", 0)) as listener, socket.socket() as client, ExitStack() as undo:
+        client.setblocking(False)
+        await asyncio.get_running_loop().sock_connect(client, listener.getsockname())
+        undo.callback(socket.setdefaulttimeout, socket.getdefaulttimeout())
+        socket.setdefaulttimeout(3)
+        return undo.enter_context(listener.accept()[0]).gettimeout()
 
 
 async def deadlines_of_tied_timers():
@@ -424,7 +459,8 @@ async def deadlines_of_tied_timers():
     "program",
     [
         *(sent_file, partial(sent_file, offset=2, count=1, fallback=False), deadlines_of_tied_timers),
-        *(signal_between_sockets, reused_descriptors),
+        *(signal_between_sockets, partial(signal_between_sockets, True), signal_of_a_job, signal_mask_of_a_job),
+        *(reused_descriptors, default_timeout_of_an_accepted_socket),
         pytest.param(forgotten_reader, marks=pytest.mark.skipif(sys.platform != "linux", reason="needs epoll")),
         *(callback_order, half_close, refused, partial(closed_peer, b""), partial(closed_peer, b"x")),
         *(full_backlog, wildcard_addresses, unconnected_reader, malformed_addresses, invalid_arguments),

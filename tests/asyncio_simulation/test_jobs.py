@@ -461,3 +461,31 @@ def test_a_pass_states_the_limits_of_its_jobs(jobs):
     )
     assert ("not simulated: thread switches" in text) == (jobs > 0)
     assert ("not simulated: a default executor" in text) == (jobs > 5)
+
+
+def test_the_loop_wakes_for_a_timer_that_a_job_has_cancelled():
+    async def main(node):
+        def job():
+            timer.cancel()
+            loop.call_soon(calls.append, "unannounced")
+            time.sleep(2)
+            assert calls
+
+        loop = asyncio.get_running_loop()
+        calls = []
+        timer = loop.call_later(1, int)
+        await asyncio.to_thread(job)
+
+    explore_node(main, samples=0, bound=0)
+
+
+def test_a_job_that_finds_the_pool_full_overtakes_none():
+    async def main(node):
+        order = []
+        with ThreadPoolExecutor(2) as pool:
+            await asyncio.gather(*(asyncio.get_running_loop().run_in_executor(pool, order.append, n) for n in "abc"))
+        orders.add("".join(order))
+
+    orders = set()
+    explore_node(main, bound=2)
+    assert orders == {"abc", "acb", "bac", "bca"}
