@@ -454,7 +454,7 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
     cells = ((part.initial, part.distinct_calls[0]) for part in parts)
     for initial, calls in cells_of(*next(cells)) if parts[0].object is MULTI_REGISTER else cells:
         if (value := extended_scalar(initial, calls)) is not None:
-            reason = f"The list {format_value(value)} may result from an append to a value that is not a list."
+            reason = f"The value {format_value(value)} may result from an append to a value that is not a list."
             yield Omission(_MALFORMED, reason, "Write a list before appending, or define `append` in --model FILE.dsc.")
 
 

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
+import numpy as np
 import pytest
 
 import dscheck
@@ -219,3 +220,29 @@ def test_an_acceptance_names_a_field_that_may_distinguish_objects(name: str, oth
     report = dscheck.verify(events, workload=workload, checks=["workload" if workload else "linearizability"])
     assert report.outcome == "accepted"
     assert (f"differ in `{name}`" in str(report)) == (other != "x")
+
+
+@pytest.mark.parametrize(
+    ("updates", "expected", "succeeded", "outcome"),
+    [
+        ([("append", "a"), ("r", "a"), ("append", 1)], ["a", 1], True, "unknown"),
+        ([("w", "a"), ("append", "b"), ("r", "ab"), ("append", 1)], ["ab", 1], True, "unknown"),
+        ([("w", 5), ("append", "a")], "5a", False, "unknown"),
+        ([("w", 5), ("append", 1)], 51, False, "unknown"),
+        ([("w", "a"), ("append", 1)], "a1", False, "unknown"),
+        ([("append", "a"), ("append", 1), ("append", "b")], "a1b", False, "unknown"),
+        ([("append", "a"), ("append", 1)], ["a", 1], True, "accepted"),
+        ([("w", 5), ("w", "a"), ("append", "b"), ("append", "c")], "ab", False, "accepted"),
+        ([("w", 5), ("w", "a"), ("append", "b")], 5, False, "accepted"),
+        ([("append", 1), ("append", 2)], "12", False, "accepted"),
+    ],
+)
+def test_no_comparison_rests_on_an_append_to_a_scalar(updates, expected, succeeded, outcome):
+    calls = [("p", name, value, value) for name, value in updates]
+    assert dscheck.verify(sequential_trace(*calls, ("p", "cas", [expected, None], succeeded))).outcome == outcome
+
+
+@pytest.mark.parametrize(("count", "outcome"), [(0, REJECTED), (256, ACCEPTED)])
+def test_counter_does_not_wrap_like_the_type_of_its_initial_value(count, outcome):
+    trace = sequential_trace(("p", "add", 1, None), ("p", "read", None, count))
+    assert check(trace, initial=np.uint8(255)).outcome is outcome

@@ -95,9 +95,10 @@ class Counter(_CountingContainer):
 
     def initial(self, assumed: Assumptions) -> State:
         """Return the initial state. None is a counter that does not exist yet, which reads as 0 or as null."""
-        if not isinstance(frozen(assumed.value), int | None):
+        count = frozen(assumed.value)  # The sums of a numpy integer would wrap.
+        if not isinstance(count, int | None):
             raise invalid_initial_value(assumed, "counter", "an integer")
-        return assumed.value
+        return count
 
     def infer(self, operations: Sequence[Operation], assumed: Assumptions) -> Assumptions:
         return replace(super().infer(operations, assumed), adds_decimals=_adds_decimals(operations))

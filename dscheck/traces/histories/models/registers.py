@@ -87,16 +87,26 @@ def appended(state: State, function: str, value: Any) -> State:
 
 
 def extended_scalar(initial: State, calls: Sequence[Call]) -> Hashable:
-    """Find an observed list that `appended` may have made from a value that is not a list, as few stores would."""
-    if not any(call.function in ("append", "concat") for call in calls):
-        return None
-    swaps: list[Any] = [call.argument for call in calls if call.function == "cas" and call.result]
-    written = {initial, *(call.argument for call in calls if call.function == "write"), *(new for _, new in swaps)}
-    scalars = {value for value in written if not isinstance(value, tuple | None)}
-    observed = [*(call.result for call in calls if call.function == "read"), *(old for old, _ in swaps)]
+    """Find a value whose read or comparison may rest on `appended` making a list of a scalar, as few stores would."""
     elements = {call.argument for call in calls if call.function in ("append", "concat")}
-    lists = (value for value in observed if isinstance(value, tuple) and len(value) > 1 and value[0] in scalars)
-    return next((value for value in lists if value[1] in elements), None)
+    if not elements:
+        return None
+    comparisons: list[Any] = [call for call in calls if call.function == "cas"]
+    swaps = [call.argument for call in comparisons if call.result]
+    written = {initial, *(call.argument for call in calls if call.function == "write"), *(new for _, new in swaps)}
+    scalars = {value for value in written if not isinstance(value, tuple | Written | None)}
+    pieces = {call.argument for call in calls if call.function == "concat"}
+    for value in (*(call.result for call in calls if call.function == "read"), *(old for old, _ in swaps)):
+        if isinstance(value, tuple) and len(value) > 1 and value[1] in elements:
+            first, second = value[:2]
+            if first in scalars or (pieces and isinstance(first, str) and second not in pieces):
+                return value
+    # Most stores would concatenate instead, so that a comparison with the resulting text must succeed.
+    heads = {str(value) for value in scalars | pieces if elements != pieces or not isinstance(value, str)}
+    lengths = set(map(len, heads))
+    missed = (call.argument[0] for call in comparisons if not call.result)
+    texts = ((old, str(old)) for old in missed if isinstance(old, str | int | float))
+    return next((old for old, text in texts if any(end < len(text) and text[:end] in heads for end in lengths)), None)
 
 
 def ambiguous_comparison(initial: State, calls: Sequence[Call]) -> Hashable:
