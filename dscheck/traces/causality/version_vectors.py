@@ -90,6 +90,7 @@ def version_fault(
         if index in versioned:
             tracker.find_writes(index, versioned[index])
     tracker.assign_replicas()
+    tracker.find_relayed_dots()
     for index in involved:
         event = versioned.get(index)
         if send_of.get(index) in versioned:
@@ -180,6 +181,12 @@ class _Versions:
                 made.add((key, node, number))
                 self._numbers.setdefault((key, node), []).append((number, index))
 
+    def find_relayed_dots(self) -> None:
+        """With gaps, let a message that records a dot with its context stand for the write, if that is missing."""
+        for index, event in self._events.items() if self._gaps else ():
+            if event.kind in ("send", "recv") and event.dot is not None and event.context is not None:
+                self._by_dot.setdefault((frozen(event.key), event.dot), index)
+
     def learn(self, node: str, event: Event) -> None:
         """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
         seen = self._greatest.setdefault((node, frozen(event.key)), {})
@@ -216,12 +223,12 @@ class _Versions:
             if complete and not write and version and any(at_most(version, entry) for entry in stored):
                 # The delivery's own version is kept. It brings nothing that was not sent.
                 arriving = arriving if _is_merge(version, [entry for entry, _ in seen]) else []
-            contexts = not self._gaps or all(self._is_written(entry, key) for entry in event.siblings)
-            fault = sibling_fault(event, stored, [*had, *arriving], complete=complete, contexts=contexts)
+            unrecorded = [one.dot for one in stored if self._gaps and one.dot and (key, one.dot) not in self._by_dot]
+            fault = sibling_fault(event, stored, [*had, *arriving], complete=complete, unrecorded=unrecorded)
             if fault is not None:
                 return fault
             self._held[event.node, key] = HeldVersions(event, stored)
-            for entry, cause in seen if not contexts and key in self._plainly_written else ():
+            for entry, cause in seen if unrecorded and key in self._plainly_written else ():
                 _include(self._contexts.setdefault((event.node, key), []), entry, cause)  # No sibling stands for it.
             seen[:] = [(entry, event) for entry in stored]
             self._learn_contexts(event.node, key, stored, event)
@@ -276,8 +283,9 @@ class _Versions:
             if had is not None and _entries(had.vector) != _entries(event.context):
                 now = entries(event.context)
                 was = entries(had.vector)
+                where = "at its write" if first in self._is_write else "in a message"
                 reason = (
-                    f"{subject}: {format_dot(dot)}{_of(event)} has the context {now} here, but {was} at its write "
+                    f"{subject}: {format_dot(dot)}{_of(event)} has the context {now} here, but {was} {where} "
                     f"({other.place})"
                 )
                 return Fault(BACKWARDS, reason, (witness(event, now), witness(other, was)))
@@ -333,10 +341,6 @@ class _Versions:
         return Version(
             {**read, **{node: max(count, read.get(node, 0)) for node, count in version.vector.items()}}, event.dot
         )
-
-    def _is_written(self, stored: Mapping[str, int] | Dot, key: _Key) -> bool:
-        """Return whether the context of a sibling is known."""
-        return isinstance(stored, Mapping) or (key, stored) in self._by_dot
 
     def _sent(self, index: int, key: _Key) -> HeldVersions | None:
         """Return the versions of a key that a delivery carries, or None if they are not recorded."""
@@ -476,6 +480,19 @@ def unknown_functions(events: Sequence[Event]) -> list[str]:
     marked = (marks_of(events, "version") | marks_of(events, "dot")) & ~kinds_of(events, ("send", "recv"))
     names = {name.lstrip(":") for name in set(compress(column_of(events, "function"), marked)) if name}
     return sorted(name for name in names if name.casefold() not in WRITES | _READS)
+
+
+def unwritten_siblings(events: Sequence[Event]) -> int:
+    """Count the dots among the siblings of each key for which no event is certainly the write."""
+    stored: set[tuple[_Key, Dot]] = set()
+    written = set()
+    for at in np.flatnonzero(marks_of(events, "siblings") | marks_of(events, "dot")).tolist():
+        event = events[at]
+        key = frozen(event.key)
+        stored.update((key, entry) for entry in event.siblings or () if not isinstance(entry, Mapping))
+        if event.kind not in ("send", "fail") and _is_write(event, {}):
+            written.add((key, event.dot))
+    return len(stored - written)
 
 
 def _of(event: Event) -> str:

@@ -62,6 +62,14 @@ def supersedes(upper: Version, lower: Version) -> bool:
     return at_most(lower, upper) and not at_most(upper, lower)
 
 
+def _is_newer(version: Version, dot: Dot) -> bool:
+    """Return whether a version comes after a write, whatever its context. A plain vector may be that very write."""
+    replica, number = dot
+    if version.dot is None:
+        return version.vector.get(replica, 0) > number
+    return Version(version.vector).knows(dot) or (version.dot[0] == replica and version.dot[1] > number)
+
+
 def maximal(versions: Iterable[Version]) -> tuple[Version, ...]:
     """Return the distinct versions that no other supersedes, which are those that a store must keep."""
     kept: list[Version] = []
@@ -92,7 +100,7 @@ def sibling_fault(
     got: Sequence[HeldVersions],
     *,
     complete: bool,
-    contexts: bool = True,
+    unrecorded: Sequence[Dot] = (),
 ) -> Fault | None:
     """Check the siblings that a node stores after an event.
 
@@ -100,7 +108,7 @@ def sibling_fault(
         stored: the siblings, which must be distinct and pairwise concurrent.
         got: the versions that the node held, writes or receives. Each must be stored or superseded.
         complete: it may store no other versions than these.
-        contexts: the context of every sibling is known. Otherwise a sibling may supersede any missing version.
+        unrecorded: the siblings whose context is not known. They may supersede whatever is not newer.
     """
     subject = placed(event)
     of = f" of {event.key}" if event.key is not None else ""
@@ -113,9 +121,10 @@ def sibling_fault(
                     why = "they are the same"
                 reason = f"{subject} stores two versions{of} as siblings, {lower} and {upper}, but {why}"
                 return Fault(SUPERSEDED, reason, (witness(event, f"{lower} and {upper}"),))
-    for candidate in got if contexts else ():
+    for candidate in got:
         for version in candidate.versions:
-            if not any(is_kept(version, kept) for kept in stored):
+            is_lost = not any(is_kept(version, kept) for kept in stored)
+            if is_lost and all(_is_newer(version, dot) for dot in unrecorded):
                 role = "it writes" if candidate.event is event else f"{placed(candidate.event)} has"
                 reason = (
                     f"{subject} stores{of}: {_shown(stored)}; but {version}, which {role}, is neither among them nor "

@@ -38,7 +38,7 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fau
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
-from dscheck.traces.causality.version_vectors import UNRECORDED, unknown_functions, version_fault
+from dscheck.traces.causality.version_vectors import UNRECORDED, unknown_functions, unwritten_siblings, version_fault
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
@@ -220,6 +220,9 @@ def _clock_fault(
     if "versions" in counts and (keyless := _versions_without_key(trace)):
         summary.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
         data["without_key"] = keyless
+    if "versions" in counts and trace.header.gaps and (unwritten := unwritten_siblings(trace.events)):
+        summary.append("siblings whose writes are missing are assumed to have contexts that fit")
+        data["unwritten_siblings"] = unwritten
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
     if (summary or matching.send_of) and unmatched and "unexplained" not in data:
         summary.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")

@@ -339,3 +339,41 @@ def test_version_of_a_write_that_may_be_unrecorded_is_unknown():
     assert outcome_of(first, read) == "rejected"
     assert outcome_of(first, {"node": "a", "f": "put"}, read) == "unknown"
     assert outcome_of(read) == "unknown"
+
+
+OWN = {"node": "a", "f": "put", "dot": ["a", 5], "vv_context": {"b": 2}}
+
+
+def relayed(context: dict[str, int], *siblings: list[Any]) -> list[dict[str, Any]]:
+    """A message brings a write that is not recorded."""
+    sent = {"node": "d", "kind": "send", "msg": "m", "dot": ["c", 1], "vv_context": context}
+    return [OWN, sent, {"node": "a", "kind": "recv", "msg": "m", "siblings": list(siblings)}]
+
+
+@pytest.mark.parametrize(
+    ("events", "exit_code"),
+    [
+        ([{**OWN, "siblings": [["a", 1]]}], 1),
+        ([OWN, {"node": "a", "siblings": [["b", 2]]}], 1),
+        ([OWN, {"node": "a", "siblings": [["b", 3]]}], 0),
+        ([OWN, {"node": "a", "siblings": [["a", 6]]}], 0),
+        ([{"node": "a", "f": "get", "vv": {"b": 2}}, {"node": "a", "siblings": [["b", 1]]}], 1),
+        ([{"node": "a", "f": "get", "vv": {"b": 2, "c": 1}}, {"node": "a", "siblings": [["b", 2]]}], 0),
+        (relayed({"a": 5, "b": 2}, ["a", 5], ["c", 1]), 1),
+        (relayed({"a": 5, "b": 2}, ["c", 1]), 0),
+        (relayed({}, ["c", 1]), 1),
+        (relayed({}, ["a", 5], ["c", 1]), 0),
+        ([*relayed({})[:2], {"node": "e", "kind": "send", "msg": "n", "dot": ["c", 1], "vv_context": {"a": 5}}], 1),
+    ],
+)
+def test_gaps_excuse_only_what_a_missing_write_can_explain(events: list[dict[str, Any]], exit_code: int) -> None:
+    assert dscheck.verify([{"format": "dscheck-trace/1", "gaps": True}, *events]).exit_code() == exit_code
+
+
+@pytest.mark.parametrize("is_recorded", [False, True])
+def test_an_acceptance_names_siblings_without_a_write(is_recorded: bool) -> None:
+    stores = [[["a", 5]]] if is_recorded else [[["c", 1]], [["a", 5], ["c", 1]]]
+    events = [OWN, *({"node": "a", "siblings": siblings} for siblings in stores)]
+    (result,) = dscheck.verify([{"format": "dscheck-trace/1", "gaps": True}, *events]).traces
+    assert result.outcome is ACCEPTED
+    assert ("contexts that fit" in " ".join(result.assumptions)) != is_recorded
