@@ -31,7 +31,7 @@ from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.formats.fields import KINDS
 from dscheck.traces.formats.readers import read_traces
-from dscheck.traces.formats.readers.json_lines import FORMAT, header_in
+from dscheck.traces.formats.readers.json_lines import FORMAT, header_in, with_unread_zeros, zeros_in
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.writers import json_lines
 
@@ -103,11 +103,12 @@ class TraceRecorder:
             header["nodes"] = list(map(text_of_name, nodes))
         elif nodes is not None:
             warnings.warn(f"nodes={nodes!r} is ignored; pass a list of names", stacklevel=2)
+        self._zeros = zeros_in(header, Place(name, 1))
         parsed = _parsed_header({field: header.pop(field) for field in _PARSED_FIELDS if field in header})
         if initial and parsed.initial:
             raise ValueError("`init` and `initial` are the same header field; pass only one of the two")
         initial = self._snapshots.of(dict(initial or parsed.initial))
-        other = {"recorder": True, **parsed.other, **header}
+        other = {"recorder": True, **parsed.other, **header, **dict.fromkeys(self._zeros, 0)}
         self._header = replace(parsed, order=order, spec=spec, initial=initial, other=other)
         self._confused = ConfusedValues(initial.get("value"), is_streamed=stream_to is not None)
         self._lock_names: WeakKeyDictionary[object, str] = WeakKeyDictionary()
@@ -321,7 +322,8 @@ class TraceRecorder:
                 for name in sorted(self._snapshots.classes)
             )
         header = replace(self._header, nodes=tuple(dict.fromkeys((*self._header.nodes, *nodes_in(events)))))
-        return Trace(self._name, "recorded", "it comes from a TraceRecorder", header, events, notes)
+        trace = Trace(self._name, "recorded", "it comes from a TraceRecorder", header, events, notes)
+        return with_unread_zeros(trace, self._zeros)
 
     def save(self, path: str | PathLike[str]) -> None:
         """Write the events so far to a file in the native format."""

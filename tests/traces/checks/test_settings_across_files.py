@@ -180,3 +180,15 @@ def test_an_order_that_comes_after_joining_is_named(tmp_path: Path) -> None:
     verify(tmp_path, {"t.1": [recv("1")], "t": [send("1")]})
     report = dscheck.verify(dscheck.read_trace(sorted(tmp_path.iterdir())), order="causal")
     assert "--order causal is not used" in " ".join(report.traces[0].notes)
+
+
+@pytest.mark.parametrize("field", ["delay", "clock"])
+def test_a_zero_in_place_of_bounds_is_doubted_for_a_recorder_too(tmp_path: Path, field: str) -> None:
+    settings: dict[str, Any] = {field: 0}
+    recorder = dscheck.TraceRecorder(**settings)
+    recorder.receive("b", recorder.send("a", "b", "ping"))
+    recorder.save(tmp_path / "t.jsonl")
+    for source in (recorder, tmp_path / "t.jsonl"):
+        report = dscheck.verify(source)
+        assert report.exit_code() == 3
+        assert "sets no bound" in " ".join(str(report).split())

@@ -187,7 +187,7 @@ class _NativeReader:
                 header = _header({**record, "clock": {**clock, "unit": self._options.times.unit}}, place)
             self._finish_execution()
             self._start_execution(header)
-            self._zeros = {name: place for name in _BOUNDS if type(record.get(name)) in (int, float)}
+            self._zeros = zeros_in(record, place)
             return
         if "node" not in record and self._header is None and len(self.events) and is_from_logger(record):
             watch_for_header(record, number, self._skipped)
@@ -270,7 +270,7 @@ class _NativeReader:
         trace = replace(trace, declared_nodes=declared.nodes)
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
-        self._traces.append(self._skipped.attach_to(_with_unread_zeros(trace, self._zeros)))
+        self._traces.append(self._skipped.attach_to(with_unread_zeros(trace, self._zeros)))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
 
 
@@ -281,7 +281,12 @@ def _can_be_sorted(events: Sequence[Event], header: TraceHeader) -> bool:
     )
 
 
-def _with_unread_zeros(trace: Trace, zeros: Mapping[str, Place]) -> Trace:
+def zeros_in(header: Mapping[str, Any], place: Place) -> dict[str, Place]:
+    """Return the fields of a valid header that are 0 instead of an object, with its location."""
+    return {name: place for name in _BOUNDS if type(header.get(name)) in (int, float)}
+
+
+def with_unread_zeros(trace: Trace, zeros: Mapping[str, Place]) -> Trace:
     """Report a header field such as `"delay": 0`, which may be meant as a bound, but sets none."""
     for name, place in zeros.items():
         text = f"`{name}` of the header ({place}) is not an object, so it sets no bound."
