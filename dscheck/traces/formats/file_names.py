@@ -36,7 +36,8 @@ def node_of_file(path: str, other_paths: Collection[str] = ()) -> str:
     distinctive = [
         part for depth, part in enumerate(directory) if any(other[depth : depth + 1] != (part,) for other in namesakes)
     ]
-    if not distinctive or len(namesakes) < len(names):
+    is_like_parent = distinctive == [name] and directory[:-1] in namesakes  # raft/raft.log next to raft.log
+    if not distinctive or is_like_parent or len(namesakes) < len(names):
         distinctive.append(name)  # one directory may hold the logs of several nodes
     return "/".join(distinctive)
 

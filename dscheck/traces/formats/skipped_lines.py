@@ -31,10 +31,10 @@ _OTHER_FIELD = KeywordPattern(
 )
 _DETAIL = KeywordPattern(
     ["lc", "vc", "vv", "vars.", "return"],
-    rf"{_FIELD_START}(?:lc{ASSIGNED}\d|(?:vc|vv|hlc){ASSIGNED}[\[{{]|vars\.\w++="
+    rf"{_FIELD_START}(?:lc{ASSIGNED}\d|(?:vc|vv|hlc){ASSIGNED}[\[{{]|vars\.\w++ ?="
     rf"|call{ASSIGNED}\d.{{0,500}}\breturn{ASSIGNED}\d)",
 )
-_ACTION = KeywordPattern(["action"], r"""(?<![\w.-])action(?:=|["']:) *+["']?\w++(?!=)""")
+_ACTION = KeywordPattern(["action"], r"""(?<![\w.-])action(?: ?=|["']:) *+["']?\w++(?!=)""")
 # The keys of a step. Prose uses some of them too.
 STEP_KEY = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|["']: ?)""")
 # Loggers and collectors word their losses in many ways, so any such verb next to a number of lines counts.

@@ -202,6 +202,7 @@ class FieldMapping:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.fields}
         node = str(native.get("node", ""))
+        pairs = getattr(of, "following", ())  # Those before a JSON object have no types.
         objects = _Objects(native, defaults, of)
         is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
         for rule in self.rules:
@@ -219,7 +220,7 @@ class FieldMapping:
                 rule.lines[0].drops_null = True
                 continue
             if value.__class__ is str:
-                value = typed(rule.name, value, written_as_text=of_texts)
+                value = typed(rule.name, value, written_as_text=of_texts or rule.lines[0].path in pairs)
             if "." in rule.name:
                 objects.set_entry(rule.name, value)
             elif rule.name in OBJECT_FIELDS:

@@ -90,8 +90,8 @@ class MappedReader:
         # In a table without results, one column holds the arguments of writes and the results of reads.
         fields = {*(rule.name for rule in self.mapping.rules), *(field for _, field in columns)}
         self._value_is_result = bool(columns) and "result" not in fields
-        self._ambiguities = Ambiguities(self.mapping, self._spellings)
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
+        self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
         self._reading = GuessedReading(self.mapping, has_spec=has_spec)
         self._file = file
         self._options = options

@@ -18,6 +18,7 @@ from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, plain_lines
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
+    VECTOR_CLOCKS,
     add_known_spellings,
     is_from_logger,
     is_timed_history,
@@ -132,6 +133,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     mapped_keys = reader.mapping.source_keys
     mapped = _MappedMembers(reader.mapping)
     skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
+    clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
     for number, prefix, text in lines(source, skipped):
         if not text or text.isspace():
@@ -156,7 +158,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         place = Place(source.name, number)
         _watch_for_header(record, number, reader)
         add_known_spellings(record, mapped_keys)
-        if isinstance(record, TextRecord) and mapped.hides_event(text, record):
+        if mapped.hides_event(text, record) if isinstance(record, TextRecord) else record.label in clocks:
             skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
         if reader.mapping.is_partial:
             if str(record.get("format")).startswith(FORMAT_FAMILY) and lines is not _array_elements:

@@ -7,8 +7,10 @@ from typing import Any
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.log_fields import (
     LEVEL_KEYS,
+    VECTOR_CLOCKS,
     ZONE_KEYS,
     aliases_in,
     is_interpreted,
@@ -41,6 +43,8 @@ _NEAR_PAIR = lazy_pattern(
 )
 _NAMES = ("node", "client", "key", "lock")
 _IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
+_IN_PROSE = ("peer", "action")  # Messages have these words before a colon.
+_SPELLINGS = {"msg": ["msg_id", "message_id", "msgId", "messageId"]}
 _TIMES = ("ts", "call", "return")
 _MAX_LISTED = 10
 
@@ -48,7 +52,9 @@ _MAX_LISTED = 10
 class Ambiguities:
     """Examines the events of one log, in order."""
 
-    def __init__(self, mapping: FieldMapping, spellings: Spellings) -> None:
+    def __init__(self, mapping: FieldMapping, spellings: Spellings, *, has_spec: bool) -> None:
+        self._step_fields = ("lc", *VECTOR_CLOCKS, *(["action"] if has_spec else []))
+        self._prefixes = (SPEC_VALUES if has_spec else ("vars.",)) if mapping.is_partial else ()
         self._spellings = spellings
         self._source_paths = mapping.source_paths
         self._is_partial = mapping.is_partial
@@ -58,8 +64,8 @@ class Ambiguities:
         self._kind_keys = _paths_of(mapping, "kind") or ["kind"]
         self._time_keys = _paths_of(mapping, *_TIMES) or _TIMES
         self._keys = {
-            field: _paths_of(mapping, field) or ([field] if mapping.is_partial else [])
-            for field in ("lc", "peer", "key", "value", "result")
+            field: _paths_of(mapping, field) or (_SPELLINGS.get(field, [field]) if mapping.is_partial else [])
+            for field in (*self._step_fields, "msg", "peer", "key", "value", "result")
         }
         self._action_keys = _paths_of(mapping, "action") or ["action"]
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
@@ -145,18 +151,23 @@ class Ambiguities:
     def _near_pair(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
         """Find a field that an event lacks in the text outside its pairs."""
         kind, text = native.get("kind"), str(logged[TEXT])
-        fields = ["lc"]
+        fields = self._step_fields
         if kind in ("send", "recv", "invoke"):  # A completion has the key of its invocation.
-            fields.append("key" if kind == "invoke" else "peer")
+            fields += ("key",) if kind == "invoke" else ("peer", "msg")
         if kind == "ok" and "value" not in native and str(native.get("f")) not in self._take_arguments:
             fields += ("value", "result")
         wanted = {key: field for field in fields if field not in native for key in self._keys[field] if key in text}
-        if wanted or (self._is_partial and text.count("vars.") > len(native.get("vars", ()))):
+        label = logged.label if isinstance(logged, LogRecord) else ""
+        if (label in wanted and wanted[label] not in _IN_PROSE) or label.startswith(self._prefixes):
+            return f"{label} {{...}}"
+        if wanted or any(text.count(prefix) > len(native.get(prefix[:-1], ())) for prefix in self._prefixes):
             for pair, key, sign in _NEAR_PAIR.findall(text):
-                field = wanted.get(key) or (key.startswith("vars.") and "vars")
-                # Prose names peers after a colon, and `_cut_value` compares the words after an empty value.
+                field = wanted.get(key) or (key.startswith(self._prefixes) and "vars")
+                if field in VECTOR_CLOCKS and "[" not in pair and "{" not in pair:
+                    continue
+                # `_cut_value` compares the words after an empty value.
                 is_padded = sign == "= " and field not in ("value", "result")
-                if field and (field, sign[0]) != ("peer", ":") and (key not in logged or is_padded):
+                if field and not (field in _IN_PROSE and sign == ":") and (key not in logged or is_padded):
                     return str(pair)
         return ""
 

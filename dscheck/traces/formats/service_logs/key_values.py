@@ -12,9 +12,8 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 
 SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a value, and so differs from an empty one
 _WORD = lazy_pattern(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
-_PAIR = lazy_pattern(
-    rf"""(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:("(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+')|({_WORD.pattern}))"""
-)
+_QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
+_PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:({_QUOTED})|({_WORD.pattern}))")
 _ONLY_PAIRS = lazy_pattern(r'(?:[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|\S*+)\s*+)*+')
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain.
@@ -24,7 +23,8 @@ _REPR = lazy_pattern(r"<[A-Za-z_](?:[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode
 _STRUCT = lazy_pattern(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
 _SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
 # In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
-_PADDED_VALUE = lazy_pattern(r"\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
+# Quoted values are passed over.
+_PADDED_VALUE = lazy_pattern(rf"(?<==)(?:{_QUOTED})|\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
 _NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")
 _AFTER_QUOTE = " \t,;:.)]}>"
 _MAX_BRACKETED = 2000  # characters
@@ -48,7 +48,7 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
         DamagedLine: a quoted value is not closed.
     """
     if "= " in text:
-        text = _PADDED_VALUE.sub(r"\1=", text)
+        text = _PADDED_VALUE.sub(lambda match: f"{match[1]}=" if match[1] else match[0], text)
     spans = _SPANS.match(text) if "}:" in text else None
     spans_end = spans.end() if spans else 0
     brackets: _Brackets | None = None

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, Place
 from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text, uninterpreted_text
+from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import ASSIGNED
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
@@ -25,8 +26,9 @@ _MENTIONS_LEADER = lazy_pattern(_LEADER, re.IGNORECASE)
 _CLAIM = KeywordPattern(
     [*_LEADER_WORDS, "won"],
     rf"""(?<![\w.-])(?<!not[ ])(?:
-        (?:(?:new|next|to|raft|current|node|my|self)[_.]?)?(?:role|state|status|mode){ASSIGNED}(?:some\()?{ROLE_PREFIX}{_LEADER}\b
-        | (?:is_?)?{_LEADER}{ASSIGNED}true\b | is_?{_LEADER}{ASSIGNED}(?:1|yes)\b
+        (?:(?:new|next|to|raft|current|node|my|self)[_.-]?)?(?:role|state|status|mode){ASSIGNED}
+          (?:some\()?{ROLE_PREFIX}{_LEADER}(?:_?state|_?role)?\b
+        | (?:is[_-]?)?{_LEADER}{ASSIGNED}true\b | is[_-]?{_LEADER}{ASSIGNED}(?:1|yes)\b
         | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){_LEADER}\b
         | from=(?:{ROLE_WORDS})[ ].{{0,200}}?\bto={_LEADER}\b
         | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{_LEADER}\b(?![ ]\w*\d|:)
@@ -61,7 +63,7 @@ def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     """Return the words by which a record announces a leader although its role does not, or an empty string."""
     if _has_leader_role(native):
         return ""
-    match = _CLAIM.search(uninterpreted_text(logged).lower())
+    match = _CLAIM.search(uninterpreted_text(logged, (FILE,)).lower())
     return match[0] if match else ""
 
 

@@ -25,6 +25,7 @@ EVENT_FIELDS = frozenset(
     {"role", "term", "lock", "hold", "kind", "f", "action", "vars", "vars_before", "seq"}
     | {"vc", "lc", "hlc", "vv", "dot", "vv_context", "siblings"}
 )
+VECTOR_CLOCKS = ("vc", "vv", "hlc")  # those whose values are in brackets
 ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking|replica|secondary|slave|standby|backup"
 # How enumerations are printed: <Mode.LEADER: 2>, raft::State::Leader, RAFT_STATE_LEADER
 ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"

@@ -41,7 +41,13 @@ _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|seve
 LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
 _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
-_FIELD_WITH_COLON = lazy_pattern(r"_?(?:role|state|hold|kind):\s*+\w++(?!=)", re.IGNORECASE)
+# A field that would be taken for the name of a logger. The value decides for the keys in the group.
+_FIELD_WITH_COLON = lazy_pattern(
+    r"(_?(?:role|state|hold|kind):)\s*+\w++(?!=)|(?:is_?)?(?:leader|master|primary):\s*+true\b|lc:\s*+\d++(?!\S)"
+    r"""|(?:vc|vv|hlc):\s*+[\[{](?:(?:["'][\w.-]++["']: ?)?\d++,? ?)++[\]}]""",
+    re.IGNORECASE,
+)
+_LABEL = lazy_pattern(r"(?<![\w.-])([\w.]++) ?(?:=>|[=:]) *+\Z")
 _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
@@ -65,6 +71,7 @@ class LogRecord(dict[str, Any]):
         line: the text of the record, unless all of it is an object.
         own_time: the timestamp at the start of that text, which a collector's may have replaced.
         unparsed: the rest of that text from the start of an object that could not be parsed.
+        label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
@@ -73,6 +80,7 @@ class LogRecord(dict[str, Any]):
     line = ""
     own_time = ""
     unparsed = ""
+    label = ""
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
@@ -194,7 +202,10 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
     if is_pair and _DATA_KEY.fullmatch(key):  # value=v1:{"id": 7}
         rest = ""
     if rest and (record := _object(rest)) is not None:
-        before = _text_record(preamble, head.rstrip())
+        before = _text_record(preamble, head := head.rstrip())
+        label = _LABEL.search(head) if head.endswith(("=", ":", ">")) else None
+        if label and record.keys().isdisjoint((label[1], "value")):
+            record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
         record.following, record.repeated = before.following, before.repeated
         for key, value in before.items():
@@ -258,7 +269,7 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
         elif not has_level and (match := LEVEL.match(line, position)):
             has_level = True
         elif LOGGER not in fields and (match := _NAME.match(line, position)):
-            if (field := _FIELD_WITH_COLON.match(line, position)) and resembles_event(field[0]):
+            if (field := _FIELD_WITH_COLON.match(line, position)) and (not field[1] or resembles_event(field[0])):
                 return fields, line[message_start:]
             fields[LOGGER] = match[1] or match[2]
             if match[0].strip() == fields[LOGGER]:  # a bare word may also be the first word of the message

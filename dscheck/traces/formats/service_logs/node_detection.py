@@ -6,6 +6,7 @@ One key is chosen for the whole file. Choosing per line could give one node two 
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_fields import normalized
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -37,8 +38,11 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
     """
     spelling = {normalized(key): key for record in events for key in record}
     explicit = [spelling[key] for key in (*_NODE_KEYS, CONTAINER) if key in spelling]
-    if "node" not in spelling and all("f" in record or "lock" in record for record in events):
-        explicit = [spelling[key] for key in _CLIENT_KEYS if key in spelling] + explicit
+    clients = [spelling[key] for key in _CLIENT_KEYS if key in spelling and "node" not in spelling]
+    if all("f" in record or "lock" in record for record in events):
+        explicit = clients + explicit
+    elif all(str(record.get("kind")).lower() in OPERATION_KINDS for record in events):  # A completion may omit `f`.
+        explicit = [key for key in clients if len(_names(events, key)) > 1] + explicit
     for key in explicit:
         if all(record.get(key) is not None for record in events):
             return key
