@@ -246,10 +246,17 @@ def test_a_skipped_line_with_the_columns_of_an_operation_prevents_acceptance(lin
     assert dscheck.verify(file).outcome == "unknown"
 
 
-@pytest.mark.parametrize("columns", ["\t1", "1;2"])
-def test_the_column_of_a_value_is_not_empty_and_has_no_comment(columns: str) -> None:
+@pytest.mark.parametrize("columns", ["1;2", "\t1;2"])
+def test_the_column_of_a_value_has_no_comment(columns: str) -> None:
     with pytest.raises(TraceError, match="one function and one value"):
         read("\n".join([*WRITTEN, "2\t:invoke\t:read\tnil", f"2\t:ok\t:read\t{columns}\n"]))
+
+
+@pytest.mark.parametrize(("value", "expected"), [("1", "accepted"), ("7", "rejected")])
+def test_columns_may_be_aligned_with_several_tabs(value: str, expected: str, tmp_path: Path) -> None:
+    lines = [*WRITTEN, "2\t:invoke\t:read\t\tnil", f"2\t:ok\t:read\t\t{value}", ""]
+    (file := tmp_path / "jepsen.log").write_text("\n".join(lines))
+    assert dscheck.verify(file).outcome == expected
 
 
 @pytest.mark.parametrize("cut", ["2\t", "2\t:o", "2\t:ok"])

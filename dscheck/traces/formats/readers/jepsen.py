@@ -132,7 +132,7 @@ _DAMAGED = lazy_pattern(
 )
 _SECOND_OPERATION = lazy_pattern(rf"{_COLUMNS}|{_LOGGED}:?[\w-]+\s+:(?:invoke|ok|fail|info)\s")
 _SPLIT_NUMBER = lazy_pattern(r"\S+\s+-?[\d.]+[,\s]+-?\d")  # Without tabs, other text after a value may be an error.
-_UNREAD_COLUMN = lazy_pattern(r'[^\t]+\t(?: *\t|[^\s";\\]+;)')  # EDN would skip an empty value, or the rest of one
+_UNREAD_COLUMN = lazy_pattern(r'[^\t]+\t\s*[^\s";\\]+;')  # EDN would take the rest of the value for a comment
 _MAX_CACHED_LENGTH = 40
 _ANY_LOGGER = r"\t[A-Z]+\t\[[^]\n]*\] jepsen\.[\w.-]+: "  # the first operation may come much later
 _LOG_SIGNATURE = lazy_pattern(
