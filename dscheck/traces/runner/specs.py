@@ -315,14 +315,16 @@ class TraceSpecs:
         It does if it is a sequential object, and either has all recorded operations or the trace has nothing but
         operations. In the latter case, so does a spec that cannot be loaded: a built-in model must not replace it.
         """
-        own = [event for event in trace.events if event.node.lstrip(":") != FAULT_INJECTOR]
-        used = {str(event.function or event.action).lstrip(":").lower() for event in own if event.kind == "invoke"}
-        steps = any(event.kind in ("internal", "send", "recv") for event in own)
+        own = [row for row in packed(trace.events).rows() if row.node.lstrip(":") != FAULT_INJECTOR]
+        used = {str(row.function or row.action).lstrip(":").lower() for row in own if row.kind == "invoke"}
+        if not used:
+            return False
+        steps = any(row.kind in ("internal", "send", "recv") for row in own)
         try:
             functions = self.object_of(path, trace, file).functions
         except (OSError, SpecError) as error:
-            return bool(used) and not steps and not isinstance(error.__cause__, NotAnObject)
-        return bool(used) and (used <= functions or not steps)
+            return not steps and not isinstance(error.__cause__, NotAnObject)
+        return used <= functions or not steps
 
     def _read(self, path: str) -> CheckedSpec:
         if path not in self._specs:
