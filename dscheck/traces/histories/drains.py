@@ -71,7 +71,9 @@ def drain_steps(operations: OperationTable) -> list[list[int]]:
     is_step = events.map_rows(lambda row: row.function in DRAIN, bool)[operations.calls] & (operations.outcomes == OK)
     steps: dict[str, list[int]] = {}
     for index in np.flatnonzero(is_step).tolist():
-        steps.setdefault(str(events[operations.calls.item(index)].op).partition(_STEP)[0], []).append(index)
+        drain, separator, _ = str(events[operations.calls.item(index)].op).partition(_STEP)
+        if separator:  # Otherwise it is a recorded `drain` that was renamed.
+            steps.setdefault(drain, []).append(index)
     return list(steps.values())
 
 

@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 
+from dscheck.traces.checks.histories import Conventions
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from tests.support.history_traces import history_trace, sequential_trace
@@ -118,3 +119,11 @@ def test_indeterminate_drain_may_have_a_field_on_only_one_event(fields):
     trace = history_trace(*lines)
     events = [replace(event, **fields) if at == 4 else event for at, event in enumerate(trace.events)]
     assert check(replace(trace, events=tuple(events))).outcome is ACCEPTED
+
+
+def test_renamed_drains_with_equal_ids_are_not_steps_of_one_drain():
+    lines = [("a", kind, "enqueue", value) for value in (1, 2) for kind in ("invoke", "ok")]
+    lines += [(client, "invoke", "drain", None) for client in "bc"] + [("b", "ok", "drain", 2), ("c", "ok", "drain", 1)]
+    trace = history_trace(*lines)
+    trace = replace(trace, events=tuple(replace(event, op="1") for event in trace.events))
+    assert check(trace, conventions=Conventions({"drain": "dequeue"})).outcome is ACCEPTED
