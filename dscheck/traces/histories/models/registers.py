@@ -102,7 +102,8 @@ def extended_scalar(initial: State, calls: Sequence[Call]) -> Hashable:
             if first in scalars or (pieces and isinstance(first, str) and second not in pieces):
                 return value
     # Most stores would concatenate instead, so that a comparison with the resulting text must succeed.
-    heads = {str(value) for value in scalars | pieces if elements != pieces or not isinstance(value, str)}
+    appends_only_text = elements == pieces
+    heads = {str(value) for value in scalars | pieces if not (appends_only_text and isinstance(value, str))}
     lengths = set(map(len, heads))
     missed = (call.argument[0] for call in comparisons if not call.result)
     texts = ((old, str(old)) for old in missed if isinstance(old, str | int | float))
