@@ -546,9 +546,8 @@ def _counts(
 
 
 def _tests_absence(part: Partition) -> bool:
-    """Whether a read of null tests something. A missing field also gives null, but not within a micro-operation."""
-    has_values = part.object is MULTI_REGISTER or any(operation.argument is not None for operation in part.operations)
-    return has_values and any(
+    """Whether a read of null could have been stale. Null is also what a missing field gives, so a value must occur."""
+    return any(operation.argument is not None for operation in part.operations) and any(
         operation.outcome == "ok" and part.object.observed(operation, part.assumed) for operation in part.operations
     )
 

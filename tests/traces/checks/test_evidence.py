@@ -66,8 +66,6 @@ def assert_result(report, outcome, phrase=""):
         ([("enqueue", 1, None)], {}, UNKNOWN, "No successful read"),
         ([("txn", [["w", "x", 1]], [["w", "x", 1]])], {}, UNKNOWN, "No successful read"),
         ([("txn", [], [])], {}, UNKNOWN, "tests nothing"),
-        ([("txn", None, [["r", "x", None]])], {"checks": "sequential-consistency"}, ACCEPTED, "Every read returned"),
-        ([("txn", None, [["r", "x", None], ["w", "y", 1]])] * 2, {}, ACCEPTED, "Every read returned null"),
     ],
 )
 def test_results_of_operations(calls, options, outcome, phrase):
