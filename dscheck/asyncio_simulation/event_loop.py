@@ -195,7 +195,9 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             if not self._early_timers:
                 self._drop_finished()
         finally:
-            self._generator_hooks = sys.get_asyncgen_hooks()
+            # The collector does not track this named tuple, so keeping it would keep the loop alive forever.
+            first_iteration, finalizer = sys.get_asyncgen_hooks()
+            self._generator_hooks = (first_iteration, finalizer)
             asyncio._set_running_loop(None)
 
     def _drop_finished(self) -> None:

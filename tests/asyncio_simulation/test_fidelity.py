@@ -4,6 +4,7 @@ import asyncio
 import contextvars
 import copy
 import errno
+import gc
 import inspect
 import math
 import os
@@ -17,6 +18,7 @@ import sys
 import tempfile
 import threading
 import time
+import weakref
 from contextlib import ExitStack, closing, nullcontext
 from decimal import Decimal
 from functools import partial
@@ -956,3 +958,14 @@ def test_a_pass_states_how_a_node_starts():
         assert (time.monotonic(), len(contextvars.copy_context())) == (0, 0)
 
     assert "at the start: no context variables, and a monotonic time of 0" in str(explore_node(main))
+
+
+def test_the_loops_of_finished_runs_are_freed():
+    loops = []
+
+    async def main(_):
+        loops.append(weakref.ref(asyncio.get_running_loop()))
+
+    explore_node(main, samples=5)
+    gc.collect()
+    assert not any(loop() for loop in loops[:-1])

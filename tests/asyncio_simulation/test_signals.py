@@ -206,6 +206,7 @@ async def main(node):
         pass
 
 assert os.getpgrp() == os.getpid()
+signal(SIGINT, default_int_handler)  # A background job of a shell inherits SIG_IGN.
 alarm(1000)
 for code in {!r}:
     try:
