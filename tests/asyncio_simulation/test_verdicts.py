@@ -1111,3 +1111,10 @@ def test_the_initial_value_of_operations_is_no_variable_of_the_spec(tmp_path):
     assert explore(5).checks == ("conformance", "linearizability")
     with pytest.raises(SimulationFailure, match="rejected by linearizability"):
         explore(6)
+
+
+def test_a_field_for_another_check_may_also_be_a_variable_of_the_spec(tmp_path):
+    (spec := tmp_path / "win.dsc").write_text(WIN.replace("    action", "    var term: 0..2? = 2\n    action", 1))
+    result = explore_events({"A": [{"action": "win", "vars": {"term": 2}}, LEADER]}, spec)
+    assert result.checks == ("conformance", "single-leader")
+    assert "left to other checks, if any: the field `term`" in " ".join(str(result).split())

@@ -10,6 +10,7 @@ from dscheck.traces.conformance.event_classes import NATIVE_FIELDS, EventClasses
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.steps import persistent_kinds
 from dscheck.traces.event_descriptions import listed_values
+from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.wording import counted
@@ -109,41 +110,61 @@ def coverage_of(grouped: GroupedSteps) -> Coverage:
     return Coverage(actions, messages, len(grouped.links.linked), arguments, variables, quiet, blank)
 
 
-def unread_fields(
+def partly_read_fields(
     classes: EventClasses, system: System, ignored: Collection[str], *, is_generated: bool
 ) -> Iterator[str]:
-    """Describe the fields that never reach the comparison of steps, except those of the `ignored` actions.
+    """Describe the fields that are left to other checks: those of operations, and those also in `args` or `vars`.
 
-    These are the fields of operation events, which are not steps, reserved fields that the spec names too, and the
-    `key` and `value` of steps if it does not. That some events have a name in `args` or `vars` says nothing about
-    the field in others, unless the trace `is_generated` or the field is their position or time.
+    That some events have a name in `args` or `vars` says nothing about the field in others, unless the trace
+    `is_generated` or the field is their position or time.
     """
-    events = [event for event in classes.representatives.values() if event.action not in ignored]
-    recorded = {name for event in events for name in (*event.arguments, *event.before, *event.variables)}
-    if not is_generated:
-        recorded &= {"seq", "src", "ts"}
+    events = _examined(classes, ignored)
+    names = set() if is_generated else _recorded_names(events) - {"seq", "src", "ts"}
+    yield from (text for name, text in _shadowed_fields(classes, system, events) if name in names)
+    if any(event.kind in OPERATION_KINDS for event in events):
+        yield "`f`, `key` and `value` of operation events"
+
+
+def _examined(classes: EventClasses, ignored: Collection[str]) -> list[Event]:
+    return [event for event in classes.representatives.values() if event.action not in ignored]
+
+
+def _recorded_names(events: Sequence[Event]) -> set[str]:
+    return {name for event in events for name in (*event.arguments, *event.before, *event.variables)}
+
+
+def _shadowed_fields(classes: EventClasses, system: System, events: Sequence[Event]) -> Iterator[tuple[str, str]]:
+    """Yield the names of the spec that mean something else as fields of an event, each with a description."""
     implicit = dict.fromkeys(one.name.rpartition(".")[2] for one in system.variables if one.role in ("clock", "timer"))
     plain = (name for name in implicit if name not in classes.flat_names and classes.has_other_field(name))
     for name in (*classes.reserved_names, *plain):
-        if name not in recorded:
-            yield f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
+        yield name, f"the field `{name}` with the spec's `{name}` (record that in `args` or `vars`)"
+    optional = (one.name.rpartition(".")[2] for one in system.variables if isinstance(one.domain, Optional))
+    for name in optional:
+        # Readers take a null there for a missing field.
+        if name in NATIVE_FIELDS and any(name not in event.variables for event in events):
+            yield name, f"the field `{name}` where it is null (record that in `vars`)"
+
+
+def unread_fields(classes: EventClasses, system: System, ignored: Collection[str]) -> Iterator[str]:
+    """Describe the fields that never reach the comparison of steps, except those of the `ignored` actions.
+
+    These are the fields of operation events, which are not steps, reserved fields that the spec names too, and the
+    `key` and `value` of steps if it does not.
+    """
+    events = _examined(classes, ignored)
+    recorded = _recorded_names(events)
+    yield from (text for name, text in _shadowed_fields(classes, system, events) if name not in recorded)
     for name in classes.foreign_names:
         yield f"the plain field `{name}`, whose prefix is not a node with events"
     for name in dict.fromkeys(name for rule in system.rules for name in (*rule.field_names, rule.sender_name)):
         if name and name not in classes.flat_names and classes.has_other_field(name):
             yield f"the plain field `{name}`, which is only a handler's name for a sender or a message field"
-    optional = (one.name.rpartition(".")[2] for one in system.variables if isinstance(one.domain, Optional))
-    for name in optional:
-        # Readers take a null there for a missing field.
-        if name in NATIVE_FIELDS and name not in recorded and any(name not in event.variables for event in events):
-            yield f"the field `{name}` where it is null (record that in `vars`)"
     is_step = kinds_of(classes.events, ("internal", "send", "recv"))
     for name in ("key", "value"):
         if name not in classes.flat_names and (is_step & marks_of(classes.events, name)).any():
             yield f"the field `{name}`, which is no variable or argument of the spec"
     flat_names = [name for name in classes.flat_names if name not in ("key", "value")]  # Operations have their own.
-    if any(event.kind in OPERATION_KINDS for event in events):
-        yield "`f`, `key` and `value` of operation events"
     for event in events:
         if event.kind in OPERATION_KINDS:
             if event.action is not None:
