@@ -201,3 +201,9 @@ def test_the_page_of_an_interrupted_verification_says_so():
     report = dscheck.verify(Path(__file__).parents[2] / "traces/write_skew.jsonl")
     assert "Interrupted" not in report_as_html(report)
     assert "Interrupted" in report_as_html(replace(report, interrupted=True))
+
+
+def test_a_long_title_fits_the_picture():
+    # Ten of these letters are 176.5 pixels wide in DejaVu Sans Bold at 16 pixels.
+    root = ElementTree.fromstring(svg_document([replace(picture(DRAWN[0]), title="W" * 200)]))
+    assert float(root.get("width")) >= 20 * 176.5

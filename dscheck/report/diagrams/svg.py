@@ -4,6 +4,7 @@ Elements carry CSS classes instead of colours, so standalone files and the HTML 
 """
 
 from collections.abc import Iterator, Sequence
+from math import ceil
 
 from dscheck.report.diagrams.colours import standalone_style
 from dscheck.report.diagrams.dependency_cycle import CycleDrawing
@@ -16,13 +17,14 @@ from dscheck.report.diagrams.markup import element, escaped
 from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.diagrams.routes import Route
 from dscheck.report.diagrams.spacing import LINE, SIZE
-from dscheck.report.diagrams.text_measure import FONTS, text_width
+from dscheck.report.diagrams.text_measure import BOLD, FONTS, text_width
 from dscheck.report.text.run_ending import ending_text
 from dscheck.results.spacetime import Arrow
 from dscheck.results.verdict import Report
 from dscheck.traces.verdict import TraceReport
 
 _TITLE = 40  # Height of the title above a diagram.
+_TITLE_SIZE = 16  # Its font size, as in drawing.css.
 _HEAD_LENGTH = 9.0
 _HEAD_HALF = 4.0
 _CROSS = 5.5
@@ -68,7 +70,7 @@ def svg_document(pictures: Sequence[Figure]) -> str:
                 parts.append(element("text", {"class": "legend", "x": MARGIN, "y": y + 43}, escaped(legend)) + "\n")
         parts.append(element("g", {"transform": f"translate(0 {y + _TITLE:g})"}, "\n" + content) + "\n")
         y += _TITLE + size.height
-        width = max(width, size.width, MARGIN * 2 + 8.5 * len(picture.title))
+        width = max(width, size.width, MARGIN * 2 + ceil(BOLD * text_width(picture.title, _TITLE_SIZE)))
     head = {
         "xmlns": "http://www.w3.org/2000/svg", "class": "dscheck", "width": width, "height": y,
         "viewBox": f"0 0 {width:g} {y:g}", "role": "img", "font_size": SIZE,

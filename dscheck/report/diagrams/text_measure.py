@@ -8,6 +8,7 @@ from unicodedata import combining, east_asian_width
 from dscheck.report.text.columns import printable
 
 FONTS = "Helvetica, Arial, 'Liberation Sans', 'DejaVu Sans', sans-serif"
+BOLD = 1.12  # How much wider bold text is.
 _NARROW = frozenset("ijl|!.,:;'`I()[]{} ftr/\\-\"")
 _WIDE = frozenset("mwMW@%—…→←✗⟳")
 _OF_NARROW = 0.41

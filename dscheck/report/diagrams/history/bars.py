@@ -8,7 +8,7 @@ from functools import cache
 from math import ceil
 
 from dscheck.record import record
-from dscheck.report.diagrams.text_measure import text_width
+from dscheck.report.diagrams.text_measure import BOLD, text_width
 from dscheck.results.timeline import Timeline
 
 SIZE = 12  # Font size in pixels.
@@ -47,7 +47,7 @@ def bars_of(timeline: Timeline, step: int = _STEP) -> Bars:
     width_of = cache(lambda text: ceil(text_width(text, SIZE)))
     widths = [width_of(operation.text) for operation in operations]
     if timeline.impossible is not None:
-        widths[timeline.impossible] = ceil(widths[timeline.impossible] * 1.12)  # Its label is bold.
+        widths[timeline.impossible] = ceil(widths[timeline.impossible] * BOLD)
     lefts = [0] * len(operations)
     rights = [0] * len(operations)
     points: list[int | None] = [None] * len(operations)
