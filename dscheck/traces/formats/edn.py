@@ -41,6 +41,7 @@ _CONSTANTS = {"nil": None, "true": True, "false": False}
 _FLOAT = lazy_pattern(r"[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d{1,2})?M?")
 _MAX_DIGITS = 4000
 _MAX_DEPTH = 100
+_DEPTH_REMEDY = f"the limit is {_MAX_DEPTH} levels; look for brackets that are never closed"
 _MAX_FLOAT_LENGTH = 200  # characters; with a two-digit exponent, such a number is finite
 
 
@@ -86,7 +87,7 @@ def values(
     while True:
         token = match(text, position)
         if token is None:
-            raise _syntax_error(text, position, file, first_line, "not EDN")
+            raise _syntax_error(text, position, file, first_line, "not EDN", "check the quotes and escapes")
         kind = token.lastgroup
         assert kind is not None  # each alternative is a group
         position = token.end()
@@ -96,7 +97,7 @@ def values(
         if kind == "open":
             stack.append(_Open(written, start))
             if len(stack) > _MAX_DEPTH:
-                raise _syntax_error(text, start, file, first_line, "nested too deeply")
+                raise _syntax_error(text, start, file, first_line, "nested too deeply", _DEPTH_REMEDY)
             continue
         if kind == "discard":
             top.discards += 1
@@ -108,9 +109,10 @@ def values(
             break
         if kind == "close":
             if len(stack) == 1 or _CLOSES[top.bracket] != written:
-                raise _syntax_error(text, start, file, first_line, f"`{written}` closes nothing")
+                remedy = "remove it, or check the brackets before it"
+                raise _syntax_error(text, start, file, first_line, f"`{written}` closes nothing", remedy)
             if top.discards:
-                raise _syntax_error(text, start, file, first_line, "#_ has no value to discard")
+                raise _syntax_error(text, start, file, first_line, "#_ has no value to discard", "remove the #_")
             value = _closed(top, text, file, first_line)
             if top.bracket == "{" and 2 * len(value) < len(top.items):
                 entries = zip(top.items[::2], top.items[1::2], strict=True)
@@ -125,7 +127,7 @@ def values(
                 continue
         else:
             if kind == "number" and len(written) > _MAX_DIGITS:
-                raise _syntax_error(text, start, file, first_line, "the number has too many digits")
+                raise _syntax_error(text, start, file, first_line, "the number has too many digits", "quote it")
             value = _atom(kind, written)
             if kind == "character" or (kind == "atom" and value.__class__ is str and not _FLOAT.fullmatch(written)):
                 losses.append(Loss(written, _field(stack)))
@@ -140,8 +142,7 @@ def values(
             if top.bracket == "#{":
                 top.ends.append(position)
     if len(stack) > 1:
-        wrong = _syntax_error(text, stack[-1].start, file, first_line, f"`{stack[-1].bracket}` is never closed")
-        raise TraceError(wrong.place, wrong.message, CUT_OFF)
+        raise _syntax_error(text, stack[-1].start, file, first_line, f"`{stack[-1].bracket}` is never closed", CUT_OFF)
 
 
 def _field(stack: list[_Open]) -> Any:
@@ -164,7 +165,9 @@ def _closed(of: _Open, text: str, file: str, first_line: int) -> Any:
     if of.bracket != "{":
         return of.items
     if len(of.items) % 2:
-        raise _syntax_error(text, of.start, file, first_line, "a map has a key without a value")
+        raise _syntax_error(
+            text, of.start, file, first_line, "a map has a key without a value", "add the value, or nil"
+        )
     keys = of.items[::2]
     items = of.items[1::2]
     if all(isinstance(key, str) for key in keys):
@@ -186,8 +189,8 @@ def _require_distinct(of: _Open, text: str, file: str, first_line: int) -> None:
         )
         element = frozen(item), tuple(names)
         if element in seen:
-            wrong = _syntax_error(text, start, file, first_line, "a set repeats an element")
-            raise TraceError(wrong.place, wrong.message, "if the duplicate was observed, record a vector instead")
+            remedy = "if the duplicate was observed, record a vector instead"
+            raise _syntax_error(text, start, file, first_line, "a set repeats an element", remedy)
         seen.add(element)
 
 
@@ -221,8 +224,9 @@ def _unescaped(written: str) -> str:
     return _ESCAPE.sub(plain, written).encode("utf-16-le", "surrogatepass").decode("utf-16-le", "surrogatepass")
 
 
-def _syntax_error(text: str, position: int, file: str, first_line: int, message: str) -> TraceError:
+def _syntax_error(text: str, position: int, file: str, first_line: int, message: str, remedy: str) -> TraceError:
     rest = text[position:].lstrip(" ,\t\n")
     here = rest[:40].split("\n", 1)[0]
     position = len(text) - len(rest)
-    return TraceError(Place(file, first_line + text.count("\n", 0, position)), f"{message}: {shortened(here, 40)}")
+    place = Place(file, first_line + text.count("\n", 0, position))
+    return TraceError(place, f"{message}: {shortened(here, 40)}", remedy)

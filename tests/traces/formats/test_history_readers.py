@@ -76,3 +76,8 @@ def test_parts_of_a_history_may_be_missing() -> None:
 )
 def test_malformed_history_is_reported(text: str, message: str) -> None:
     assert message in refused(text, "jepsen-edn").message
+
+
+@pytest.mark.parametrize("text", ["[]]", "[{:type}]", '["]', "[#_]", "[" * 200, "[" + "1" * 5000 + "]"], ids=range(6))
+def test_a_syntax_error_in_edn_has_a_remedy(text: str) -> None:
+    assert refused(text, "jepsen-edn").help
