@@ -143,15 +143,16 @@ class _BoundConstructors:
 
     def __init__(self) -> None:
         self._frozen: list[Any] = []
-        self._freeze_count = 0
+        self._marker: object = None  # A constructor from the last search, which the next `gc.freeze` will hide.
 
     def find(self) -> list[Any]:
-        # Frozen objects are searched once, because there can be very many.
-        if gc.get_freeze_count() > self._freeze_count:
+        # Frozen objects are searched once per freeze, because there can be very many. Even counting them is slow.
+        visible = self._visible()
+        if not any(method is self._marker for method in visible):
             with unfrozen():
                 self._frozen = self._visible()
-            self._freeze_count = gc.get_freeze_count()
-        return list({id(method): method for method in (*self._frozen, *self._visible())}.values())
+            self._marker = date.today
+        return list({id(method): method for method in (*self._frozen, *visible)}.values())
 
     def _visible(self) -> list[Any]:
         kinds = [date]

@@ -43,6 +43,7 @@ _FORBIDDEN_AUDIT_EVENTS = {
     "_thread.start_joinable_thread": _THREAD,
 }
 _patch_lock = threading.Lock()
+_identity = object.__hash__  # As unique as `id`, which calls the audit hook each time.
 
 
 @contextmanager
@@ -74,9 +75,9 @@ def patched() -> Iterator[None]:
         for owner, name, replacement in attributes:
             undo.enter_context(replaced(owner, name, replacement))
         # Any module that is first imported during the simulation can pick up a replacement.
-        originals = {id(replacement): original for original, replacement in pairs}
+        originals = {_identity(replacement): original for original, replacement in pairs}
         undo.callback(_rebind_globals, originals, lambda module_name: module_name != __name__)
-        _rebind_globals({id(original): replacement for original, replacement in pairs}, is_user_module)
+        _rebind_globals({_identity(original): replacement for original, replacement in pairs}, is_user_module)
         yield
 
 
@@ -90,10 +91,12 @@ def _built_in_functions(module: ModuleType, name: str) -> list[BuiltinFunctionTy
 
 def _rebind_globals(by_identity: dict[int, Any], is_selected: Callable[[str], bool]) -> None:
     for module_name, module in list(sys.modules.items()):
-        if type(module) is ModuleType and is_selected(module_name):
+        if type(module) is not ModuleType or by_identity.keys().isdisjoint(map(_identity, vars(module).values())):
+            continue
+        if is_selected(module_name):
             for name, value in list(vars(module).items()):
-                if id(value) in by_identity:
-                    setattr(module, name, by_identity[id(value)])
+                if _identity(value) in by_identity:
+                    setattr(module, name, by_identity[_identity(value)])
 
 
 @cache

@@ -297,13 +297,25 @@ def test_a_clock_is_simulated_although_a_mock_has_taken_its_name(monkeypatch, mo
         assert read() == time.perf_counter() == abs(-5)
 
     monkeypatch.setattr(time, "perf_counter", mock)
-    try:
-        if is_frozen:
-            gc.freeze()
-        assert "bypassed: mocks of" in str(explore_node(main))
-    finally:
-        gc.unfreeze()
+    if is_frozen:
+        gc.freeze()
+    assert "bypassed: mocks of" in str(explore_node(main))
     assert time.perf_counter is mock
+
+
+@pytest.mark.second_tier
+def test_a_captured_clock_is_simulated_although_the_frozen_heap_has_shrunk():
+    async def main(node):
+        assert [read().year for read in captured] == [2023] * len(captured)
+
+    captured = []
+    ballast = [[] for _ in range(200_000)]
+    gc.freeze()
+    explore_node(main)
+    ballast.clear()
+    captured.append(datetime.now)
+    gc.freeze()
+    explore_node(main)
 
 
 @pytest.mark.second_tier
