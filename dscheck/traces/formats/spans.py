@@ -13,6 +13,7 @@ import re
 from base64 import b64decode
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Literal
 
@@ -26,6 +27,7 @@ from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
 from dscheck.traces.formats.span_names import Moment
 from dscheck.traces.formats.span_record import Span
@@ -41,6 +43,8 @@ _SCOPES = ("scopeSpans", "scope_spans", "instrumentationLibrarySpans", "instrume
 _SCALARS = frozenset(kind + suffix for kind in ("string", "bool", "int", "double") for suffix in ("Value", "_value"))
 _HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname", "ip", "container.id", "process.pid")
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
+_STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
+DROPPED_LINK = "dropped"  # stands for the links that the SDK dropped, and is the key of no span
 
 
 def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
@@ -67,6 +71,23 @@ def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
         counted = match.start()
         lines.append(line)
     return dict(zip(owners, lines, strict=True)) if len(owners) == len(lines) else {}
+
+
+def doubt_other_spans(source: Source, documents: list[Any], spans: list[Span], lines: Mapping[int, int]) -> None:
+    """Report each object with a span id and a start, wherever it is, unless a span with that id was read."""
+    read = {span.span_id for span in spans}
+    stack = list(reversed(documents))
+    while stack:
+        value = stack.pop()
+        if isinstance(value, list):
+            stack.extend(reversed(value))
+        elif isinstance(value, dict) and None in (_field(value, _SPAN_ID_NAMES), _field(value, _STARTS)):
+            stack.extend(reversed(value.values()))
+        elif isinstance(value, dict):
+            with suppress(TraceError):
+                if identifier(value, Place(source.name, 0), *_SPAN_ID_NAMES, optional=True) in read:
+                    continue
+            source.doubt(lines.get(id(value), 0), "has a span in a place where the format has none")
 
 
 def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[Span]:
@@ -102,6 +123,8 @@ def _span(span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[st
         f"{identifier(link, place, 'traceId', 'trace_id')}/{identifier(link, place, 'spanId', 'span_id')}"
         for link in objects_in(span, place, "links")
     ]
+    if _field(span, ("droppedLinksCount", "dropped_links_count")) not in (None, 0, "0"):
+        links.append(DROPPED_LINK)
     happened = tuple(
         (
             _time(span_event, place, "timeUnixNano", "time_unix_nano") or (None if start else 0),
@@ -232,7 +255,7 @@ def trace_of_spans(
         invalid.doubt(0, problem)
     builder = EventBuilder()
     events = EventList(options.unread)
-    messages, late = _messages(spans)
+    messages, late, unanswered = _messages(spans)
     ordered = sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0])
     is_reordered = bool(states.fields) and _alternate_tied_steps(moment for _, moment, _ in ordered)
     for _, moment, place in ordered:
@@ -257,15 +280,24 @@ def trace_of_spans(
         )
         notes = (*notes, f"{was} once.")
     if unpaired := _unpaired(spans, messages):
-        subject = f"{counted(len(unpaired), 'span')} of servers or consumers, the first at {unpaired[0].place},"
-        reason = "the sender is missing or the service already has it"
-        notes = (*notes, f"It is assumed that {subject} received no message, since {reason}.")
+        reason = "the sender is missing or of another kind, or the service already has it"
+        notes = (*notes, _assumed(unpaired, f"received no message from a parent or link, since {reason}"))
+    if unanswered:
+        notes = (
+            *notes,
+            _assumed(unanswered, "sent no reply, since the client has several servers or an end is missing"),
+        )
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
         notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
     trace = Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=tuple(states.doubts))
     return invalid.attach_to(trace)
+
+
+def _assumed(spans: list[Span], claim: str) -> str:
+    first = f"{shortened(spans[0].name)} at {spans[0].place}"
+    return f"It is assumed that {counted(len(spans), 'span')}, the first {first}, {claim}."
 
 
 def in_nanoseconds(span: Span) -> Span:
@@ -316,9 +348,11 @@ def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
         same = (span.key, span.kind, span.node, span.name, span.start, span.end) if span.span_id else (number,)
         if same in unique and _content(unique[same]) != _content(span):
             same = (number,)  # the copies differ, and either may have the lock or the role
-        if same not in unique:
-            shared = span.kind == "server" and span.key in clients
-            unique[same] = replace(span, key=f"{span.key}/server", causes=(span.key,)) if shared else span
+        copy = span
+        if span.kind == "server" and span.key in clients:
+            copy = replace(span, key=f"{span.key}/server", causes=(span.key, *span.causes[bool(span.parent) :]))
+        if (first := unique.setdefault(same, copy)).causes != copy.causes:
+            unique[same] = replace(first, causes=tuple(dict.fromkeys((*first.causes, *copy.causes))))
     return list(unique.values()), len(spans) - len(unique)
 
 
@@ -401,9 +435,9 @@ def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:
 _Messages = dict[tuple[str, str], list[tuple[EventKind, str | None, str | None]]]
 
 
-def _messages(spans: list[Span]) -> tuple[_Messages, list[Span]]:
-    """Return the (kind, message, peer) entries of each span start and end, and the servers that outlast their
-    client.
+def _messages(spans: list[Span]) -> tuple[_Messages, list[Span], list[Span]]:
+    """Return the (kind, message, peer) entries of each span start and end, the servers that outlast their client,
+    and the other servers that send no response.
 
     If several spans of one service have the same sender, the earliest receives the message. A request to several
     servers has no response, because it is unknown which one the client waited for.
@@ -417,6 +451,7 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span]]:
                 receivers.setdefault(key, {}).setdefault(span.node, span)
     endpoints: _Messages = {}
     late: list[Span] = []
+    unanswered: list[Span] = []
     for key, nodes in receivers.items():
         sender = by_key[key]
         name = sender.span_id if used[sender.span_id] == 1 else sender.key
@@ -430,16 +465,24 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span]]:
                 continue
             endpoints.setdefault((span.key, "end"), []).append(("send", f"{name}/response", sender.node))
             endpoints.setdefault((key, "end"), []).append(("recv", f"{name}/response", span.node))
-    return endpoints, late
+        elif sender.kind == "client":
+            unanswered += nodes.values()
+    return endpoints, late, unanswered
 
 
 def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
-    """Return the spans that may be a second delivery of a message, or the delivery of one that was never sent."""
+    """Return the spans with a parent or link that may have sent them a message which they do not receive."""
     by_key = {span.key: span for span in spans}
     unpaired = []
-    for span in (span for span in spans if span.kind in ("server", "consumer")):
-        expected = {key for key in span.causes if key not in by_key or _receives(by_key[key], span)}
-        if len(expected) > sum(kind == "recv" for kind, _, _ in messages.get((span.key, _arrival(span)), ())):
+    for span in (span for span in spans if span.causes):
+        arrival = _arrival(span)
+        may_receive = span.kind in ("server", "consumer") or arrival == "end"
+        expected = sum(
+            may_receive if sender is None else sender.node != span.node or _receives(sender, span)
+            for sender in map(by_key.get, set(span.causes))
+        )
+        endpoints = messages.get((span.key, arrival), ()) if span.span_id else ()
+        if expected > sum(kind == "recv" and not str(name).endswith("/response") for kind, name, _ in endpoints):
             unpaired.append(span)
     return unpaired
 

@@ -14,10 +14,16 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.json_text import JsonCursor, object_or_none
-from dscheck.traces.formats.service_logs.log_envelopes import IS_PART, LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none
+from dscheck.traces.formats.service_logs.log_envelopes import (
+    ASSUMPTIONS,
+    IS_PART,
+    LoggedLine,
+    date_of_unix_time,
+    message_lines,
+)
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
-from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, resembles_event
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -73,8 +79,8 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
         times.reverse()
-    is_unordered = not falls and times != sorted(times) if is_query else falls
-    _doubt_ties(ordered, times, skipped, is_unordered=is_unordered)
+    is_unordered = not falls and (times != sorted(times) or len(set(times)) == 1) if is_query else falls
+    _doubt_ties(ordered, times, source.name, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
         yield from message_lines(*ordered[at], skipped)
 
@@ -91,22 +97,36 @@ def _comparable(dates: list[str], file: str, skipped: SkippedLines) -> list[Any]
     return dates
 
 
-def _doubt_ties(messages: list[LoggedLine], times: list[Any], skipped: SkippedLines, *, is_unordered: bool) -> None:
+def _doubt_ties(
+    messages: list[LoggedLine], times: list[Any], file: str, skipped: SkippedLines, *, is_unordered: bool
+) -> None:
     """Report two events of one stream and millisecond, unless they are in one stretch of rising timestamps.
+
+    If they do not look like events, their envelopes get a note instead, since a mapping may still read them.
 
     Args:
         is_unordered: not even such a stretch shows their order.
     """
     last: dict[object, tuple[int, LoggedLine]] = {}  # by stream and time, with the number of its stretch
+    first: dict[object, int] = {}  # the first stretch of each stream and time
     stretch = 0
+    tied = []
     for at, message in enumerate(messages):
         line, envelope, text = message
         stretch += is_unordered or (at > 0 and times[at] < times[at - 1])
-        if resembles_event(text) or not _STATES.isdisjoint(envelope) or _STATE.search(text):
-            key = envelope.get(CONTAINER), times[at]
+        key = envelope.get(CONTAINER), times[at]
+        if first.setdefault(key, stretch) != stretch:
+            tied.append(message)
+        if _may_be_event(text, skipped) or not _STATES.isdisjoint(envelope):
             if key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]:
                 skipped.doubt(line, "has an event whose order within its millisecond the export does not show")
             last[key] = stretch, message
+    for _, envelope, _ in tied:
+        envelope[ASSUMPTIONS] = (f"The order within a millisecond is assumed, first at {Place(file, tied[0][0])}.",)
+
+
+def _may_be_event(text: str, skipped: SkippedLines) -> bool:
+    return resembles_event(text) or has_event_detail(text) or skipped.names_action(text) or bool(_STATE.search(text))
 
 
 def _message(event: dict[str, Any], place: Place) -> LoggedLine:
@@ -148,7 +168,7 @@ def _json_events(source: Source, skipped: SkippedLines) -> _Events:
                 events = [*(events or ()), *_listed_events(cursor)]
             else:
                 response[name] = cursor.value()
-        if events is None:
+        if events is None or (not events and response.keys() & {"message", "@message"}):
             yield line, response
         elif response.get("messageType") != "CONTROL_MESSAGE":
             yield from ((at, {"logStream": response.get("logStream"), **event}) for at, event in events)
@@ -207,7 +227,12 @@ def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -
 def _listed_events(cursor: JsonCursor) -> _Events:
     for line, element in cursor.elements():
         if isinstance(element, list) and all(isinstance(cell, dict) for cell in element):
-            yield line, {str(cell.get("field")): cell.get("value") for cell in element}
+            pairs = [(str(cell.get("field")), cell.get("value")) for cell in element]
+            if len(event := dict(pairs)) < len(pairs) and (twice := conflicting_keys(pairs)):
+                raise TraceError(
+                    Place(cursor.file, line), f"{shortened(twice[0])} has two values", "remove one of them"
+                )
+            yield line, event
         elif isinstance(element, dict):
             yield line, element
         else:

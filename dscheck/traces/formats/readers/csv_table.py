@@ -229,11 +229,17 @@ def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
     """Name the columns that are taken for a field of another name, and those that a rule or a later column replaces."""
     columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
     sources = {field: name for name, field in columns if field not in mapping.fields}
-    if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if field != _field(name)]:
+    if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if _is_renamed(name, field)]:
         yield f"Read {', '.join(aliases)}."
     read = mapping.source_paths.union(sources.values())
     if replaced := [f"`{name}`" for name, _ in columns if name not in read]:
         yield f"Other columns take the place of {', '.join(replaced)}."
+
+
+def _is_renamed(name: str, field: str) -> bool:
+    """Return whether a column is read as a field by an alias, or without a remark in brackets that is not its unit."""
+    has_remark = field != name and _UNIT.search(name) and not (field in ("ts", "ts_err") and _TIME_UNIT.search(name))
+    return field != _field(name) or ("." not in field and bool(has_remark))
 
 
 def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
@@ -290,8 +296,11 @@ def _rows(
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
-        if _is_header(cells, table, titles, own, node) and fields_of(cells) != table.fields:
+        is_header = _is_header(cells, table, titles, own, node)
+        if is_header and fields_of(cells) != table.fields:
             source.doubt(start, "names the columns again, in another way")
+        elif is_header is None and "header" not in notes:
+            notes["header"] = f"It is assumed that {Place(source.name, start)} is a row, although it names a column."
         if not any(cells):
             continue
         skipped.watch_for_loss(start, ", ".join(filter(None, cells)))
@@ -311,8 +320,10 @@ def _rows(
         yield start, TextRecord(row)
 
 
-def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool:
+def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool | None:
     """Return whether the cells of a row are the header of an appended table, which may have new columns.
+
+    Return None for a row of words that shares too few names with the header to tell.
 
     Args:
         titles: all known names of columns.
@@ -328,8 +339,9 @@ def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozen
         return False
     if table.of_events and set(table.fields).intersection(FIELDS) <= set(fields_of(cells)):
         return True
-    has_names = len(words & own) > 1 and (not node or node in words)
-    return has_names and not any(word[:1].isdigit() or word in ("true", "false") for word in words)
+    if any(word[:1].isdigit() or word in ("true", "false") for word in words):
+        return False
+    return True if len(words & own) > 1 and (not node or node in words) else None
 
 
 def _read_as_fraction(cell: str, place: Place) -> str:

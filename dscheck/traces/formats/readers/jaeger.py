@@ -5,17 +5,24 @@ The query service (`/api/traces`) and the user interface produce this format. Ti
 (https://www.jaegertracing.io/docs/1.76/apis/, OpenTracing specification 1.1, "References between spans").
 """
 
+import json
 import re
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from itertools import islice
 from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.span_attributes import meaning_of
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.spans import (
+    DROPPED_LINK,
     attributes_of,
+    doubt_other_spans,
     host_of,
     identifier,
     kind_of_span,
@@ -49,7 +56,18 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         source.doubt(0, "is a response with `errors`, so spans may be missing")
     lines = span_lines(cursor.text, [document])
     spans = list(_spans(document, source.name, lines))
-    return (trace_of_spans(spans, source.name, options, NAME, why, "us"),)
+    doubt_other_spans(source, [document], spans, lines)
+    trace = trace_of_spans(spans, source.name, options, NAME, why, "us")
+    return (replace(trace, notes=(*trace.notes, *islice(_adjustments(document, source.name, lines), 1))),)
+
+
+def _adjustments(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[str]:
+    """Describe each span that the query service has moved into its parent, which may hide a contradiction."""
+    for trace in objects_in(document, Place(file, 1), "data"):
+        for span in objects_in(trace, Place(file, 1), "spans"):
+            if "were adjusted" in str(span.get("warnings")):
+                place = Place(file, lines.get(id(span), 1))
+                yield f"{place} has times that Jaeger adjusted. Such times are assumed to be right."
 
 
 def _spans(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[Span]:
@@ -81,6 +99,8 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     if parent and f"{trace_id}/{parent}" not in causes["CHILD_OF"]:
         causes["CHILD_OF"].insert(0, f"{trace_id}/{parent}")
     tags = _values(span, place, "tags")
+    if tags.get("otel.dropped_links_count") not in (None, 0, "0"):
+        causes["FOLLOWS_FROM"].append(DROPPED_LINK)
     about = _values(process, place, "tags")
     node = str(process.get("serviceName", "unknown_service"))
     instance = about.get("service.instance.id")
@@ -117,7 +137,15 @@ def _logged(entry: Mapping[str, Any], place: Place) -> tuple[int, str, Mapping[s
 
 def _values(of: Mapping[str, Any], place: Place, name: str) -> dict[str, Any]:
     """Convert a list of tags or fields to a dict."""
-    return attributes_of([(str(entry.get("key")), entry.get("value")) for entry in objects_in(of, place, name)])
+    return attributes_of([_pair(str(entry.get("key")), entry.get("value")) for entry in objects_in(of, place, name)])
+
+
+def _pair(key: str, value: Any) -> tuple[str, Any]:
+    """Restore an array of locks, which Jaeger writes as a string."""
+    if isinstance(value, str) and value.startswith("[") and (meaning := meaning_of(key)) and meaning[1] == "lock":
+        with suppress(ValueError, RecursionError):
+            return key, json.loads(value)
+    return key, value
 
 
 def _microseconds(of: Mapping[str, Any], place: Place, name: str) -> int:

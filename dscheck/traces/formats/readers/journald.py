@@ -6,6 +6,7 @@ The `MESSAGE` of each entry is read like a line of a service log.
 
 import re
 from collections.abc import Iterator, Mapping
+from itertools import filterfalse
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
@@ -56,14 +57,20 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         if None in messages:
             skipped.add_possible_event(line, "has a message that journalctl omits without --all")
             continue
-        custom = {name.lower(): values for name, values in fields.items() if not _STANDARD_FIELD.match(name)}
+        custom: dict[str, list[str | None]] = {}
+        for name in filterfalse(_STANDARD_FIELD.match, fields):
+            custom.setdefault(name.lower(), []).extend(fields[name])
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
             skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
         omitted = tuple(name for name, values in custom.items() if None in values)
         if any(name in FIELDS for name in omitted):
             skipped.doubt(line, IS_OMITTED)
         first = {name: values[0] for name, values in fields.items() if values and values[0]}
-        envelope = {name: values[0] for name, values in custom.items() if values} | _origin(first, source.name, line)
+        origin = _origin(first, source.name, line)
+        last = {name: values[-1] for name, values in fields.items() if len(values) > 1 and values[-1]}
+        if last and _origin(first | last, source.name, line) != origin:
+            skipped.doubt(line, "has several writers or times, as if two entries were joined")
+        envelope = {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
             envelope[_OMITTED] = omitted
         envelope[IS_PART] = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("_LINE_BREAK") == "line-max"

@@ -13,7 +13,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.spans import span_lines, spans_of, trace_of_spans
+from dscheck.traces.formats.spans import doubt_other_spans, span_lines, spans_of, trace_of_spans
 
 NAME = "otlp"
 _FIRST = re.compile(
@@ -52,6 +52,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             spans += found
         else:  # logs or metrics
             skipped.add_text(line, str(document))
+    doubt_other_spans(source, documents, spans, lines)
     return (skipped.attach_to(trace_of_spans(spans, source.name, options, NAME, why, "ns")),)
 
 

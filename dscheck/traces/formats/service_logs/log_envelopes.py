@@ -18,7 +18,7 @@ LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of t
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
 IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
-ASSUMPTIONS = "@assumptions"  # the notes on how the time of an envelope was corrected
+ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
 
 _SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
@@ -107,7 +107,7 @@ def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:
             delay = collected.time - own.time
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
-                envelope = envelope | {ASSUMPTIONS: (_SHORT_DELAY,)}
+                envelope = envelope | {ASSUMPTIONS: (*envelope.get(ASSUMPTIONS, ()), _SHORT_DELAY)}
             if delay >= own.resolution:
                 if own.resolution > collected.resolution:
                     envelope = envelope | {ASSUMPTIONS: (*envelope.get(ASSUMPTIONS, ()), _END_OF_PERIOD)}

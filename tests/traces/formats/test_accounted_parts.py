@@ -1,0 +1,138 @@
+"""Each link, span, column and record of an export is read, prevents acceptance, or is named in a note."""
+
+import json
+import random
+
+import pytest
+
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.reading import NO_OPTIONS
+from dscheck.traces.formats.span_record import Span
+from dscheck.traces.formats.spans import trace_of_spans
+from tests.traces.formats import test_span_readings as readings
+from tests.traces.formats.test_ambiguous_steps import span
+from tests.traces.formats.test_span_readings import EARLIER, HOLDS, lines, said
+
+verify = readings.verify
+
+KINDS = ("internal", "server", "client", "producer", "consumer")
+NOW = 1741946400_000  # milliseconds
+CALL = span("a", "ask", 1, 9, {}, spanId="08", kind=3) + span(
+    "b", "do", 2, 8, {}, spanId="09", parentSpanId="08", kind=2
+)
+
+
+def random_span(rng, number):
+    causes = tuple(f"/{cause}" for cause in rng.sample(range(number), min(number, rng.randint(0, 2))))
+    start = rng.randint(1, 9)
+    end = rng.choice([None, start + 1, start + 5, start + 9])
+    polls = {"messaging.operation": "receive"} if rng.random() < 0.2 else {}
+    kind, node, place = rng.choice(KINDS), rng.choice("abc"), Place("f", number + 1)
+    return Span(f"/{number}", "", str(number), "", causes, "work", kind, node, start, end, place, polls)
+
+
+def test_each_link_between_nodes_and_each_reply_is_a_message_or_noted():
+    rng = random.Random(1)
+    for _ in range(120):
+        spans = [random_span(rng, number) for number in range(4)]
+        trace = trace_of_spans(spans, "f", NO_OPTIONS, "otlp", "", "ns")
+        notes = " ".join(trace.notes)
+        received = {(event.place.line - 1, event.msg) for event in trace.events if event.kind == "recv"}
+        for number, child in enumerate(spans):
+            for cause in (int(key[1:]) for key in child.causes):
+                is_read = not received.isdisjoint((number, f"{cause}/{name}") for name in ("request", "message"))
+                assert is_read or spans[cause].node == child.node or "received no message" in notes
+                if (number, f"{cause}/request") in received and (cause, f"{cause}/response") not in received:
+                    assert "sent no reply" in notes or "longer than the client" in notes
+
+
+def test_dropped_links(verify):
+    consumer = span("b", "take", 12, 15, {}, spanId="02", kind=5, droppedLinksCount=1)
+    assert "received no message" in said(verify(CALL + consumer))
+
+
+def test_link_of_a_later_copy(verify):
+    copies = [span("b", "take", 12, 15, {}, spanId="02", kind=5, **more) for more in ({}, {"parentSpanId": "01"})]
+    assert (
+        verify(CALL + span("a", "put", 20, 30, {}, spanId="01", kind=4) + "".join(copies), skew=0).outcome == "rejected"
+    )
+
+
+@pytest.mark.parametrize(("span_id", "outcome"), [("02", "unknown"), ("01", "accepted")])
+def test_span_in_another_place(verify, span_id, outcome):
+    document = json.loads(span("c", "hold lock", 40, 50, spanId="01"))
+    (other,) = json.loads(span("c", "hold lock", 3, 25, spanId=span_id))["resourceSpans"]
+    document["resourceSpans"][0]["instrumentationLibrarySpans"] = other["scopeSpans"]
+    assert verify(EARLIER + HOLDS + lines(document), skew=0).outcome == outcome
+
+
+def jaeger(*spans):
+    common = {"traceID": "01", "operationName": "hold lock"}
+    return lines({"data": [{"spans": [common | {"spanID": str(at + 1)} | one for at, one in enumerate(spans)]}]})
+
+
+def section(node, start, lock, **more):
+    tags = [{"key": "lock.name", "value": lock}]
+    return {"process": {"serviceName": node}, "startTime": start, "duration": 10, "tags": tags, **more}
+
+
+def test_jaeger_array_of_locks(verify):
+    spans = section("a", 1, "x"), section("b", 20, "x"), section("c", 22, '["x","y"]')
+    assert verify(jaeger(*spans), skew=0).outcome == "unknown"
+
+
+def test_adjusted_times(verify):
+    moved = section("b", 20, "x", warnings=["This span's timestamps were adjusted by 15µs"])
+    assert "Jaeger adjusted" in said(verify(jaeger(section("a", 1, "x"), moved), skew=0))
+
+
+def test_qualified_column(verify):
+    assert "Read `role (before)` as `role`" in said(verify("node,role (before),term\na,leader,1\nb,follower,1\n"))
+
+
+def test_row_with_the_name_of_a_column(verify):
+    assert "run0.log:3 is a row" in said(verify("node,role\na,leader\nrole,server\nleader,b\n"))
+
+
+def test_journal_entries_without_a_blank_line(verify):
+    entry = "__REALTIME_TIMESTAMP=174194640000000{}\n_HOSTNAME={}\nMESSAGE=role={} term=1\n".format
+    text = entry(1, "c", "follower") + "\n" + entry(2, "a", "leader") + entry(3, "b", "leader") + "\n"
+    assert verify(text).outcome == "unknown"
+
+
+def test_journal_field_in_two_cases(verify):
+    entries = [{"_HOSTNAME": "a", "ROLE": "leader"}, {"_HOSTNAME": "b", "ROLE": "leader", "role": "follower"}]
+    text = lines(*({"__REALTIME_TIMESTAMP": str(NOW * 1000), "TERM": "1"} | entry for entry in entries))
+    assert verify(text).outcome == "rejected"
+
+
+def logged(stream, time, message, **more):
+    return {"logStreamName": stream, "timestamp": NOW + time, "message": message, **more}
+
+
+ELECTED = logged("b", 0, "role=follower term=1"), logged("a", 1, "role=leader term=1")
+
+
+def test_cloudwatch_event_with_an_empty_list(verify):
+    assert verify(lines(*ELECTED, logged("b", 2, "role=leader term=1", results=[]))).outcome == "rejected"
+
+
+def test_unordered_cloudwatch_events_with_clocks(verify):
+    assert verify(lines(logged("a", 2, "lc=2"), *ELECTED, logged("a", 2, "lc=3"))).outcome == "unknown"
+
+
+def test_unordered_cloudwatch_events_of_any_kind(verify):
+    text = lines(logged("a", 2, "term=2"), *ELECTED, logged("a", 2, "term=3"))
+    assert "order within a millisecond" in said(verify(text))
+
+
+def test_query_of_one_millisecond(verify):
+    rows = [{"@logStream": node, "@message": f"role=leader term={term}"} for term, node in enumerate("aab", 1)]
+    assert verify(json.dumps([{"@timestamp": "2025-03-14 10:00:00.000"} | row for row in rows])).outcome == "unknown"
+
+
+def test_query_row_with_two_messages(verify):
+    cells = [("@timestamp", "2025-03-14 10:00:00.000"), ("@message", "role=leader"), ("@message", "role=follower")]
+    with pytest.raises(TraceError, match="has two values"):
+        verify(json.dumps({"results": [[{"field": name, "value": value} for name, value in cells]]}))
