@@ -5,7 +5,6 @@ import random
 
 import pytest
 
-from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.span_record import Span
@@ -133,6 +132,7 @@ def test_query_of_one_millisecond(verify):
 
 
 def test_query_row_with_two_messages(verify):
-    cells = [("@timestamp", "2025-03-14 10:00:00.000"), ("@message", "role=leader"), ("@message", "role=follower")]
-    with pytest.raises(TraceError, match="has two values"):
-        verify(json.dumps({"results": [[{"field": name, "value": value} for name, value in cells]]}))
+    rows = [[(name, str(value)) for name, value in event.items()] for event in ELECTED]
+    rows[0].insert(0, ("message", "role=leader term=1"))
+    results = [[{"field": "@" + name.removesuffix("Name"), "value": value} for name, value in row] for row in rows]
+    assert "several values of '@message'" in " ".join(str(verify(json.dumps({"results": results}))).split())

@@ -159,13 +159,13 @@ def _json_events(source: Source, skipped: SkippedLines) -> _Events:
     while not cursor.at_end():
         line = cursor.line
         if cursor.at("["):
-            yield from _listed_events(cursor)
+            yield from _listed_events(cursor, skipped)
             continue
         response: dict[str, Any] = {}
         events: list[tuple[int, dict[str, Any]]] | None = None
         for name in cursor.members():
             if name in _EVENT_LISTS and cursor.at("["):
-                events = [*(events or ()), *_listed_events(cursor)]
+                events = [*(events or ()), *_listed_events(cursor, skipped)]
             else:
                 response[name] = cursor.value()
         if events is None or (not events and response.keys() & {"message", "@message"}):
@@ -224,14 +224,12 @@ def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -
         skipped.doubt(0, f"holds only {events:,} of the {matched:,.0f} events that the query matched")
 
 
-def _listed_events(cursor: JsonCursor) -> _Events:
+def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
     for line, element in cursor.elements():
         if isinstance(element, list) and all(isinstance(cell, dict) for cell in element):
             pairs = [(str(cell.get("field")), cell.get("value")) for cell in element]
             if len(event := dict(pairs)) < len(pairs) and (twice := conflicting_keys(pairs)):
-                raise TraceError(
-                    Place(cursor.file, line), f"{shortened(twice[0])} has two values", "remove one of them"
-                )
+                skipped.doubt(line, f"has several values of {shortened(twice[0])}")
             yield line, event
         elif isinstance(element, dict):
             yield line, element
