@@ -91,7 +91,7 @@ def test_error_in_seconds_is_converted_to_the_unit_of_the_trace(verify, times, s
 @pytest.mark.parametrize("rule", ["kind = status\n  F -> fail", 'kind = "ok"\nresult = status\n  F -> 0'])
 def test_untranslated_part_of_an_operation_is_quoted(verify, rule):
     log = "client,op,arg,result,start,end,status\n1,write,0,,1,2,E\n2,read,,0,3,4,ok\n2,read,,0,1,2,F\n"
-    assert "values such as 'E' match no translation" in " ".join(str(verify(log, mapping=rule)).split())
+    assert "values such as 'E', 'ok' match no translation" in " ".join(str(verify(log, mapping=rule)).split())
 
 
 @pytest.mark.parametrize("rules", ["kind = k\nvalue = v", "value = v", "invoke.value = v"])
@@ -132,7 +132,7 @@ def test_mapped_attribute_of_a_resource_is_called_unread(verify):
 def test_pairing_in_order_says_that_it_counts_within_each_file(verify):
     logs = (lines({"node": node, "kind": "send" if node == "a" else "recv", "msg": "x"}) for node in "abc")
     report = verify(*logs, mapping="node = node\nkind = kind\nmsg = msg\nmessages = in-order", merge=True)
-    assert "each file counts them" in said(report)
+    assert "within each file and its rotations" in said(report)
 
 
 @pytest.mark.parametrize("header", ["host,state,role", "node,2024,role"])

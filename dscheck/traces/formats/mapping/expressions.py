@@ -29,7 +29,15 @@ _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
 _JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
+_GROUP = re.compile(r"\\([1-9])(?!\d)|\\g<([1-9])>")
+_MAX_EXAMPLES = 3
 Term = Callable[[Mapping[str, Any], str], Any]
+
+
+class Dropped(str):
+    """The text of a logged value of which a rule can make nothing."""
+
+    __slots__ = ()
 
 
 @mutable
@@ -39,7 +47,9 @@ class MappingLine:
     Attributes:
         path: the first key of its path, or empty.
         fits: it has matched at least one record.
-        untranslated: for a rule, the first value that none of its translations matched.
+        dropped: for a rule, the first distinct values of which it could make nothing.
+        drop_count: the number of records with such a value.
+        first_drop: the location of the first.
         drops_null: for a rule, it has found a null, which it treats as absent.
         invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
     """
@@ -48,9 +58,18 @@ class MappingLine:
     text: str
     path: str = ""
     fits: bool = field(default=False, compare=False)
-    untranslated: str | None = field(default=None, compare=False)
+    dropped: list[str] = field(default_factory=list, compare=False)
+    drop_count: int = field(default=0, compare=False)
+    first_drop: Place | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
     invalid_json: str = field(default="", compare=False)
+
+    def drop(self, value: Dropped, place: Place) -> None:
+        """Account for a value that the rule in this line drops."""
+        self.drop_count += 1
+        self.first_drop = self.first_drop or place
+        if len(self.dropped) < _MAX_EXAMPLES and value not in self.dropped:
+            self.dropped.append(str(value))
 
 
 def as_text(value: Any) -> str:
@@ -112,8 +131,12 @@ def _joined(terms: list[Term]) -> Term:
             value = term(of, node)
             if value.__class__ is str:
                 text += value
-            elif value is ABSENT or value is NULL:
+            elif value is NULL or value.__class__ is Dropped:
                 return value
+            elif value is ABSENT:
+                # A constant has a value even without a record.
+                parts = [part for other in terms if other({}, node) is ABSENT and (part := other(of, node)) is not NULL]
+                return next((Dropped(as_text(part)) for part in parts if part is not ABSENT), ABSENT)
             else:
                 text += as_text(value)
         return text
@@ -137,9 +160,10 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
 
 
 def _own(vector: Any, node: str) -> Any:
-    if not isinstance(vector, dict):
-        return NULL if vector is NULL else ABSENT
-    return vector.get(node, ABSENT)
+    if vector is NULL or vector is ABSENT:
+        return vector
+    entries = constant(vector) if isinstance(vector, str) else vector
+    return entries[node] if isinstance(entries, dict) and node in entries else Dropped(as_text(vector))
 
 
 def _path(text: str, place: Place, line: MappingLine) -> Term:
@@ -191,11 +215,17 @@ def _at_dotted_keys(of: Any, names: list[str]) -> Any:
     return ABSENT
 
 
-def _substituted(found: re.Match[str], written: str) -> Any:
-    """Return the value of a translation with the groups of its match. `hex(…)` reads a hexadecimal number."""
-    text = found.expand(written)
-    number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
-    return constant(text) if number is None else int(number[1], 16)
+def _substitution(written: str) -> Callable[[re.Match[str]], Any]:
+    """Parse the value of a translation, which may use the groups of a match. `hex(…)` reads a hexadecimal number."""
+    # `Match.expand` parses its template in every call, so it serves only those with other escapes.
+    template = _GROUP.sub(r"{\1\2}", written.replace("{", "{{").replace("}", "}}"))
+
+    def substituted(found: re.Match[str]) -> Any:
+        text = found.expand(written) if "\\" in template else template.format("", *found.groups(""))
+        number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
+        return constant(text) if number is None else int(number[1], 16)
+
+    return substituted
 
 
 def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bool]:
@@ -219,12 +249,12 @@ def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bo
 def translation(text: str, place: Place) -> Callable[[str, Any], Any]:
     """Parse a line of the form `PATTERN -> VALUE`."""
     compiled, written, regular = pattern_and_value(text, place)
-    value = constant(written)
+    value, substituted = constant(written), _substitution(written)
 
     def translated(of: str, original: Any) -> Any:
         if regular:
             found = compiled.search(of)
-            return ABSENT if found is None else original if written == "=" else _substituted(found, written)
+            return ABSENT if found is None else original if written == "=" else substituted(found)
         if compiled.fullmatch(of) is None:
             return ABSENT
         return original if written == "=" else value

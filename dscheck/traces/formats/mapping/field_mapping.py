@@ -18,7 +18,16 @@ from dscheck.traces.formats.header_fields import (
     check_setting,
     header_with,
 )
-from dscheck.traces.formats.mapping.expressions import ABSENT, NULL, MappingLine, Term, as_text, expression, paths_in
+from dscheck.traces.formats.mapping.expressions import (
+    ABSENT,
+    NULL,
+    Dropped,
+    MappingLine,
+    Term,
+    as_text,
+    expression,
+    paths_in,
+)
 from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
@@ -60,34 +69,36 @@ class Rule:
         """The paths in its source."""
         return paths_in(self.lines[0].text.partition("=")[2])
 
-    def value(self, of: Mapping[str, Any], node: str) -> Any:
-        """Return the value of the field for a record, or ABSENT."""
+    def value(self, of: Mapping[str, Any], node: str, place: Place | None = None) -> Any:
+        """Return the value of the field for a record, or ABSENT. Given its place, account for a dropped value."""
         value = self.source(of, node)
         if value is ABSENT:
             return value
         if value is NULL:
             self.lines[0].drops_null = True
             return ABSENT
-        self.lines[0].fits = True
-        if not self.table:
+        if value.__class__ is not Dropped:
+            self.lines[0].fits = True
+            if not self.table:
+                return value
+            if value.__class__ is not str:
+                value = self._translated(as_text(value), value)
+            elif (value := self.known.get(text := value, self)) is self:
+                value = self._translated(text, text)
+                if len(self.known) < _MAX_CACHED:
+                    self.known[text] = value
+        if value.__class__ is not Dropped:
             return value
-        if value.__class__ is not str:
-            return self._translated(as_text(value), value)
-        result = self.known.get(value, self)
-        if result is self:
-            result = self._translated(value, value)
-            if len(self.known) < _MAX_CACHED:
-                self.known[value] = result
-        return result
+        if place is not None:
+            self.lines[0].drop(value, place)
+        return ABSENT
 
     def _translated(self, text: str, value: Any) -> Any:
         for at, translated in enumerate(self.table, 1):
             if (result := translated(text, value)) is not ABSENT:
                 self.lines[at].fits = True
                 return result
-        if self.lines[0].untranslated is None:
-            self.lines[0].untranslated = text
-        return ABSENT
+        return Dropped(text)
 
 
 @record
@@ -124,7 +135,7 @@ class FieldMapping:
 
     def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
         """Return the mapping with a rule such as `lock = lock` for each such group of a pattern that it never uses."""
-        used = {word for rule in self.rules for word in re.findall(r"\w+", rule.lines[0].text)} | self.source_keys
+        used = {rule.name for rule in self.rules} | {path.partition(".")[0] for path in self.source_paths}
         names = [name for name in groups if name in _FIELDS_OF_GROUPS and name not in used and not self.is_partial]
         lines = [MappingLine(0, f"{name} = {name}", name, fits=True) for name in names]  # so that none is reported
         rules = [Rule(line.path, None, expression(line.path, Place(self.file, 0), line), (), (line,)) for line in lines]
@@ -156,9 +167,9 @@ class FieldMapping:
         """Whether a setting or a header rule asks to sort the events."""
         return bool(self.sort) or any(rule.name == "sort" for rule in self.header_rules)
 
-    def keeps(self, of: Mapping[str, Any]) -> bool:
-        """Return whether the `keep` rules accept a record."""
-        return not self.keep or self._keep_value(of) is True
+    def keeps(self, of: Mapping[str, Any], place: Place | None = None) -> bool:
+        """Return whether the `keep` rules accept a record. Given its place, account for a dropped value."""
+        return not self.keep or self._keep_value(of, place) is True
 
     def drops_other_kind(self, of: Mapping[str, Any]) -> bool:
         """Return whether a rule such as `send.keep`, which filters all records, has dropped one of another kind."""
@@ -169,10 +180,10 @@ class FieldMapping:
         values = [of.get("kind"), *(rule.value(of, "") for rule in self.rules if rule.name == "kind")]
         return kinds != {str(next(value for value in reversed(values) if value is not ABSENT))}
 
-    def _keep_value(self, of: Mapping[str, Any]) -> bool | None:
+    def _keep_value(self, of: Mapping[str, Any], place: Place | None = None) -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
         for rule in reversed(self.keep):
-            value = rule.value(of, "")
+            value = rule.value(of, "", place)
             if value.__class__ is str:  # tables and text have no other Booleans
                 return value.lower() != "false"
             if value is not ABSENT and value is not None:
@@ -209,7 +220,7 @@ class FieldMapping:
             if rule.kind is not None and rule.kind not in _kinds_of(native, is_whole):
                 continue
             try:
-                value = rule.value(of, node)
+                value = rule.value(of, node, place)
             except ValueError as error:
                 raise TraceError(
                     place, f"`{rule.name}` cannot be computed: {error}", f"{self.file}:{rule.line}"

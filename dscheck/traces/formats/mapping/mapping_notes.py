@@ -5,38 +5,34 @@ A misspelled path would otherwise disable a check silently.
 
 import re
 from collections.abc import Collection, Iterable, Iterator
+from dataclasses import replace
 
 from dscheck.spelling import closest
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
 from dscheck.traces.formats.mapping.expressions import MappingLine
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, Rule
+from dscheck.traces.formats.mapping.named_mappings import shipped_lines
+from dscheck.wording import counted
 
 _MAX_NOTES = 12
+_EXAMPLE_LENGTH = 40
 _NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
 _COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
 
 
-def mapping_notes(mapping: FieldMapping, names: Collection[str], *, of_operations: bool = False) -> tuple[str, ...]:
-    """Return notes on unused rules and fields. `names` are the keys seen in the records.
-
-    Args:
-        of_operations: the records are whole operations, where a missing outcome or result has a meaning.
-    """
-    if mapping.detect is not None:  # no log has every message of a system
-        return ()
+def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, ...]:
+    """Return notes on unused rules and fields, and on dropped values. `names` are the keys seen in the records."""
     rules = (*mapping.rules, *mapping.header_rules, *mapping.keep)
+    if mapping.detect is not None:  # No log has every message of a system, so only the user's lines are reported.
+        own = [
+            tuple(replace(line, fits=line.fits or line.text in shipped_lines()) for line in rule.lines)
+            for rule in rules
+        ]
+        return _unused_line_notes(mapping.file, own, names)
     notes = _unused_line_notes(mapping.file, [rule.lines for rule in rules], names)
-    decisive = ("role", "hold", "f", *(("kind", *FIELDS_OF_OPERATIONS) if of_operations else ()))
-    for rule in (rule for rule in mapping.rules if rule.name in decisive):
-        first, *translations = rule.lines
-        if first.untranslated is not None and all(line.fits for line in translations):  # otherwise quoted above
-            example = shortened(first.untranslated)
-            notes = (
-                *notes,
-                f"{mapping.file}:{first.number}: values such as {example} match no translation of `{rule.name}`.",
-            )
+    if drops := "; ".join(_describe_drops(rule) for rule in rules if rule.lines[0].dropped):
+        notes = (*notes, f"In {mapping.file}, values such as {drops}.")
     # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
     values = [rule for rule in mapping.rules if rule.name == "value"]
     values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]
@@ -49,6 +45,13 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str], *, of_operation
         if not mapping.is_partial and "role" in mapping.fields and key and name not in mapping.fields:
             notes = (*notes, f"{mapping.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
     return notes
+
+
+def _describe_drops(rule: Rule) -> str:
+    line = rule.lines[0]
+    examples = ", ".join(shortened(value, _EXAMPLE_LENGTH) for value in line.dropped)
+    problem = "match no translation of" if rule.table else "do not suffice for"
+    return f"{examples} {problem} `{rule.name}` ({counted(line.drop_count, 'record')}, first at {line.first_drop})"
 
 
 def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:
@@ -81,7 +84,7 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
             continue
         for translation in translations:
             if not translation.fits:
-                hint = "" if first.untranslated is None else f"; no translation matches {shortened(first.untranslated)}"
+                hint = f"; no translation matches {shortened(first.dropped[0])}" if first.dropped else ""
                 notes[translation.number] = (
                     f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`{hint}."
                 )

@@ -16,3 +16,9 @@ def mapping_names() -> tuple[str, ...]:
 def named_mapping_text(name: str) -> str:
     """Return the text of the mapping file with one of `mapping_names`."""
     return (_DIRECTORY / f"{name}.map").read_text("utf-8")
+
+
+@cache
+def shipped_lines() -> frozenset[str]:
+    """Return the lines of all named mappings, without their indentation."""
+    return frozenset(line.strip() for name in mapping_names() for line in named_mapping_text(name).splitlines())

@@ -17,7 +17,7 @@ from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, OPERATIONS_SORTED, SORTED, in_order_of_time
+from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
@@ -136,7 +136,7 @@ class MappedReader:
         for claim in claims if self._claims.records_elections else ():
             self.skipped.doubt_at(*claim)
         if self.mapping.messages:
-            self._notes.append("Identical messages are paired in order, and each file counts them from the first.")
+            self._notes.append("Identical messages are paired in order, counting within each file and its rotations.")
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
         declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record)
@@ -162,7 +162,7 @@ class MappedReader:
             *order_notes,
             *clock_notes,
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
-            *mapping_notes(self.mapping, self._keys(), of_operations=OPERATIONS_SORTED in self._notes),
+            *mapping_notes(self.mapping, self._keys()),
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
@@ -235,13 +235,13 @@ class MappedReader:
                 self.skipped.doubt(line, "holds two events, of which only one is read")
             if mapping.mentions:
                 self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
-            if not mapping.keeps(logged):
+            place = Place(self._file, line)
+            if not mapping.keeps(logged, place):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
                 if mapping.drops_other_kind(logged):
                     self.skipped.doubt(line, "is dropped by a `keep` for another kind, which applies to all records")
                 continue
-            place = Place(self._file, line)
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
             entry = Entry(place, logged, native)
             if not self._has_chatter:

@@ -7,10 +7,11 @@ from typing import Any
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.header_fields import constant
+from dscheck.traces.formats.header_fields import constant, header_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.service_logs.key_values import has_prose
+from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
 from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
@@ -133,6 +134,8 @@ def node_notes(trace: Trace) -> Iterator[str]:
         f"Read the logs of {logged}; the mapping finds a role in {counted(int(roles.sum()), 'line')}, and assumes that "
         "no other line changes one. Any other node is checked only as far as these logs report it as a leader."
     )
+    if header_value(trace.header, "crashes") and not marks_of(trace.events, "term").any():
+        yield from ending_notes(trace)
     if missing := trace.mentioned.difference(nodes):
         yield f"Mentioned, but no log of that name was found: {listed(sorted(missing), _MAX_LISTED)}."
     with_role = set(compress(column_of(trace.events, "node"), roles))
