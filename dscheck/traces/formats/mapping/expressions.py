@@ -6,6 +6,7 @@ Each is parsed to a function that computes its value for a logged record.
 import json
 import re
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import field
 from typing import Any
 
@@ -134,14 +135,22 @@ def _joined(terms: list[Term]) -> Term:
             elif value is NULL or value.__class__ is Dropped:
                 return value
             elif value is ABSENT:
-                # A constant has a value even without a record.
-                parts = [part for other in terms if other({}, node) is ABSENT and (part := other(of, node)) is not NULL]
-                return next((Dropped(as_text(part)) for part in parts if part is not ABSENT), ABSENT)
+                return _other_part(terms, of, node)
             else:
                 text += as_text(value)
         return text
 
     return joined
+
+
+def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
+    """Return a logged value that a concatenation drops because another of its parts is absent, or ABSENT."""
+    for term in terms:
+        with suppress(ValueError):  # an invalid date
+            is_constant = term({}, node) is not ABSENT
+            if not is_constant and (part := term(of, node)) is not ABSENT and part is not NULL:
+                return Dropped(as_text(part))
+    return ABSENT
 
 
 def _term(text: str, place: Place, line: MappingLine) -> Term:
