@@ -17,10 +17,10 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 _BRACKETS = lazy_pattern(r"(?:<class 'int'>,\s*)?[\w.%#]*[\[{(](.*)[\]})]")
 _ENTRY = lazy_pattern(
     r"""
-    [,\s]*
+    [,;|\s]*
     (?:"(?P<json>[^"]*)"|'(?P<python>[^']*)'|:?(?P<bare>[^\s,'":][^\s,]*?))
     \s*(?::|=>?|->)\s*
-    (?P<count>\d{1,19})(?=[,\s]|\Z)
+    (?P<count>\d{1,19})(?=[,;|\s]|\Z)
     """,
     re.VERBOSE,
 )
@@ -52,7 +52,7 @@ def clock_in_text(text: str) -> dict[str, int] | list[int] | None:
         if clock.setdefault(entry["json"] or entry["python"] or entry["bare"] or "", count) != count:
             return None
         position = entry.end()
-    return clock if not inside[position:].strip(" ,") else None
+    return clock if not inside[position:].strip(" ,;") else None
 
 
 def listed(counts: Sequence[int]) -> dict[str, int]:

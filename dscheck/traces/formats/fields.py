@@ -291,7 +291,7 @@ class EventBuilder:
     """Converts the records of one execution to events, and supplies missing sequence numbers and operation ids.
 
     Attributes:
-        given: which of `seq` and `op` appeared in some record.
+        numbered_nodes: the nodes that recorded `seq`.
         unknown: the first location of each field that is not native.
     """
 
@@ -299,7 +299,8 @@ class EventBuilder:
         self.times = TimestampParser(".", times)
         self._times_are_whole = False
         self._unit = unit
-        self.given: set[str] = set()
+        self.numbered_nodes: set[str] = set()
+        self._has_ids = False
         self.unknown: dict[str, Place] = {}
         self.pairing = Pairing()
         self._nodes = frozenset(nodes)
@@ -345,10 +346,10 @@ class EventBuilder:
             if event_draft.seq > _LARGEST:
                 raise TraceError(place, "the next sequence number exceeds 64 bits", "record smaller values in `seq`")
         else:
-            self.given.add("seq")
+            self.numbered_nodes.add(node)
         self._last[node] = event_draft.seq
         if event_draft.op is not None:
-            self.given.add("op")
+            self._has_ids = True
         elif event_draft.kind in OPERATION_KINDS:
             event_draft.op = self.pairing.operation(node, event_draft.kind, event_draft.place)
         return finished(event_draft)
@@ -364,9 +365,8 @@ class EventBuilder:
         if completed is None:
             return None
         if columns.seq[0] != ABSENT:
-            self.given.add("seq")
-        if columns.operations.table:
-            self.given.add("op")
+            self.numbered_nodes.update(template.node for template in templates.table)
+        self._has_ids |= bool(columns.operations.table)
         new = {name for template in templates.table for name in template.other}.difference(self.unknown, FIELDS)
         if new:
             offsets = first_occurrences(templates.codes, len(templates.table)).tolist()
@@ -404,10 +404,10 @@ class EventBuilder:
         builder = EventBuilder()
 
         def renumbered(event: Event) -> Event:
-            seq = event.seq if "seq" in self.given else builder._last.get(event.node, 0) + 1
+            seq = event.seq if event.node in self.numbered_nodes else builder._last.get(event.node, 0) + 1
             builder._last[event.node] = seq
             op = event.op
-            if "op" not in self.given and event.kind in OPERATION_KINDS:
+            if not self._has_ids and event.kind in OPERATION_KINDS:
                 op = builder.pairing.operation(event.node, event.kind, event.place)
             return replace(event, seq=seq, op=op)
 

@@ -39,6 +39,7 @@ from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_tota
 from dscheck.traces.formats.spans import in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
+    AS_UNIX_TIME,
     depends_on_unit,
     has_plain_times,
     in_common_unit,
@@ -46,10 +47,12 @@ from dscheck.traces.formats.time_bases import (
     wrapping_nodes,
 )
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.wording import listed
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
+_MAX_SETTINGS = 12  # in a note
 _OF_MAPPING = lazy_pattern(r":\d+: (?:no record|values such as) | no effect ")  # notes on its unused lines
 _NOT_RECOGNIZED = (
     "{} was not read with the named mapping of the other files, so its elections may have been skipped. Pass --mapping "
@@ -85,6 +88,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
     files = tuple(dict.fromkeys(file for part in parts for file in part.trace.files or (part.file,)))
     traces = [part.trace for part in parts]
+    differences = tuple(_differences(parts, rotated=rotated))
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
         doubts.doubt_at(place, problem)
@@ -125,7 +129,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         return doubts.attach_to(
             replace(made, header=header, notes=(why, *made.notes, *of_lines, *count), files=files, spans=kept, **unread)
         )
-    notes = (why, *spellings.notes, *_relaxations(traces), *_combined_notes(traces))
+    notes = (why, *spellings.notes, *differences, *_combined_notes(traces))
     unread["time_bases"], assumed = joined_time_bases(traces)
     notes = tuple(dict.fromkeys((*notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
@@ -172,6 +176,11 @@ def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
                 raise undeclared_node(event.place, event.node, nodes)
             events, notes = with_names(trace.events, declaring.declared_nodes, part.file, among_others=True)
             trace = replace(trace, events=events, notes=(*trace.notes, *notes))
+            guess = AS_UNIX_TIME.format(trace.header.unit)
+            # Nanoseconds are the default, so they do not refute a guess.
+            is_refuted = guess in trace.notes and declaring.header.unit not in ("ns", trace.header.unit)
+            if is_refuted and not has_durations(trace.header):
+                trace = replace(trace, time_bases={}, notes=tuple(note for note in trace.notes if note != guess))
             if has_plain_times(trace) and not has_durations(trace.header):
                 trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit))
         yield Part(part.file, trace)
@@ -189,18 +198,31 @@ def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: Sk
     return {"spellings": spellings.first, "claims": claims}
 
 
-def _relaxations(traces: Sequence[Trace]) -> Iterator[str]:
-    """Yield a note on each difference between the headers that weakens a check."""
-    headers = [trace.header for trace in traces if trace.has_header or trace.header.gaps]
-    gaps = {header.gaps for header in headers}
-    duplicates = {"duplicates" in (header_value(header, "delivery") or ()) for header in headers}
-    for name, values in (("gaps", gaps), ("duplicates", duplicates)):
-        if len(values) > 1:
-            yield f"Only some headers allow {name}, but that applies to all files."
+def _differences(parts: Sequence[Part], *, rotated: bool) -> Iterator[str]:
+    """Yield a note on each setting that is not the same for a file alone and as a part of the run."""
+    traces = [part.trace for part in parts]
+    declaring = [part for part in parts if not rotated or part.trace.has_header or part.trace.header.gaps]
+    settings = [(name, part.file) for part in declaring for name in _setting_names(part)]
+    headers = Counter(name for name, _ in settings)
+    if files := {name: file for name, file in settings if headers[name] < len(declaring)}:
+        shown = listed((f"`{name}` ({file})" for name, file in files.items()), _MAX_SETTINGS)
+        yield f"Only some headers set {shown}, but that applies to all files."
+    ordered = [part.file for part in parts if part.trace.has_header and part.trace.header.order == "total"]
+    if ordered and not rotated:
+        yield f"The total order of {ordered[0]} is not used, because the files are merged."
     if len({header_value(trace.header, "sort") for trace in traces}) > 1:
         yield "Only some files ask to be sorted by timestamp. The others keep the order of their lines."
     if len({trace.header.unit for trace in traces if trace.has_header and marks_of(trace.events, "hybrid").any()}) > 1:
         yield "Hybrid clocks are compared as recorded, although the headers have different units of time."
+
+
+def _setting_names(part: Part) -> Collection[str]:
+    """Return the names of all that a header sets for the whole run. An entry of a list counts as a setting."""
+    header = part.trace.header
+    names = ["gaps"] if header.gaps else []
+    names += [name for name, value in _shared_settings(part) if name != "unit" and (value is not False or "." in name)]
+    lists = [name for name, field in HEADER_FIELDS.items() if field.kind == "texts"]
+    return dict.fromkeys([*names, *(f"{name}: {word}" for name in lists for word in header_value(header, name) or ())])
 
 
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:

@@ -3,17 +3,18 @@
 Implicit sequence numbers and operation ids depend on the order, so they are recomputed.
 """
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace, TraceHeader
-from dscheck.traces.events.packed_events import marks_of, packed, times_of
+from dscheck.traces.events.packed_events import at_nodes, marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."
+_NOT_SORTED = "Since {} records `seq`, its events keep that order against their timestamps, as at {}."
 OPERATIONS_SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."
 NEWEST_FIRST = (
     "The timestamps never increase, so the log is read in reverse. This assumes that the newest line is first, and not "
@@ -49,6 +50,17 @@ def newest_first(events: Sequence[Event]) -> bool:
     return len(falling) > 1 and falling == several if rises else bool(falling)
 
 
+def _first_numbered(events: Sequence[Event], nodes: Collection[str], direction: int) -> Event | None:
+    """Return the first event of one of the nodes whose `seq` has risen (1) or fallen (-1) since its previous one."""
+    if not nodes:
+        return None
+    node, seq = packed(events).nodes()[1], packed(events).numbers("seq")
+    chosen = np.flatnonzero(at_nodes(events, nodes))
+    order = chosen[np.argsort(node[chosen], kind="stable")]
+    found = order[1:][(np.sign(np.diff(seq[order])) == direction) & (np.diff(node[order]) == 0)]
+    return events[int(found.min())] if len(found) else None
+
+
 def has_falling_times(trace: Trace) -> bool:
     """Return whether sorting by timestamp would change the order of two events that the trace orders by position."""
     timed = marks_of(trace.events, "time")
@@ -65,16 +77,20 @@ def in_order_of_time(
 ) -> tuple[Sequence[Event], EventBuilder, tuple[str, ...]]:
     """Sort or reverse the events if needed, and return them with their builder and notes.
 
-    A log with explicit sequence numbers or a declared order is never reversed.
+    A node that records `seq` keeps it. A log is not reversed if all nodes do, or if it declares an order.
 
     Raises:
         TraceError: the header asks for sorting, and an event has no timestamp.
     """
+    numbered = builder.numbered_nodes
     if header_value(header, "sort") == "time":
         without = next((event for event in events if event.time is None), None)
         if without is not None:
             raise TraceError(without.place, MISSING_TIMESTAMP)
-        return *builder.in_order(packed(events).reordered(np.argsort(times_of(events), kind="stable"))), (SORTED,)
-    if header.order == "per-node" and "seq" not in builder.given and newest_first(events):
+        events, builder = builder.in_order(packed(events).reordered(np.argsort(times_of(events), kind="stable")))
+        unsorted = _first_numbered(events, numbered, -1)
+        return events, builder, (SORTED, _NOT_SORTED.format(unsorted.node, unsorted.place)) if unsorted else (SORTED,)
+    may_reverse = header.order == "per-node" and not (numbered and numbered.issuperset(nodes_in(events)))
+    if may_reverse and newest_first(events) and _first_numbered(events, numbered, 1) is None:
         return *builder.in_order(packed(events).reordered(np.arange(len(events))[::-1])), (NEWEST_FIRST,)
     return events, builder, ()

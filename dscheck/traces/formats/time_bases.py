@@ -30,6 +30,7 @@ from dscheck.traces.time_formatting import EPOCH_SECONDS
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
 MIXED_AT = ", mixed at "  # in the scale of a node whose own timestamps cannot be compared
+AS_UNIX_TIME = "Timestamps are read as Unix time in {}."
 MINUTE = 60 * SECOND
 
 _ONE_ZONE = (
@@ -99,7 +100,7 @@ def timing_of(
         unit = declared or unit
         if given is None and (sizes > 1).any():
             units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
-            notes = (*notes, f"Timestamps are read as Unix time in {' and '.join(units)}.")
+            notes = (*notes, AS_UNIX_TIME.format(" and ".join(units)))
         for code, size, is_unix in _integer_spellings(codes[timed], times, sizes):
             spellings.setdefault(names[code], []).append(TimeBase(size, UTC if is_unix else ""))
     size = NANOSECONDS[unit]

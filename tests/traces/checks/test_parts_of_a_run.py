@@ -1,0 +1,97 @@
+"""What one file or one node records must not silently change how the others are read."""
+
+import json
+from random import Random
+from typing import Any
+
+import pytest
+
+import dscheck
+from dscheck.traces.events.event import Trace
+from dscheck.traces.formats.clock_parsing import clock_in_text
+from dscheck.traces.formats.header_fields import KINDS
+from dscheck.traces.formats.joined_traces import Part, joined
+from dscheck.traces.formats.readers import read_source
+from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.sources import source_of
+from dscheck.traces.formats.time_bases import time_bases_of
+
+HEADER = {"format": "dscheck-trace/1"}
+# For each field, a value and the words by which a note names it.
+SETTINGS: dict[str, tuple[dict[str, Any], str]] = {
+    "order": ({"order": "total"}, "total order"),
+    "sort": ({"sort": "time"}, "Only some files ask to be sorted"),
+    "skew": ({"clock": {"skew": 0}}, "`skew`"),
+    "drift_ppm": ({"clock": {"drift_ppm": 5}}, "`drift_ppm`"),
+    "delay_min": ({"delay": {"min": 5}}, "`delay_min`"),
+    "delay_max": ({"delay": {"max": 5}}, "`delay_max`"),
+    "init": ({"init": {"value": False}}, "`init.value`"),
+    **{name: ({name: True}, f"`{name}`") for name in ("gaps", "crashes", "sends_only")},
+    **{name: ({name: "x"}, f"`{name}`") for name in ("spec", "check", "model")},
+    **{name: ({name: ["x"]}, f"`{name}: x`") for name in ("hidden", "ignore", "delivery")},
+    **{name: ({name: {"x": "y"}}, f"`{name}.x`") for name in ("set", "words", "processes")},
+    "lease": ({"lease": 5}, "`lease`"),
+}
+
+
+def read(lines: list[dict[str, Any]], name: str = "t") -> Trace:
+    (trace,) = read_source(source_of("".join(json.dumps(line) + "\n" for line in lines), name), "native")
+    return trace
+
+
+def test_every_setting_has_a_case() -> None:
+    assert KINDS.keys() - SETTINGS.keys() == {"unit", "nodes", "expect", "by", "line"}
+
+
+@pytest.mark.parametrize("name", SETTINGS)
+def test_a_merged_run_names_each_setting_that_a_file_lacks(name: str) -> None:
+    random = Random(name)
+    fields, words = SETTINGS[name]
+    for count in (1, 2, 3):
+        setting = random.sample("abc", count)
+        headers = {node: [HEADER | fields] if node in setting else random.choice([[HEADER], []]) for node in "abc"}
+        parts = [Part(node, read([*header, {"node": node, "ts": 1}], node)) for node, header in headers.items()]
+        notes = " ".join(joined(parts, "", SkippedLines("a", permitted=False)).notes)
+        assert (words in notes) == (count < 3 or name == "order")
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_the_numbers_of_one_node_do_not_change_the_order_of_another(seed: int) -> None:
+    random = Random(seed)
+    times = random.sample(range(10, 99), 5)
+    header = [HEADER | {"sort": "time"}] if seed % 2 else []
+    lines = [*header, *({"node": "a", "ts": time} for time in (times if header else sorted(times, reverse=True)))]
+    events = read([*lines, {"node": "b", "ts": 2, "seq": 7}, {"node": "b", "ts": 1, "seq": 6}]).events
+    assert [(event.seq, event.time) for event in events] == [(6, 1), (7, 2), *enumerate(sorted(times), 1)]
+
+
+def test_rising_numbers_show_that_the_oldest_line_is_first() -> None:
+    lines = [{"node": "a", "ts": 9}, {"node": "a", "ts": 8}, *({"node": "b", "ts": 1, "seq": seq} for seq in (1, 2))]
+    assert [event.time for event in read(lines).events] == [9, 8, 1, 1]
+
+
+def test_a_sorted_node_without_numbers_is_checked_in_the_order_of_its_times() -> None:
+    sends = [{"node": "a", "kind": "send", "msg": n, "peer": "b", "ts": n, "seq": n} for n in (1, 2)]
+    deliveries = [{"node": "b", "kind": "recv", "msg": n, "ts": 9 - n} for n in (1, 2)]
+    assert dscheck.verify([HEADER | {"sort": "time", "delivery": ["fifo"]}, *sends, *deliveries]).exit_code() == 1
+
+
+@pytest.mark.parametrize("text", ["{a=1;b=5}", "{a:1; b:5;}", "[a->1|b->5]"])
+def test_an_entry_of_a_clock_is_not_taken_for_part_of_a_name(text: str) -> None:
+    assert clock_in_text(text) == {"a": 1, "b": 5}
+
+
+@pytest.mark.parametrize("times", [(1, 2, 3), (1, 3, 2)])
+def test_a_note_names_a_node_whose_numbers_undo_the_sorting(times: tuple[int, ...]) -> None:
+    lines = [{"node": "a", "ts": time, "seq": 1 if time == 1 else None} for time in times]
+    assert ("a records `seq`" in " ".join(read([HEADER | {"sort": "time"}, *lines]).notes)) == (times[1] > times[2])
+
+
+@pytest.mark.parametrize("unit", ["us", "ms", "s"])
+@pytest.mark.parametrize("time", [15, 15 * 10**8, 15 * 10**11, 15 * 10**14])
+def test_a_continuation_has_the_times_that_it_would_have_in_the_file_of_its_header(unit: str, time: int) -> None:
+    header, event = HEADER | {"clock": {"unit": unit}, "lease": 5}, {"node": "a", "ts": time}
+    parts = [Part("old", read([header], "old")), Part("new", read([event], "new"))]
+    rotated = joined(parts, "", SkippedLines("old", permitted=False), rotated=True)
+    assert (rotated.header.unit, rotated.events[0].time) == (unit, time)
+    assert time_bases_of(rotated) == time_bases_of(read([header, event]))
