@@ -112,6 +112,7 @@ class TraceRecorder:
         self._header = replace(parsed, order=order, spec=spec, initial=initial, other=other)
         self._confused = ConfusedValues(initial.get("value"), is_streamed=stream_to is not None)
         self._lock_names: WeakKeyDictionary[object, str] = WeakKeyDictionary()
+        self._kept_locks: dict[int, tuple[str, object]] = {}  # by id, which the reference keeps from being reused
         self._lock = RLock()
         self._events: list[Event] = []
         self._clocks: dict[str, VectorClock[str]] = {}
@@ -358,6 +359,8 @@ class TraceRecorder:
         if not isinstance(lock, str | int):
             with self._lock, suppress(TypeError):  # It has no hash or no weak references.
                 return self._lock_names.setdefault(lock, str(lock))
+            if type(lock).__hash__ in (None, object.__hash__) and not isinstance(lock, list | dict | set):
+                return self._kept_locks.setdefault(id(lock), (str(lock), lock))[0]
         return text_of_name(lock)
 
     def _new_id(self, prefix: str) -> str:

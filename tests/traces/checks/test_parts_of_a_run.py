@@ -1,6 +1,7 @@
 """What one file or one node records must not silently change how the others are read."""
 
 import json
+from dataclasses import make_dataclass
 from random import Random
 from typing import Any
 
@@ -95,3 +96,12 @@ def test_a_continuation_has_the_times_that_it_would_have_in_the_file_of_its_head
     rotated = joined(parts, "", SkippedLines("old", permitted=False), rotated=True)
     assert (rotated.header.unit, rotated.events[0].time) == (unit, time)
     assert time_bases_of(rotated) == time_bases_of(read([header, event]))
+
+
+@pytest.mark.parametrize("eq", [True, False])
+@pytest.mark.parametrize("slots", [True, False])
+def test_a_lock_object_keeps_its_name_when_its_state_changes(eq: bool, slots: bool) -> None:
+    recorder, lock = dscheck.TraceRecorder(), make_dataclass("Lock", ["owner"], eq=eq, slots=slots)(None)
+    for lock.owner in "ab":
+        recorder.acquire(lock.owner, lock)
+    assert [event.lock for event in recorder.trace.events] == ["Lock(owner='a')"] * 2
