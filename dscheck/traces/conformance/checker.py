@@ -17,7 +17,7 @@ from dscheck.semantics.step import initial_states
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.conformance.coverage import coverage_of, partly_read_fields, uncovered, unread_fields
+from dscheck.traces.conformance.coverage import coverage_of, other_fields, partly_read_fields, uncovered, unread_fields
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.event_translation import EventTranslator
 from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
@@ -64,7 +64,7 @@ class _Problem:
     Attributes:
         chosen: their indices, in program order.
         distinct: the first event of each of their classes.
-        partly_read: descriptions of the fields that are left to other checks.
+        partly_read: descriptions of the fields that are left to other checks in some events.
     """
 
     trace: Trace
@@ -239,8 +239,12 @@ def _validate_steps(
         is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
         if is_seen and moves.tags.is_fifo and persistent_kinds(system):
             notes.append("assumed that after a persistent message is delivered, a copy may remain in its FIFO channel")
-        if problem.partly_read:
-            notes.append(f"left to other checks, if any: {'; '.join(problem.partly_read)}")
+        left = problem.partly_read
+        if others := other_fields(problem.classes):
+            finding = replace(finding, data={**finding.data, "other_fields": others})
+            left = [*left, listed_values([f"`{name}`" for name in others], _MAX_UNREAD)]
+        if left:
+            notes.append(f"left to other checks, if any: {'; '.join(left)}")
         if tallies:
             place = trace.events[min(tallies)].place
             notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")

@@ -150,7 +150,7 @@ class RecordedStep:
         observes: it is an observation of variables between two steps, as in model-based testing.
         quiet: the observation also asserts quiescence, meaning that no hidden step is enabled.
         is_interrupted: another step of its node, which may be a lone send of this one, begins between its events.
-        precedes_lone_send: the next step of the same node is a lone send.
+        precedes_lone_send: the next step of the same process may be a lone send.
         rules: the indices of the candidate rules.
         links: the link of each of its events, or empty if none has one.
     """

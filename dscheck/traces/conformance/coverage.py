@@ -13,7 +13,12 @@ from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.formats.fields import FIELDS
 from dscheck.wording import counted
+
+_STEP_FIELDS = ("node", "kind", "msg", "peer", "action", "args", "vars", "vars_before", "src")
+_ORDER_FIELDS = ("seq", "ts", "ts_err", "lc", "vc", "hlc")
+_ITF_PREFIXES = ("#meta", "mbt::")  # The reader keeps these copies only for the writer.
 
 
 @record
@@ -123,6 +128,18 @@ def partly_read_fields(
     yield from (text for name, text in _shadowed_fields(classes, system, events) if name in names)
     if any(event.kind in OPERATION_KINDS for event in events):
         yield "`f`, `key` and `value` of operation events"
+
+
+def other_fields(classes: EventClasses) -> list[str]:
+    """Return the fields of a trace that are neither compared with the spec nor used to order or group the events.
+
+    They are found by subtraction, so a field is listed unless this check is known to read it.
+    """
+    used = {*_STEP_FIELDS, *_ORDER_FIELDS, *classes.flat_names}
+    is_step = kinds_of(classes.events, ("internal", "send", "recv"))
+    native = (name for name in FIELDS.keys() - used if (is_step & marks_of(classes.events, FIELDS[name][0])).any())
+    recorded = (name for name in map(str, classes.unused_names) if not name.startswith(_ITF_PREFIXES))
+    return sorted({*native, *recorded})
 
 
 def _examined(classes: EventClasses, ignored: Collection[str]) -> list[Event]:

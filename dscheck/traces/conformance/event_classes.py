@@ -65,6 +65,7 @@ class EventClasses:
         representatives: the first event of each class, in order of appearance.
         flat_names: the names of the spec that events have as fields of their own, outside `vars` and `args`.
         foreign_names: the fields such as `http.status`, whose last part is a name of the spec, but the rest no node.
+        unused_names: the entries of `Event.other` that the classes do not tell apart, so that nothing compares them.
         reserved_names: the other names of the spec that events have as fields, which mean something else there.
     """
 
@@ -87,7 +88,9 @@ class EventClasses:
         reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}
         reserved |= names & {"seq", "src"}  # An event has these whether or not they are recorded.
         self.reserved_names = tuple(sorted((reserved | (names & self._other_names)) - own))
-        columns += [*map(self.other_field, (*_COMPARED_OTHER_FIELDS, *own, *dotted)), *native.values()]
+        compared = (*_COMPARED_OTHER_FIELDS, *own, *dotted)
+        self.unused_names = self._other_names.difference(compared, _GROUPING_FIELDS)
+        columns += [*map(self.other_field, compared), *native.values()]
         # A null differs from a missing field.
         columns += [[name in other for other in self._others] for name in (*own, *dotted)]
         # Readers share the values of equal lines, so most events need no fingerprint of their own.

@@ -72,7 +72,7 @@ class EventTranslator:
         message: MessagePattern | None = None
         kinds: frozenset[str] | None = None
         involves: frozenset[str] | None = None
-        if name:
+        if event.action:
             rules = self._rules_named(name)
             if event.kind in ("send", "recv") and (kinds := self._kinds_of_action(event)):
                 if event.kind == "send" and (steps := self._namesakes(rules - self._handlers, actor and actor[0])):

@@ -89,11 +89,13 @@ def group_steps(
         distinct[index] = _recorded_step(translator, index, group, is_labelled=labels[index] is not None)
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
+    has_lone_sends = any(step.is_lone_send for step in distinct.values())
     for index, step in distinct.items():
         if index in tallies:
             step.first = replace(step.first, rules=tallies[index].union(step.first.rules or ()))
         step.rules = candidates.of(step, may_be_torn=index in maybe_torn)
         step.is_interrupted = index in interrupted
+        step.precedes_lone_send = has_lone_sends and step.of_anyone  # Any node may record its messages.
     steps = dict(zip(groups, map(distinct.__getitem__, originals), strict=True))
     has_observations = any(step.observes for step in distinct.values())  # These neither send nor consume a message.
     acting = [at for at in chosen if at not in steps or not steps[at].observes] if has_observations else chosen

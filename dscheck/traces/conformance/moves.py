@@ -140,14 +140,16 @@ class Moves:
             whole = step if arrival is None else _joined(arrival, step)
             if step.successor is None or not self.matcher.accepts(item, state, whole):
                 continue
-            if source.unrecorded and item.of_anyone:  # Only the transition says whose last step is over.
+            actor = item.actor
+            if (source.unrecorded or item.precedes_lone_send) and item.of_anyone:  # Only the transition says who acts.
                 process = self.steps.system.rules[step.rule].process
-                others, tags = self._without_last_step(source, (process, step.bindings[0].value) if process else None)
+                actor = (process, step.bindings[0].value) if process else None
+                others, tags = self._without_last_step(source, actor)
             states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
             for after, votes in self.delivering(item, tags, source, arrival, step):
                 if self.deliveries.mismatch(state if arrival is None else states[0], step, votes) is None:
                     for left, named in self._after_sends(item, state, whole, after):
-                        yield self._successor(item, step.successor, others, left, named, votes), states
+                        yield self._successor(item, actor, step.successor, others, left, named, votes), states
 
     def _matching_last_step(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
         """Yield the moves in which a lone send records a message of the previous step of its process."""
@@ -159,7 +161,7 @@ class Moves:
             return
         others = tuple(entry for entry in source.unrecorded if entry[0] != item.actor)
         for left, tags in self._after_send(item, item.first, item.links[0] if item.links else None, mine, source.tags):
-            yield self._successor(item, state, others, left, tags, source.votes), ()
+            yield self._successor(item, item.actor, state, others, left, tags, source.votes), ()
 
     def _without_last_step(self, source: Configuration, actor: Actor) -> tuple[Unrecorded, Tags]:
         """Give up the unmatched messages of a process that takes another step. They stay in flight without an id."""
@@ -169,13 +171,13 @@ class Moves:
         return others, self.tags.unmarked(source.tags, actor)
 
     def _successor(
-        self, item: RecordedStep, state: State, others: Unrecorded, left: _Sent, tags: Tags, votes: Votes
+        self, item: RecordedStep, actor: Actor, state: State, others: Unrecorded, left: _Sent, tags: Tags, votes: Votes
     ) -> Configuration:
         """Return the configuration after a step, which keeps unmatched messages if a lone send may match them."""
         if left and item.precedes_lone_send:
-            return self._configuration(state, _with(others, item.actor, left), tags, votes)
+            return self._configuration(state, _with(others, actor, left), tags, votes)
         if left and tags:
-            tags = self.tags.unmarked(tags, item.actor)
+            tags = self.tags.unmarked(tags, actor)
         return self._configuration(state, others, tags, votes)
 
     def delivering(

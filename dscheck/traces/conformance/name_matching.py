@@ -61,7 +61,11 @@ class Naming:
         names = self.ids[process, index]
         if process in self.from_one and str(recorded).isdecimal():
             self.assumed[f"a number denotes a process by its index, so 0 is `{self.from_one[process]}`"] = None
-        return isinstance(recorded, str | int) and str(recorded) in names
+        if not isinstance(recorded, str | int) or (text := str(recorded)) not in names:
+            return False
+        if self.actors.get(text) not in (None, (process, index)):
+            self.assumed[f"the value `{text}` may denote a process of {process}, and not the node `{text}`"] = None
+        return True
 
 
 def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] | None = None) -> Naming:
