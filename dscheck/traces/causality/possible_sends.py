@@ -32,6 +32,7 @@ class PossibleSends:
     def __init__(self, trace: Trace) -> None:
         self._columns = columns = columns_of(trace)
         self._candidates = matching_of(trace).candidates
+        self._arrays: dict[int, Numbers] = {}  # by the identity of the candidates, which many deliveries may share
         self._gaps = trace.header.gaps
         self._delay = min(trace.header.delay_min or 0, FOREVER)
         self._max_delay = trace.header.delay_max
@@ -76,6 +77,13 @@ class PossibleSends:
             least[rows] = np.where(node[rows] == column, own, entries[after] * learns_nothing) - 1
             yield Intervals(least, most).narrowed(self._order)
 
+    def of(self, delivery: int) -> Numbers:
+        """Return all candidates of a delivery."""
+        sends = self._candidates[delivery]
+        if id(sends) not in self._arrays:
+            self._arrays[id(sends)] = np.array(sends)
+        return self._arrays[id(sends)]
+
     def by_causes(self, delivery: int) -> list[int]:
         """Return the sends that happens-before, a declared order of the lines and the logical clocks allow."""
         return self._explaining(delivery, self._in_order(delivery))
@@ -92,7 +100,7 @@ class PossibleSends:
                     fits &= times.latest[row[sends]] >= max(
                         int(times.earliest[row[delivery]]) - self._max_delay, -FOREVER
                     )
-                sends = _unless_none(np.array(sends), fits)
+                sends = _unless_none(sends, fits)
         return self._explaining(delivery, sends)
 
     def earliest(self, chosen: SendOf, *, assumed: bool) -> SendOf:
@@ -113,9 +121,9 @@ class PossibleSends:
             (time.earliest[sent] <= time.latest[got]).all() for time in times
         )
 
-    def _in_order(self, delivery: int) -> list[int]:
+    def _in_order(self, delivery: int) -> Numbers:
         """Return the sends that can precede a delivery."""
-        sends = np.array(self._candidates[delivery])
+        sends = self.of(delivery)
         got, sent = int(self._columns.row[delivery]), self._columns.row[sends]
         fits = ~self._order.before_all(np.full(len(sends), delivery), sends)
         for counter in self._counters:
@@ -126,10 +134,10 @@ class PossibleSends:
             fits &= ~is_known | (vectors[last] <= vectors[after]).all(axis=1)
         return _unless_none(sends, fits)
 
-    def _explaining(self, delivery: int, sends: list[int]) -> list[int]:
+    def _explaining(self, delivery: int, timely: Numbers) -> list[int]:
         """Return those that fit what the receiver learns. This comes last, so that it never overrules the order."""
         row = self._columns.row
-        sends = _unless_none(np.array(sends), self._explain_growth(int(row[delivery]), row[sends]))
+        sends: list[int] = _unless_none(timely, self._explain_growth(int(row[delivery]), row[timely])).tolist()
         if not self._has_version[delivery]:
             return sends
         events = self._columns.events
@@ -203,6 +211,5 @@ def _lacks_version(delivery: Event, send: Event) -> bool:
     return delivery.key in (None, send.key) and not at_most(Version(send.version), Version(delivery.version))
 
 
-def _unless_none(sends: Numbers, fits: Marks) -> list[int]:
-    remaining: list[int] = (sends[fits] if fits.any() else sends).tolist()
-    return remaining
+def _unless_none(sends: Numbers, fits: Marks) -> Numbers:
+    return sends[fits] if fits.any() else sends

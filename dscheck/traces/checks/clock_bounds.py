@@ -7,6 +7,7 @@ D. L. Mills: Internet time synchronization: the network time protocol. IEEE Tran
 1991.
 """
 
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -114,7 +115,9 @@ def _unchecked(trace: Trace, model: ClockModel) -> Iterator[str]:
     if model.delay_min or model.delay_max is not None:
         matching = matching_of(trace)
         checked = int((bounded[matching.send_of.deliveries] & bounded[matching.send_of.sends]).sum())
-        checked += sum(bool(bounded[[got, *sends]].all()) for got, sends in matching.candidates.items())
+        checked += sum(
+            bool(bounded[got] and bounded[possible_sends(trace).of(got)].all()) for got in matching.candidates
+        )
         deliveries = int(kinds_of(trace.events, ("recv",)).sum())
         if not deliveries:
             yield "no delay is checked, because no delivery is recorded"
@@ -135,13 +138,20 @@ def _unexplained_copies(
     matching = matching_of(trace)
     if not matching.ambiguous or model.delay_max is None or None in matching.ambiguous.values():
         return
+    longest = model.delay_max * system.scale
 
     def excess(delivery: int, send: int) -> int:
         delay = times.values[delivery] - times.values[send]
-        too_long = 0 if model.delay_max is None else delay - model.delay_max * system.scale
-        return max(model.delay_min * system.scale - delay, too_long, 0)
+        return max(model.delay_min * system.scale - delay, delay - longest, 0)
 
-    copies = {got: min(possible_sends(trace).by_causes(got), key=partial(excess, got)) for got in matching.candidates}
+    def nearest(delivery: int) -> int:
+        sends = possible_sends(trace).by_causes(delivery)  # They are in program order, so their times ascend.
+        first_from = partial(bisect_left, sends, key=times.values.__getitem__)
+        at = first_from(times.values[delivery] - longest)
+        best = min(sends[max(at - 1, 0) : at + 1], key=partial(excess, delivery))
+        return sends[first_from(times.values[best])]
+
+    copies = {got: nearest(got) for got in matching.candidates}
     resent = SendOf.of({got: sent for got, sent in copies.items() if matching.ambiguous[got] != sent})
     is_too_slow = isinstance(time_system(trace, model, released, copies=copies).solved(), NegativeCycle)
     if is_too_slow or (resent and not logical_clocks_allow(trace, resent, assumed=False)):
