@@ -8,7 +8,9 @@ one replica. The `versions` module checks the siblings that a node stores.
 from bisect import bisect_right
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import compress
+from typing import NamedTuple
 
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING, DUPLICATE, NOT_CLOSED
@@ -18,6 +20,7 @@ from dscheck.traces.causality.versions import (
     at_most,
     format_dot,
     is_kept,
+    is_newer,
     maximal,
     sibling_fault,
     supersedes,
@@ -29,6 +32,7 @@ from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Fault
+from dscheck.wording import counted
 
 WRITES = frozenset(
     {"write", "w", "put", "set", "store", "append", "add", "insert", "upsert", "cas", "update", "delete", "remove"}
@@ -40,10 +44,22 @@ _Key = Hashable
 _Before = Callable[[int, int], bool]
 
 
-def version_fault(
+class VersionResult(NamedTuple):
+    """The first error in the versions, if any, and the number of events checked.
+
+    Attributes:
+        assumptions: for each kind of thing that could not be checked, its name, its number and a clause about it.
+    """
+
+    fault: Fault | None
+    checked: int
+    assumptions: tuple[tuple[str, int, str], ...] = ()
+
+
+def check_versions(
     columns: Columns, send_of: Mapping[int, int], before: _Before, invocations: Mapping[int, int], *, gaps: bool = False
-) -> tuple[Fault | None, int]:
-    """Return the first error in the versions, if any, and the number of events checked.
+) -> VersionResult:
+    """Check the versions of all keys.
 
     The error has the kind `UNRECORDED` if it is only that writes which a version includes may not be recorded.
 
@@ -71,7 +87,7 @@ def version_fault(
     marked &= ~(failed & (is_named_write | ~at_either_end(marks_of(columns.events, "function"))))
     versioned = {index: columns.events[index] for index in columns.index[marked[columns.index]].tolist()}
     if not versioned:
-        return None, 0
+        return VersionResult(None, 0)
     for index, event in versioned.items():
         if event.key is None and index in send_of:  # A delivery need not repeat the key.
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
@@ -90,16 +106,16 @@ def version_fault(
         if index in versioned:
             tracker.find_writes(index, versioned[index])
     tracker.assign_replicas()
-    tracker.find_relayed_dots()
+    tracker.find_missing_writes(involved)
     for index in involved:
         event = versioned.get(index)
         if send_of.get(index) in versioned:
             tracker.receive(index, columns.events[index].node)
         if event is not None:
-            fault = tracker.fault_of(index, event) or tracker.fault_of_names(index, event, before)
+            fault = tracker.fault_of(index, event, before) or tracker.fault_of_names(index, event, before)
             if fault is not None:
-                return fault, tracker.count
-    return tracker.unrecorded, tracker.count
+                return VersionResult(fault, tracker.count)
+    return VersionResult(tracker.unrecorded, tracker.count, tuple(tracker.assumptions()))
 
 
 class _Versions:
@@ -148,6 +164,11 @@ class _Versions:
         self._plainly_written: set[_Key] = set()  # the keys that have a write with neither a dot nor a context
         self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
         self._row = columns.row
+        self._by_entry: dict[tuple[_Key, Dot], int] = {}  # the writes without a dot, by the entry that each adds
+        self._missing: dict[tuple[_Key, Dot], Event] = {}  # the writes that only gaps explain, and who includes them
+        # For each sibling without a recorded context: the greatest entries of that, and each node's first event with it
+        self._ceilings: dict[tuple[_Key, Dot], dict[str, int]] = {}
+        self._first_stored: dict[tuple[_Key, Dot], dict[str, int]] = {}
 
     def find_writes(self, index: int, event: Event) -> None:
         """Index an event if it is a write. Call this for all events, in program order, before checking any."""
@@ -180,12 +201,55 @@ class _Versions:
             for node, number in [entry for entry in self._unassigned[index].items() if (key, *entry) not in made][:1]:
                 made.add((key, node, number))
                 self._numbers.setdefault((key, node), []).append((number, index))
+        for (key, node), writes in self._numbers.items():
+            writes.sort()
+            self._last_writes[key, node] = list(self._last_of_each_writer(writes))
+            self._by_entry |= {(key, (node, number)): at for number, at in writes if self._events[at].dot is None}
 
-    def find_relayed_dots(self) -> None:
-        """With gaps, let a message that records a dot with its context stand for the write, if that is missing."""
-        for index, event in self._events.items() if self._gaps else ():
-            if event.kind in ("send", "recv") and event.dot is not None and event.context is not None:
+    def find_missing_writes(self, in_program_order: Iterable[int]) -> None:
+        """With gaps, collect what the trace says about the contexts of the writes that it lacks.
+
+        A message that records a dot with its context stands for the write. Any other context is bounded from above,
+        because it includes neither its own dot nor a sibling of it.
+        """
+        if not self._gaps:
+            return
+        for index, event in self._events.items():
+            if event.kind in ("send", "recv") and event.dot is not None and _context_of_dot(event) is not None:
                 self._by_dot.setdefault((frozen(event.key), event.dot), index)
+        for index in filter(self._events.__contains__, in_program_order):
+            event = self._events[index]
+            key = frozen(event.key)
+            dots = [entry for entry in event.siblings or () if not isinstance(entry, Mapping)]
+            for dot in (dot for dot in dots if self._write_of(dot, key) is None):
+                self._first_stored.setdefault((key, dot), {}).setdefault(event.node, index)
+                ceiling = self._ceilings.setdefault((key, dot), {})
+                for node, number in dots:
+                    ceiling[node] = min(ceiling.get(node, number), number - 1)
+
+    def _may_have_read(self, key: _Key, dots: Iterable[Dot], before: _Before, version: Version) -> bool:
+        """Return whether one of some missing writes can have a context that includes a version.
+
+        A plain vector may be the merge of several siblings, so the bounds on one context do not apply to it.
+        """
+
+        def can_include(dot: Dot, write: Dot) -> bool:
+            is_later = (self._later_write(index, key, write, before) for index in self._first_stored[key, dot].values())
+            return write[1] <= self._ceilings[key, dot].get(*write) and not any(is_later)
+
+        return any(not is_newer(version, dot) and (not version.dot or can_include(dot, version.dot)) for dot in dots)
+
+    def assumptions(self) -> Iterator[tuple[str, int, str]]:
+        """Yield those of `VersionResult`. Call this after checking all events."""
+        if self._missing:
+            (_, dot), event = next(iter(self._missing.items()))
+            count, example = len(self._missing), f"{format_dot(dot)}{_of(event)} at {event.place}"
+            clause = f"versions include {counted(count, 'missing write')} (such as {example})"
+            yield "missing_writes", count, f"{clause}, and missing writes are assumed to have contexts that fit"
+        writes = map(self._events.__getitem__, sorted(self._is_write))
+        if ahead := [one for one in writes if one.dot and (one.version or {}).get(one.dot[0], 0) > one.dot[1]]:
+            clause = f"`vv` exceeds the dot of {counted(len(ahead), 'write')}, first at {ahead[0].place}"
+            yield "beyond_dot", len(ahead), f"{clause}, and is assumed to be the stored vector"
 
     def learn(self, node: str, event: Event) -> None:
         """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
@@ -193,7 +257,7 @@ class _Versions:
         for replica, number in _named_writes(event).items():
             seen[replica] = max(seen.get(replica, 0), number)
 
-    def fault_of(self, index: int, event: Event) -> Fault | None:
+    def fault_of(self, index: int, event: Event, before: _Before) -> Fault | None:
         """Check the versions of an event against those that its node held and received."""
         self.count += 1
         key = frozen(event.key)
@@ -223,8 +287,14 @@ class _Versions:
             if complete and not write and version and any(at_most(version, entry) for entry in stored):
                 # The delivery's own version is kept. It brings nothing that was not sent.
                 arriving = arriving if _is_merge(version, [entry for entry, _ in seen]) else []
-            unrecorded = [one.dot for one in stored if self._gaps and one.dot and (key, one.dot) not in self._by_dot]
-            fault = sibling_fault(event, stored, [*had, *arriving], complete=complete, unrecorded=unrecorded)
+            unrecorded = [one.dot for one in stored if one.dot and (key, one.dot) in self._ceilings]
+            fault = sibling_fault(
+                replace(event, dot=None, version=None) if _returns_context(event) else event,
+                stored,
+                [*had, *arriving],
+                complete=complete,
+                may_be_superseded=partial(self._may_have_read, key, unrecorded, before),
+            )
             if fault is not None:
                 return fault
             self._held[event.node, key] = HeldVersions(event, stored)
@@ -240,7 +310,7 @@ class _Versions:
                         return _not_above(BACKWARDS, event, version, held.event, entry)
             kept = () if plain or held is None else held.versions
             self._held[event.node, key] = HeldVersions(event, maximal([*kept, version]))
-            _include(seen, version, event)
+            _include(seen, version, event, partial(self._as_written, key))
             self._learn_contexts(event.node, key, (version,), event)
         return None
 
@@ -252,7 +322,7 @@ class _Versions:
         if send.context is not None and key in self._plainly_written:
             _include(self._contexts.setdefault((node, key), []), Version(send.context), send)
         for version in () if sent is None else sent.versions:
-            _include(self._seen.setdefault((node, key), []), version, send)
+            _include(self._seen.setdefault((node, key), []), version, send, partial(self._as_written, key))
             self._learn_contexts(node, key, (version,), send)
 
     def _learn_contexts(self, node: str, key: _Key, versions: Iterable[Version], cause: Event) -> None:
@@ -267,7 +337,7 @@ class _Versions:
         if dot is None:
             return None
         subject = placed(event)
-        if event.context is not None and dot[1] <= event.context.get(dot[0], 0):
+        if event.context is not None and not _returns_context(event) and dot[1] <= event.context.get(dot[0], 0):
             reason = (
                 f"{subject} is {format_dot(dot)}{_of(event)}, but its context {entries(event.context)} has that write "
                 "already: it would have been read before it was written"
@@ -278,7 +348,7 @@ class _Versions:
         if first != index and write and not self._one_operation(event, other):
             reason = f"{subject} and {placed(other)} are both {format_dot(dot)}{_of(event)}"
             return Fault(DUPLICATE, reason, (witness(event, format_dot(dot)), witness(other, format_dot(dot))))
-        if first != index and event.context is not None and not write:
+        if first != index and event.context is not None and not write and not _returns_context(event):
             had = _version(other)
             if had is not None and _entries(had.vector) != _entries(event.context):
                 now = entries(event.context)
@@ -311,6 +381,10 @@ class _Versions:
                 )
                 return Fault(BACKWARDS, reason, (witness(event, f"{now}, had read {had}"),))
             first = self._by_vector.setdefault((key, _entries(version.vector)), index)
+            for entry in version.vector.items():  # The other write may record that version with a dot.
+                dotted = self._by_dot.get((key, entry), -1)
+                if dotted in self._is_write and at_most(version, self._sibling(entry, key)):
+                    first = dotted if first == index else first
             other = self._events[first]
             if first != index and not self._one_operation(event, other):
                 reason = f"two writes{_of(event)} have the version {version}: {placed(event)} and {placed(other)}"
@@ -329,13 +403,26 @@ class _Versions:
         """Resolve a sibling. A dot gets the context of its write."""
         if isinstance(stored, Mapping):
             return Version(stored)
-        write = self._by_dot.get((key, stored))
-        return (_version(self._events[write]) if write is not None else None) or Version({}, stored)
+        write = self._write_of(stored, key)
+        if write is None:
+            return Version({}, stored)
+        context = _read_before(self._events[write], stored)
+        node, number = stored
+        return Version(context if context.get(node, 0) < number else {**context, node: number - 1}, stored)
+
+    def _write_of(self, dot: Dot, key: _Key) -> int | None:
+        """Return the index of the event that defines the context of a dot."""
+        return self._by_dot.get((key, dot), self._by_entry.get((key, dot)))
+
+    def _as_written(self, key: _Key, version: Version) -> Version:
+        """Give a dot only the context of its write. A greater vector that comes with it supersedes nothing more."""
+        dot = version.dot
+        return version if dot is None or self._write_of(dot, key) is None else self._sibling(dot, key)
 
     def _resolved(self, event: Event, key: _Key) -> Version | None:
         """Return the version of an event. A dot without a context also has that of its write."""
         version = _version(event)
-        if version is None or event.dot is None or event.context is not None:
+        if version is None or event.dot is None or _context_of_dot(event) is not None:
             return version
         read = self._sibling(event.dot, key).vector
         return Version(
@@ -355,10 +442,6 @@ class _Versions:
     def fault_of_names(self, index: int, event: Event, before: _Before) -> Fault | None:
         """Check that every write included in a version exists and did not happen later."""
         key = frozen(event.key)
-        if not self._last_writes:
-            for replica, writes in self._numbers.items():
-                writes.sort()
-                self._last_writes[replica] = list(self._last_of_each_writer(writes))
         exact = [entry for entry in (event.dot, *(event.siblings or ())) if not isinstance(entry, Mapping | None)]
         for node, number in dict.fromkeys((*_named_writes(event).items(), *_all_entries(event))):
             writes = self._numbers.get((key, node), [])
@@ -368,7 +451,9 @@ class _Versions:
             )
             dot = format_dot((node, number))
             to = f" to {event.key}" if event.key is not None else ""
-            if missing and not self._gaps:
+            if missing and self._gaps:
+                self._missing.setdefault((key, (node, number)), event)
+            elif missing:
                 last = f"the last one in the trace is {writes[-1][0]}" if writes else "the trace has none"
                 if writes and writes[-1][0] >= number:
                     last = "the trace does not have that one"
@@ -377,9 +462,8 @@ class _Versions:
                     return Fault(DANGLING, reason, (witness(event, f"knows {dot}"),))
                 remedy = "Record each write with `vv` or `dot`, or set `gaps` in the header."
                 self.unrecorded = self.unrecorded or Fault(UNRECORDED, f"{reason}. {remedy}", (witness(event),))
-            for included, written in self._last_writes[key, node][at] if at >= 0 else ():
-                if not before(index, written) or self._one_operation(event, write := self._events[written]):
-                    continue
+            if (later := self._later_write(index, key, (node, number), before)) is not None:
+                included, write = later
                 lower = format_dot((node, included))
                 if writes[at][1] == index:
                     reason = f"{placed(event)} is {dot}{_of(event)}, and {placed(write)}, which comes later, is {lower}"
@@ -387,6 +471,29 @@ class _Versions:
                     return Fault(BACKWARDS, f"{reason}: the dots of a replica must increase", core)
                 reason = f"{placed(event)}: its version includes {lower}{to}, which {placed(write)} makes only later"
                 return Fault(CYCLE, reason, (witness(event, f"knows {lower}"), witness(write, lower)))
+        return self._fault_of_contexts(index, event, exact, before)
+
+    def _fault_of_contexts(self, index: int, event: Event, dots: Iterable[Dot], before: _Before) -> Fault | None:
+        """Check that the writers of the dots of an event had read no write that follows this event."""
+        key = frozen(event.key)
+        readers = {entry: dot for dot in dots for entry in self._sibling(dot, key).vector.items()}
+        for entry, dot in readers.items():
+            if (later := self._later_write(index, key, entry, before)) is not None:
+                read, write = format_dot((entry[0], later[0])), later[1]
+                reason = (
+                    f"{placed(event)} has {format_dot(dot)}{_of(event)}, whose writer had read {read}, "
+                    f"which {placed(write)} makes only later"
+                )
+                return Fault(CYCLE, reason, (witness(event, f"knows {read}"), witness(write, read)))
+        return None
+
+    def _later_write(self, index: int, key: _Key, entry: Dot, before: _Before) -> tuple[int, Event] | None:
+        """Return a write that an entry includes but that follows an event, with its number."""
+        node, number = entry
+        at = bisect_right(self._numbers.get((key, node), []), (number, len(self._row))) - 1
+        for included, written in self._last_writes[key, node][at] if at >= 0 else ():
+            if before(index, written) and not self._one_operation(self._events[index], self._events[written]):
+                return included, self._events[written]
         return None
 
     def _last_of_each_writer(self, writes: Iterable[tuple[int, int]]) -> Iterator[tuple[tuple[int, int], ...]]:
@@ -404,10 +511,16 @@ def _completed(end: Event, other: Event) -> Event:
     return replace(event, context=other.context) if event.context is None and _is_write(event, {}) else event
 
 
-def _include(maximal_versions: list[tuple[Version, Event]], version: Version, cause: Event) -> None:
+def _include(
+    maximal_versions: list[tuple[Version, Event]],
+    version: Version,
+    cause: Event,
+    as_written: Callable[[Version], Version] = lambda version: version,
+) -> None:
     """Add a version unless another includes it, and drop those that it supersedes."""
-    if not any(at_most(version, other) for other, _ in maximal_versions):
-        maximal_versions[:] = [*(pair for pair in maximal_versions if not at_most(pair[0], version)), (version, cause)]
+    if not any(at_most(version, as_written(other)) for other, _ in maximal_versions):
+        written = as_written(version)
+        maximal_versions[:] = [*(pair for pair in maximal_versions if not at_most(pair[0], written)), (version, cause)]
 
 
 def _is_merge(version: Version, parts: Sequence[Version]) -> bool:
@@ -420,13 +533,26 @@ def _version(event: Event) -> Version | None:
     """Return the version that an event writes, reads, sends or stores."""
     if event.dot is None:
         return None if event.version is None else Version(event.version)
-    node, number = event.dot
-    context = event.context
-    if context is None:  # derive it from the full vector, if there is one
-        context = {**(event.version or {})}
-        if context.get(node, 0) == number:
-            context[node] = number - 1
-    return Version(context, event.dot)
+    return Version(_read_before(event, event.dot), event.dot)
+
+
+def _read_before(event: Event, dot: Dot) -> Mapping[str, int]:
+    """Return the context that an event records for a dot, or else the rest of its vector."""
+    if event.dot is not None and (context := _context_of_dot(event)) is not None:
+        return context
+    node, number = dot
+    vector = event.version or {}
+    return {**vector, node: number - 1} if vector.get(node, 0) == number else vector
+
+
+def _context_of_dot(event: Event) -> Mapping[str, int] | None:
+    return None if _returns_context(event) else event.context
+
+
+def _returns_context(event: Event) -> bool:
+    """Whether a read has a context that includes its dot. That is the one for the client, not that of the write."""
+    is_included = event.dot is not None and event.context is not None and Version(event.context).knows(event.dot)
+    return is_included and (event.function or "").lstrip(":").casefold() in _READS
 
 
 def _all_entries(event: Event) -> Iterator[Dot]:
@@ -480,19 +606,6 @@ def unknown_functions(events: Sequence[Event]) -> list[str]:
     marked = (marks_of(events, "version") | marks_of(events, "dot")) & ~kinds_of(events, ("send", "recv"))
     names = {name.lstrip(":") for name in set(compress(column_of(events, "function"), marked)) if name}
     return sorted(name for name in names if name.casefold() not in WRITES | _READS)
-
-
-def unwritten_siblings(events: Sequence[Event]) -> int:
-    """Count the dots among the siblings of each key for which no event is certainly the write."""
-    stored: set[tuple[_Key, Dot]] = set()
-    written = set()
-    for at in np.flatnonzero(marks_of(events, "siblings") | marks_of(events, "dot")).tolist():
-        event = events[at]
-        key = frozen(event.key)
-        stored.update((key, entry) for entry in event.siblings or () if not isinstance(entry, Mapping))
-        if event.kind not in ("send", "fail") and _is_write(event, {}):
-            written.add((key, event.dot))
-    return len(stored - written)
 
 
 def _of(event: Event) -> str:

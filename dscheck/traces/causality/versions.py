@@ -5,7 +5,7 @@ D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. I
 N. Preguiça et al.: Dotted version vectors: logical clocks for optimistic replication. arXiv 1011.5808, 2010.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from dscheck.record import record
 from dscheck.traces.event_descriptions import entries, placed, witness
@@ -62,7 +62,7 @@ def supersedes(upper: Version, lower: Version) -> bool:
     return at_most(lower, upper) and not at_most(upper, lower)
 
 
-def _is_newer(version: Version, dot: Dot) -> bool:
+def is_newer(version: Version, dot: Dot) -> bool:
     """Return whether a version comes after a write, whatever its context. A plain vector may be that very write."""
     replica, number = dot
     if version.dot is None:
@@ -100,7 +100,7 @@ def sibling_fault(
     got: Sequence[HeldVersions],
     *,
     complete: bool,
-    unrecorded: Sequence[Dot] = (),
+    may_be_superseded: Callable[[Version], bool],
 ) -> Fault | None:
     """Check the siblings that a node stores after an event.
 
@@ -108,7 +108,7 @@ def sibling_fault(
         stored: the siblings, which must be distinct and pairwise concurrent.
         got: the versions that the node held, writes or receives. Each must be stored or superseded.
         complete: it may store no other versions than these.
-        unrecorded: the siblings whose context is not known. They may supersede whatever is not newer.
+        may_be_superseded: whether a sibling whose context is not recorded can have read a version.
     """
     subject = placed(event)
     of = f" of {event.key}" if event.key is not None else ""
@@ -124,7 +124,7 @@ def sibling_fault(
     for candidate in got:
         for version in candidate.versions:
             is_lost = not any(is_kept(version, kept) for kept in stored)
-            if is_lost and all(_is_newer(version, dot) for dot in unrecorded):
+            if is_lost and not may_be_superseded(version):
                 role = "it writes" if candidate.event is event else f"{placed(candidate.event)} has"
                 reason = (
                     f"{subject} stores{of}: {_shown(stored)}; but {version}, which {role}, is neither among them nor "

@@ -38,7 +38,7 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fau
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
-from dscheck.traces.causality.version_vectors import UNRECORDED, unknown_functions, unwritten_siblings, version_fault
+from dscheck.traces.causality.version_vectors import UNRECORDED, VersionResult, check_versions, unknown_functions
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
@@ -202,10 +202,11 @@ def _clock_fault(
             data["missing"] = [
                 {"node": columns.nodes[column], "event": number} for _, column, number in result.matrix.missing[:10]
             ]
+    versions = _versions_of_any_copy(trace)
     for name, verbs, right, (fault, count) in (
         ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
         ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
-        ("versions", ("keeps", "keep"), "the rules for writes and siblings", _versions_of_any_copy(trace)),
+        ("versions", ("keeps", "keep"), "the rules for writes and siblings", (versions.fault, versions.checked)),
     ):
         if count:
             counts[name] = count
@@ -220,9 +221,9 @@ def _clock_fault(
     if "versions" in counts and (keyless := _versions_without_key(trace)):
         summary.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
         data["without_key"] = keyless
-    if "versions" in counts and trace.header.gaps and (unwritten := unwritten_siblings(trace.events)):
-        summary.append("siblings whose writes are missing are assumed to have contexts that fit")
-        data["unwritten_siblings"] = unwritten
+    for name, count, clause in versions.assumptions:
+        summary.append(clause)
+        data[name] = count
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
     if (summary or matching.send_of) and unmatched and "unexplained" not in data:
         summary.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
@@ -246,23 +247,23 @@ def logical_clocks_allow(trace: Trace, copies: SendOf, *, assumed: bool) -> bool
     """Apply `PossibleSends.allow_together`, and require that the arrival of the copies leaves valid versions valid."""
 
     def are_valid(arrived: Mapping[int, int]) -> bool:
-        fault, _ = _versions(trace, arrived)
+        fault = _versions(trace, arrived).fault
         return fault is None or fault.kind in _DOUBTS
 
     return possible_sends(trace).allow_together(copies, assumed=assumed) and (are_valid(copies) or not are_valid({}))
 
 
-def _versions_of_any_copy(trace: Trace) -> tuple[Fault | None, int]:
+def _versions_of_any_copy(trace: Trace) -> VersionResult:
     """Check the versions with the first copies that can have arrived. Doubt a fault that later ones explain."""
-    fault, count = _versions(trace, {})
-    if fault is None or fault.kind in _DOUBTS:
-        return fault, count
+    result = _versions(trace, {})
+    if (fault := result.fault) is None or fault.kind in _DOUBTS:
+        return result
     resent = (got for got, sent in matching_of(trace).ambiguous.items() if sent is not None)
     copies = SendOf.of({got: _copy_shown_by(trace, got) for got in resent})
-    if copies and possible_sends(trace).allow_together(copies, assumed=False) and not _versions(trace, copies)[0]:
+    if copies and possible_sends(trace).allow_together(copies, assumed=False) and not _versions(trace, copies).fault:
         reason = f"{fault.reason}. However, a later copy of a message may have arrived. Give each send its own id."
-        return replace(fault, kind=_AMBIGUOUS, reason=reason), count
-    return fault, count
+        return result._replace(fault=replace(fault, kind=_AMBIGUOUS, reason=reason))
+    return result
 
 
 def _copy_shown_by(trace: Trace, delivery: int) -> int:
@@ -278,9 +279,9 @@ def _copy_shown_by(trace: Trace, delivery: int) -> int:
     return sends[0]
 
 
-def _versions(trace: Trace, arrived: Mapping[int, int]) -> tuple[Fault | None, int]:
+def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     if not any(marks_of(trace.events, name).any() for name in _VERSION_FIELDS):
-        return None, 0
+        return VersionResult(None, 0)
     columns, matching = columns_of(trace), matching_of(trace)
     copies, alike = {}, {}
     for got, sends in matching.candidates.items():
@@ -292,16 +293,17 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> tuple[Fault | None, i
     certain = certain_order(trace)
     invocations = _invocations(trace)
     before = partial(_before, trace, SendOf.of(copies), invocations)
-    first_fault = partial(version_fault, columns, edges, invocations=invocations, gaps=trace.header.gaps)
-    fault, count = first_fault(before(certain))
+    checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
+    result = checked(before(certain))
+    fault = result.fault
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
-        fault, _ = first_fault(before(assumed))
+        fault = checked(before(assumed)).fault
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
     if fault is None and (by_lines := order_by_lines(trace)) is not None:
-        fault, _ = first_fault(before(by_lines))
+        fault = checked(before(by_lines)).fault
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_LINES_ARE_ORDERED}")
-    return fault, count
+    return result._replace(fault=fault)
 
 
 def _before(

@@ -95,6 +95,8 @@ def could_be_a_store(events: list[Event]) -> bool:
         if keyed and any(dot not in keyed or closure.has_edge(i, keyed[dot]) for dot in event.siblings):
             return False
         kept = [contents.get((event.key, dot), {dot}) for dot in event.siblings]
+        if any(dot in keyed and closure.has_edge(i, keyed[dot]) for content in kept for dot in content):
+            return False
         for one, dot in enumerate(event.siblings):
             if any(dot in content for other, content in enumerate(kept) if other != one):
                 return False
@@ -372,8 +374,8 @@ def test_gaps_excuse_only_what_a_missing_write_can_explain(events: list[dict[str
 
 @pytest.mark.parametrize("is_recorded", [False, True])
 def test_an_acceptance_names_siblings_without_a_write(is_recorded: bool) -> None:
-    stores = [[["a", 5]]] if is_recorded else [[["c", 1]], [["a", 5], ["c", 1]]]
-    events = [OWN, *({"node": "a", "siblings": siblings} for siblings in stores)]
+    stores = [[["a", 5]]] if is_recorded else [[["c", 1]]]
+    events = [{**OWN, "vv_context": {}}, *({"node": "a", "siblings": siblings} for siblings in stores)]
     (result,) = dscheck.verify([{"format": "dscheck-trace/1", "gaps": True}, *events]).traces
     assert result.outcome is ACCEPTED
     assert ("contexts that fit" in " ".join(result.assumptions)) != is_recorded

@@ -1,0 +1,141 @@
+"""Each dot has one context: that of its write, or with `gaps` any one that fits the whole trace."""
+
+import json
+import random
+from itertools import permutations, product
+
+import pytest
+
+import dscheck
+
+DOTS = [(replica, number) for replica in "ab" for number in (1, 2, 3)]
+
+
+def result_of(events, *, gaps):
+    header = {"format": "dscheck-trace/1", "gaps": gaps}
+    return dscheck.verify([header, *json.loads(json.dumps(events))], checks="causality").traces[0]
+
+
+def random_store(rng):
+    """Two nodes store some dots, of which few have a write. A message orders a part of their events."""
+    unwritten = rng.sample(DOTS, 4)
+    dots = list(unwritten)
+    events = []
+    for _ in range(rng.randint(2, 4)):
+        event = {"node": rng.choice("ppq"), "siblings": rng.sample(dots, rng.choice((1, 1, 2)))}
+        if rng.random() < 0.3:
+            replica, number = dot = unwritten.pop()
+            context = {"a": rng.choice((0, 0, 1, 2)), "b": rng.choice((0, 0, 1, 2))}
+            event |= {"f": "put", "dot": dot, "vv_context": {**context, replica: rng.randrange(number)}}
+        events.append(event)
+    at = rng.randint(0, len(events))
+    events[at:at] = [{"node": "q", "kind": "send", "msg": "m"}, {"node": "p", "kind": "recv", "msg": "m"}]
+    return events
+
+
+def includes(context, dot):
+    return dot[1] <= context[dot[0]]
+
+
+def can_be_completed(events):
+    """Try all contexts for the siblings without a write."""
+    sent = next(at for at, event in enumerate(events) if "msg" in event)
+    recorded = {event["dot"]: event["vv_context"] for event in events if "dot" in event}
+    missing = sorted({dot for event in events for dot in event.get("siblings", ())} - recorded.keys())
+
+    def later_writes(at):
+        for after, event in enumerate(events[at + 1 :], at + 1):
+            is_later = event["node"] == events[at]["node"] or (event["node"] == "p" and at < sent < after)
+            if is_later and "dot" in event:
+                yield event["dot"]
+
+    def supersedes(contexts, upper, lower):
+        is_newer = upper not in recorded and lower in recorded and includes(recorded[lower], upper)
+        return includes(contexts[upper], lower) and not is_newer
+
+    def fit(contexts):
+        held = {}
+        for at, event in enumerate(events):
+            if stored := event.get("siblings"):
+                own = [event["dot"]] if "dot" in event else []
+                named = [{"a": 0, "b": 0, replica: number} for replica, number in (*own, *stored)]
+                named += [contexts[dot] for dot in (*own, *stored)]
+                if any(includes(vector, write) for write in later_writes(at) for vector in named):
+                    return False
+                if any(includes(contexts[one], other) for one, other in permutations(stored, 2)):
+                    return False
+                for dot in (*held.get(event["node"], ()), *own):
+                    if not any(dot == kept or supersedes(contexts, kept, dot) for kept in stored):
+                        return False
+                held[event["node"]] = stored
+        return True
+
+    vectors = [{"a": a, "b": b} for a in range(4) for b in range(4)]
+    stores = [event.get("siblings", ()) for event in events]
+    beside = [{other for stored in stores if dot in stored for other in stored} for dot in missing]
+    choices = [[vector for vector in vectors if not any(includes(vector, dot) for dot in dots)] for dots in beside]
+    return any(fit(recorded | dict(zip(missing, chosen, strict=True))) for chosen in product(*choices))
+
+
+@pytest.mark.parametrize("seeds", [range(10), pytest.param(range(10, 600), marks=pytest.mark.slow)])
+def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
+    for seed in seeds:
+        events = random_store(random.Random(seed))
+        result = result_of(events, gaps=True)
+        assert result.outcome == ("accepted" if can_be_completed(events) else "rejected"), seed
+        lacks_write = {dot for event in events for dot in event.get("siblings", ())} - {e.get("dot") for e in events}
+        if lacks_write and result.outcome == "accepted":
+            assert "missing write" in " ".join(result.assumptions), seed
+
+
+def put(node, dot=None, **fields):
+    return {"node": node, "f": "put", **({"dot": dot} if dot else {}), **fields}
+
+
+def stores(*siblings):
+    return {"node": "c", "siblings": list(siblings)}
+
+
+def get(**fields):
+    return {"node": "c", "f": "get", "dot": A1, **fields}
+
+
+A1, A2, A5, B1 = ("a", 1), ("a", 2), ("a", 5), ("b", 1)
+BOTH = {"a": 1, "b": 1}
+CONCURRENT = [put("a", A1), put("b", B1)]
+PLAIN = [put("a", vv={"a": 1}), put("b", vv=BOTH)]
+RELAYED = [{"node": "d", "kind": "send", "msg": "m", "dot": A1, "vv": BOTH}, {"node": "c", "kind": "recv", "msg": "m"}]
+CASES = {
+    "the vector of a read hides a loss": ([*CONCURRENT, stores(B1), get(vv=BOTH), stores(A1)], "rejected"),
+    "that of a message does": ([*CONCURRENT, stores(B1), *RELAYED, stores(A1)], "rejected"),
+    "it hides a later loss": ([*CONCURRENT, get(vv=BOTH), get(dot=B1), stores(A1)], "rejected"),
+    "a plain sibling lacks that vector": ([*CONCURRENT, *RELAYED, stores({"a": 1})], "rejected"),
+    "both are kept": ([*CONCURRENT, stores(B1), get(vv=BOTH), stores(A1, B1)], "accepted"),
+    "a dot supersedes a later one": ([put("p", A2, vv={"a": 5}), put("q", A5), stores(A5), stores(A2)], "rejected"),
+    "the dot of a plain write is superseded": ([*PLAIN, stores(A1, B1)], "rejected"),
+    "the dot of a plain write supersedes": ([*PLAIN, stores(A1), stores(B1)], "accepted"),
+    "a sibling had read a later write": ([put("b", B1, vv_context={"a": 1}), stores(B1), put("c", A1)], "rejected"),
+    "so had a dot that is read": ([put("a", A1, vv_context={"b": 1}), get(), put("c", B1)], "rejected"),
+    "a plain write repeats a dot": ([put("a", A1), put("p", vv={"a": 1})], "rejected"),
+    "both ends of a write": ([put("a", A1, kind="invoke"), put("a", vv={"a": 1}, kind="ok")], "accepted"),
+    "a read returns a context": ([*CONCURRENT, get(vv_context=BOTH, siblings=[A1, B1])], "accepted"),
+    "that context lacks a sibling": ([*CONCURRENT, get(vv_context={"a": 1}, siblings=[A1, B1])], "rejected"),
+    "that context supersedes nothing": ([*CONCURRENT, stores(B1), get(vv_context=BOTH), stores(A1)], "rejected"),
+}
+
+
+@pytest.mark.parametrize(("events", "outcome"), CASES.values(), ids=CASES)
+def test_a_dot_has_the_context_of_its_write(events, outcome):
+    assert result_of(events, gaps=False).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("events", "expected"),
+    [
+        ([put("a", A2, vv={"a": 5})], "`vv` exceeds the dot of 1 write, first at records:2"),
+        ([put("a", A1, kind="invoke"), {"node": "a", "kind": "fail"}, stores(A1)], "write 1 of a at records:4"),
+        ([put("b", vv=BOTH)], "1 missing write (such as write 1 of a at records:2)"),
+    ],
+)
+def test_an_acceptance_names_what_it_assumes(events, expected):
+    assert expected in " ".join(result_of(events, gaps=True).assumptions)
