@@ -606,13 +606,19 @@ def with_lossy_value(acceptance: TraceFinding, example: object) -> TraceFinding:
 
 
 def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) -> TraceFinding:
-    """Qualify an acceptance by a Python class that returns data classes or enum members. A file lacks their classes."""
-    if finding.outcome is not TraceOutcome.ACCEPTED or not model.is_opaque:
+    """Qualify an acceptance by a Python class with what its run has shown: shared state, and the classes of results."""
+    if not model.is_opaque:
         return finding
     from dscheck.traces.histories.models.python_object import PythonObject
 
     if not isinstance(model, PythonObject):
         return finding
+    variable = model.shared_state()  # A change is remembered for later checks, whatever this verdict is.
+    if finding.outcome is not TraceOutcome.ACCEPTED:
+        return finding
+    if variable:
+        caveat = f"The model has changed {variable}, which all keys, orders and checks share."
+        finding = replace(finding, reason=f"{finding.reason} {caveat}")
     finding = with_lossy_value(finding, model.lossy_value)
     if not model.result_classes:
         return finding

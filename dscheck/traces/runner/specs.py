@@ -288,6 +288,9 @@ class TraceSpecs:
         unused += [f"`{name}` of the header's `init`" for name in initial if name not in known]
         if self._options.processes or header_value(trace.header, "processes"):
             unused.append("the assignment of nodes to processes")
+        spec = self._options.spec or (trace.header.spec and resolve_spec_path(file, trace.header.spec))
+        if spec in (None, path) and (self._options.hidden or self._options.ignored):
+            unused.append("--hidden and --ignore, which apply only to conformance")
         if kinds_of(trace.events, ("internal", "send", "recv")).any():
             unused.append("events that are not operations")
         if (events := packed(trace.events).restored()) is None:

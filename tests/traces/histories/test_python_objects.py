@@ -605,7 +605,7 @@ def test_an_acceptance_says_that_a_constructor_has_changed_its_class():
 
     trace = sequential_trace(("a", "size", None, 1))
     for options in ({"initial": [1]}, {}):
-        assert "A constructor has changed an attribute of the class Model" in finding_of(trace, Model, **options).reason
+        assert "has changed `Model.items`" in finding_of(trace, Model, **options).reason
 
 
 @pytest.mark.parametrize(

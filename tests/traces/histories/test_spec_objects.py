@@ -697,3 +697,16 @@ def test_the_check_of_a_saved_simulation_configures_its_model_too(tmp_path):
     header = {"spec": "old.dsc", "sends_only": True, "hidden": [], "check": "loose", "model": "m.dsc"}
     code, report = verified(tmp_path, text, WRITES[:2], header, checks="linearizability")
     assert (code, "`check` is for old.dsc, but applies to the model" in report) == (0, True), report
+
+
+@pytest.mark.parametrize(("result", "is_said"), [("client-01", True), ("client-1", False), ("Client[1]", False)])
+def test_two_names_in_values_are_not_silently_one_process(result: str, is_said: bool) -> None:
+    text = HOLDER.replace("caller", "to")
+    trace = sequential_trace(("a", "acquire", "client-1", None), ("a", "holder", None, result))
+    assert ("is taken for Client[1]" in check(trace, object_name=made(text).object({})).reason) is is_said
+
+
+@pytest.mark.parametrize("options", [{"hidden": ["write"]}, {"ignored": ["write"]}, {}])
+def test_options_of_conformance_are_reported_as_unused_by_a_model(options, tmp_path):
+    report = verified(tmp_path, ONCE, WRITES[:1], {}, model="m.dsc", **options)[1]
+    assert ("--hidden and --ignore" in report) is bool(options)

@@ -23,6 +23,7 @@ from dscheck.traces.histories.models.object_type import (
 )
 from dscheck.traces.histories.models.python_methods import binding_caveats, call_of, methods_of
 from dscheck.traces.histories.models.python_states import InstanceStates
+from dscheck.traces.histories.models.python_surroundings import Surroundings
 from dscheck.traces.histories.models.python_values import matches, thawed, unordered_example
 
 _REFUSALS = (AssertionError, LookupError, ValueError)  # Raising one means that a call is impossible in this state.
@@ -48,9 +49,14 @@ class PythonObject(ObjectType):
         self.lossy_value: str | None = None  # describes something that the class receives or returns in another form
         self._model = model
         self._states = InstanceStates(model)
+        self._surroundings: Surroundings | None = None
+        self._stepped: set[str] = set()
 
     def initial(self, assumed: Assumptions) -> State:
-        return self._states.first(lambda: self._created(assumed))
+        self._surroundings = self._surroundings or Surroundings(self._model)
+        state = self._states.first(lambda: self._created(assumed))
+        self.shared_state()  # The next check must know of a change even if this one ends with an error.
+        return state
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         instance = self._states.unpickled(state)
@@ -58,7 +64,14 @@ class PythonObject(ObjectType):
             is_legal = self._execute(instance, call)
         finally:
             self._states.require_unchanged_classes(f"{self.name}.{call.function}")
+        if call.function not in self._stepped:  # Another method may undo a change, as `release` does for `acquire`.
+            self._stepped.add(call.function)
+            self.shared_state()
         return (self._states.pickled(instance),) if is_legal else ()
+
+    def shared_state(self) -> str | None:
+        """Describe a variable outside the instances that the class has changed, if one is found."""
+        return None if self._surroundings is None else self._surroundings.changed()
 
     def confirm(self, assumed: Assumptions, calls: Iterable[Call]) -> None:
         """Run the calls on one instance that is never copied."""
@@ -141,8 +154,6 @@ class PythonObject(ObjectType):
     def _caveats(self, operations: Sequence[Operation]) -> Iterator[str]:
         if sys.flags.optimize:
             yield "Python runs with -O, so the `assert` statements of imported code are skipped."
-        for owner in self._states.set_up_classes():
-            yield f"A constructor has changed an attribute of the class {owner.__name__}, which all checks share."
         for name in dict.fromkeys(operation.function for operation in operations):
             if doubt := doubtful_name(name, self._named[name.lower()].name, self._methods):
                 yield doubt

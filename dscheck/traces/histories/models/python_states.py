@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from enum import Enum
 from types import FunctionType
 from typing import Any, NoReturn
-from weakref import WeakKeyDictionary, WeakSet
+from weakref import WeakKeyDictionary
 
 from dscheck.traces.histories.models.object_type import ModelError
 
@@ -20,7 +20,6 @@ _Identify = Callable[[Any], int | None] | None  # returns a number for each part
 
 # A change to a class attribute outlasts the check that has detected it, and affects all models that use the class.
 _SPOILED: WeakKeyDictionary[type, str] = WeakKeyDictionary()  # the error for each class that a method has changed
-_SET_UP: WeakSet[type] = WeakSet()  # those that a constructor has changed, perhaps only to count its instances
 
 
 class InstanceStates:
@@ -35,14 +34,12 @@ class InstanceStates:
     def first(self, create: Callable[[], Any]) -> bytes:
         """Return the state of a new instance, and start to watch the classes that it uses."""
         bases = self._model.__mro__[:-1]
-        self._watch(bases)
-        before = self._class_states
+        self._watch(bases)  # This also finds the classes among their attributes.
         state = self.pickled(create())
         # The state may have instances of helper classes. Enums and libraries keep caches in their classes.
         modules = {base.__module__ for base in bases}
         used = (one for one in self._definitions.values() if isinstance(one, type) and not issubclass(one, Enum))
         self._watch([*bases, *(one for one in used if one.__module__ in modules)])
-        _SET_UP.update(base for base in bases if before[base] != self._class_states[base])
         if spoiled := [_SPOILED[owner] for owner in self._shared if owner in _SPOILED]:
             raise ModelError(spoiled[0])
         return state
@@ -51,7 +48,7 @@ class InstanceStates:
         """Return the state of an instance, or of a part of it."""
         output = io.BytesIO()
         try:
-            _Pickler(output, identify or self._definition_id).dump(value)
+            PartPickler(output, identify or self._definition_id).dump(value)
         except Exception as error:  # noqa: BLE001  (an object may refuse `pickle` with any error)
             self._refuse_copy(error)
         return output.getvalue()
@@ -66,10 +63,6 @@ class InstanceStates:
     def require_unchanged_classes(self, culprit: str) -> None:
         """Raise `ModelError`, naming the culprit, if an attribute of a watched class has changed."""
         self._require_unchanged(self._class_states, culprit)
-
-    def set_up_classes(self) -> list[type]:
-        """Return the watched classes that a constructor has changed."""
-        return [owner for owner in self._shared if owner in _SET_UP]
 
     @contextmanager
     def restoring(self, instance: Any) -> Iterator[None]:
@@ -138,12 +131,14 @@ def _attributes_of(owner: type) -> list[Any]:
     return [value for name, value in vars(owner).items() if not name.endswith("__")]
 
 
-class _Pickler(pickle.Pickler):
-    def __init__(self, output: io.BytesIO, identify: Callable[[Any], int | None]) -> None:
+class PartPickler(pickle.Pickler):
+    """Saves a value, with a substitute in place of each part for which `identify` returns one."""
+
+    def __init__(self, output: io.BytesIO, identify: Callable[[Any], object]) -> None:
         super().__init__(output)
         self._identify = identify
 
-    def persistent_id(self, value: Any) -> int | None:
+    def persistent_id(self, value: Any) -> object:
         return self._identify(value)
 
 

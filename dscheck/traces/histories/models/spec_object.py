@@ -72,17 +72,18 @@ class _Numbered:
         return True
 
     def guess(self, clients: Container[str]) -> str:
-        """Return a sentence on a value that was taken for a process, but has another name or may be another client."""
-        named: dict[tuple[str, int], set[str | None]] = {}  # the clients that values name, by process
+        """Return a sentence on a value that was taken for a process, but has another name or is one of two names."""
+        named: dict[tuple[str, int], set[str]] = {}  # the names of each process, except the spec's own
         for name, process, index in self._matched:
-            named.setdefault((process, index), set()).add(name if name in clients else None)
+            own = named.setdefault((process, index), set())
+            if name in clients or name not in (str(index), f"{process}[{index}]"):
+                own.add(name)
         for name, process, index in sorted(self._matched):
             caller = self._callers.get((process, index))
             as_integer = self._callers.get((None, index)) if process in self._ordered else None
             others = {caller, as_integer, *named[process, index]} - {None, name}
             is_of_spec = re.fullmatch(rf"({process}[-_ ]?)?(\d+|\[\d+\])", name, re.IGNORECASE)
-            may_be_client = name in clients or name not in (str(index), f"{process}[{index}]")
-            if name != caller and (not is_of_spec or (others and may_be_client)):
+            if name != caller and (not is_of_spec or (others and name in named[process, index])):
                 return f"`{name}` is taken for {process}[{index}] by its number."
         return ""
 

@@ -1,0 +1,73 @@
+"""A model class that keeps state outside its instances is never accepted silently."""
+
+import random
+import sys
+from types import ModuleType
+
+import pytest
+
+import dscheck
+from tests.support.history_traces import sequential_trace
+
+TWO_KEYS = sequential_trace(("a", "add", 1, None, "x"), ("a", "has", 1, True, "y"))
+
+# Each defines `NAME()`, which returns `VALUE` through one more kind of reference.
+LINKS = (
+    "g_NAME = VALUE\ndef NAME(): return g_NAME",
+    "def NAME(kept=VALUE): return kept",
+    "def NAME(*, kept=VALUE): return kept",
+    "NAME = (lambda kept: lambda: kept)(VALUE)",
+    "def NAME(): return NAME.kept\nNAME.kept = VALUE",
+    "class C_NAME:\n    __kept__ = VALUE\ndef NAME(): return C_NAME.__kept__",
+    "class M_NAME(type):\n    k = [VALUE]\nclass C_NAME(metaclass=M_NAME): pass\ndef NAME(): return C_NAME.k[0]",
+    "class C_NAME:\n    @property\n    def p(self, kept=VALUE): return kept\ndef NAME(): return C_NAME().p",
+    "class C_NAME:\n    @staticmethod\n    def s(kept=VALUE): return kept\ndef NAME(): return C_NAME.s()",
+    "class C_NAME: pass\no_NAME = C_NAME()\no_NAME.kept = VALUE\ndef NAME(): return o_NAME.kept",
+    "t_NAME = {'lock': threading.Lock(), 'kept': (VALUE,)}\ndef NAME(): return [t_NAME['kept'][0] for _ in 'x'][0]",
+    "m_NAME = types.ModuleType('helper')\nm_NAME.kept = VALUE\ndef NAME(): return m_NAME.kept",
+    "s_NAME = {VALUE}\ndef NAME(): return next(iter(s_NAME))",
+    "NAME = functools.partial(lambda kept: kept, VALUE)",
+)
+MODEL = """
+class Model:
+    def add(self, item) -> None:
+        FIND()().CHANGE
+    def has(self, item):
+        return True
+"""
+
+
+def reason_for(source, monkeypatch, trace=TWO_KEYS):
+    module = ModuleType("surrounded")
+    monkeypatch.setitem(sys.modules, module.__name__, module)
+    exec(source, vars(module))
+    [result] = dscheck.verify(trace, checks="linearizability", model=module.Model).traces
+    assert result.outcome == "accepted", result.findings[0].reason
+    return result.findings[0].reason
+
+
+@pytest.mark.parametrize("seed", range(25))
+def test_a_change_is_named_however_the_state_is_reached(seed, monkeypatch):
+    chosen = random.Random(seed)
+    links = [LINKS[seed % len(LINKS)], *chosen.choices(LINKS, k=2)]
+    empty, change = chosen.choice([("[]", "append(item)"), ("set()", "add(item)"), ("{}", "setdefault(item)")])
+    lines = ["import functools, threading, types", f"def f0(kept={empty}): return kept"]
+    for number, link in enumerate(links, 1):
+        value = "f0" if number == 1 else f"f{number - 1}()"
+        lines.append(link.replace("NAME", f"f{number}").replace("VALUE", value))
+    source = "\n".join([*lines, "del f0"]) + MODEL.replace("FIND", "f3")
+    assert "The model has changed" in reason_for(source.replace("CHANGE", change), monkeypatch)
+    assert "The model has changed" not in reason_for(source.replace("CHANGE", "copy()"), monkeypatch)
+
+
+@pytest.mark.parametrize(
+    ("name", "first", "then"), [("__items__", "()", "(1,)"), ("flag", "0", "False"), ("flags", "[0]", "[False]")]
+)
+def test_any_change_to_a_class_attribute_is_named(name, first, then, monkeypatch):
+    source = MODEL.replace("FIND()().CHANGE", f"Model.{name} = {then}") + f"    {name} = {first}\n"
+    assert f"has changed `Model.{name}`" in reason_for(source, monkeypatch)
+
+
+def test_a_change_that_another_method_undoes_is_named(monkeypatch):
+    source = MODEL.replace("FIND()().CHANGE", "HELD.append(item)").replace("True", "not HELD.clear()") + "HELD = []"
+    assert "has changed `HELD`" in reason_for(source, monkeypatch)
