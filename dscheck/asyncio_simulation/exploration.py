@@ -173,7 +173,7 @@ def assert_explored(
                 "Pass finishes=True to world.node() if it must return, or server=True if it need not",
                 stacklevel=2,
             )
-    log_assumptions(runner.checks.assumptions())
+    log_assumptions([*runner.checks.assumptions(), *summary.caveat_lines()])
     return summary.result(runner, seed, bound, samples)
 
 

@@ -24,6 +24,7 @@ from queue import Queue, SimpleQueue
 from typing import Any
 from weakref import WeakValueDictionary
 
+from dscheck.asyncio_simulation.core import calling_place, note_corner
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
 from dscheck.asyncio_simulation.network import Packet, require_duration
 from dscheck.asyncio_simulation.sockets import SocketTable
@@ -158,6 +159,7 @@ class _Job:
     future: asyncio.Future[Any]
     is_pure: bool  # whether it is one of our own functions, which needs no thread
     blocked_signals: set[int]  # at its submission; a thread that is started for it inherits them
+    place: str  # of its submission
     name: str = ""  # that of the packet which brings it to its pool
     latest: float = 0.0  # the time until which its result can be delayed
     is_cancellation_known: bool = False  # The executor learns of it from a callback, one iteration later.
@@ -199,9 +201,11 @@ class Jobs:
             raise RuntimeError("cannot schedule new futures after shutdown")
         if 0 < pool.max_backlog <= pool.unfinished - pool.size:
             escape("waiting for an executor whose queue is full")
+        if pool.unfinished >= pool.size:
+            note_corner("the moment at which a full executor starts a queued job")
         pool.unfinished += 1
         is_pure = isinstance(function, Redirected) and function is not time.sleep
-        job = _Job(partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals)
+        job = _Job(partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals, calling_place())
         if self._table.early_timers:
             job.is_cancellation_known = True
         else:
@@ -294,7 +298,7 @@ class Jobs:
             finish = partial(self._finish, job.future, None, error if pool is self._unlimited else _translated(error))
         else:
             finish = partial(self._finish, job.future, result, None)
-        pool.unfinished -= 1
+        self._retire(pool, job)
         now = self._table.network.now
         verbs = ("deliver", "delay", "postpone") if job.latest > now else ("deliver", "delay")
         if (verb := self._choose(job, "the result of", *verbs)) != "deliver":
@@ -304,6 +308,11 @@ class Jobs:
             late.earliest = late.latest if verb == "delay" else now
         else:
             self._return(pool, worker, finish)
+
+    def _retire(self, pool: _Pool, job: _Job) -> None:
+        pool.unfinished -= 1
+        if job.future.done() and not job.is_pure:
+            note_corner("the race between an executor job and the cancellation or resolution of its future", job.place)
 
     def _return(self, pool: _Pool, worker: _Worker | None, finish: Callable[[], None]) -> None:
         finish()
@@ -315,8 +324,7 @@ class Jobs:
     def _start_next(self, pool: _Pool) -> None:
         """Pass the place of a finished job to the oldest waiting one, so that no later job overtakes it."""
         while pool.backlog and pool.backlog[0].future.cancelled() and pool.backlog[0].is_cancellation_known:
-            pool.backlog.popleft()
-            pool.unfinished -= 1
+            self._retire(pool, pool.backlog.popleft())
         if pool.backlog:
             self._send(partial(self._take_over, pool, pool.backlog.popleft()))
         else:
@@ -324,7 +332,7 @@ class Jobs:
 
     def _take_over(self, pool: _Pool, job: _Job) -> None:
         if self._is_skipped(job):  # The loop can react to a result before the thread takes its next job.
-            pool.unfinished -= 1
+            self._retire(pool, job)
             self._start_next(pool)
         else:
             self._start(pool, job)

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
+from dscheck.asyncio_simulation.core import note_corner
 from dscheck.asyncio_simulation.event_loop import can_handle_signal
 from dscheck.asyncio_simulation.isolation import entered, escape
 from dscheck.asyncio_simulation.jobs import is_job_thread
@@ -62,6 +63,7 @@ def _change_mask(run: Cluster, how: int, numbers: Iterable[int], /) -> Any:
     """Keep a node's mask off the real thread, which all nodes share with the test."""
     if run.current is None or is_job_thread() or how not in (signal.SIG_BLOCK, signal.SIG_UNBLOCK, signal.SIG_SETMASK):
         return NotImplemented
+    note_corner("the threads that inherit a signal mask")
     previous = _blocked(run)
     given = set(filter(can_handle_signal, numbers))
     masks: dict[int, set[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
@@ -86,6 +88,7 @@ def _raise(run: Cluster, number: int, /) -> Any:
         escape("a signal that is blocked")
     if not callable(handler) or handler is signal.default_int_handler:  # `asyncio.run` would have replaced that.
         return None if number in _IGNORED_BY_DEFAULT else escape("the default action of a signal")
+    note_corner("the moment and thread at which a signal is handled")
     if run.current is not None:
         run.current.loop.notice_signal(number)
     if run.current is not None and is_job_thread():  # Handlers run on the main thread.

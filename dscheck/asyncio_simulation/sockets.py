@@ -15,6 +15,7 @@ from functools import wraps
 from heapq import heappop, heappush
 from typing import Any, Self, TypeVar, cast
 
+from dscheck.asyncio_simulation.core import SOCKET_METHODS, note_corner, note_other_methods
 from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.isolation import active_run, escape
 from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet
@@ -52,6 +53,7 @@ _SWITCHES = _CORKS | _options_named(
 _ADJUSTED = _options_named(  # The kernel reports another value than the one that was set.
     SOL_SOCKET="SO_RCVBUF SO_SNDBUF", IPPROTO_TCP="TCP_QUICKACK", IPPROTO_IP="IP_TOS"
 )
+_CORE_OPTIONS = _options_named(SOL_SOCKET="SO_REUSEADDR", IPPROTO_TCP="TCP_NODELAY")
 _VALID_VALUES = {
     option: values
     for options, values in (
@@ -211,6 +213,8 @@ class Socket:
         option = (level, name)
         if value is None or (option != _LINGER and option not in _VALID_VALUES):
             escape(f"the socket option {name} of level {level}")
+        if option not in _CORE_OPTIONS or not value:
+            note_corner("the exact effect of socket options other than enabling SO_REUSEADDR or TCP_NODELAY")
         value = int(value) if isinstance(value, int) else bytes(memoryview(value))
         if level == socket.IPPROTO_TCP and self.type != socket.SOCK_STREAM:
             raise os_error(errno.ENOPROTOOPT)
@@ -665,8 +669,11 @@ class StreamSocket(Socket):
         is_refused = self._released or listener is None or not listener._listening
         has_timed_out = retries > _SYN_RETRIES
         if not (is_refused or has_timed_out) and len(listener._inbox) > listener._backlog:  # A full queue drops it.
+            self._table.log.caveats.add(f"the exact size of the full queue of a listener of {target.name}")
             self._send_syn(target, address, retries + 1)
             return
+        if self._released and listener is not None:
+            self._table.log.caveats.add(f"a connection that reaches {target.name} although it was closed while opening")
         self._mark_ready()
         self._connecting = False
         if is_refused or has_timed_out:
@@ -707,6 +714,10 @@ class StreamSocket(Socket):
         self._was_reset = True
         self._write_closed = True
         self._on_end()
+
+
+for _kind in (DatagramSocket, StreamSocket):
+    note_other_methods(_kind, socket.socket, SOCKET_METHODS, "socket")
 
 
 def _require_address(address: Any) -> None:

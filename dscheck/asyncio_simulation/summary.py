@@ -2,6 +2,7 @@
 
 import sys
 
+from dscheck.asyncio_simulation.core import with_one_example
 from dscheck.asyncio_simulation.output import Output
 from dscheck.asyncio_simulation.runner import Run, Runner
 from dscheck.record import record
@@ -79,6 +80,10 @@ class Summary:
             return "messages were sent, but no run delivered one; check the ports"
         return None
 
+    def caveat_lines(self) -> list[str]:
+        """Return what some run relied on that is not simulated."""
+        return [f"not simulated: {caveat}" for caveat in with_one_example(self._caveats)]
+
     def result(self, runner: Runner, seed: int, bound: int, samples: int) -> SimulationResult:
         """State the bounds of the search, and what it left out."""
         checks = tuple(sorted(runner.checks.accepted))
@@ -111,7 +116,7 @@ class Summary:
         if runner.ignored_modules:
             lines.append(f"discarded assertions ignored in: {', '.join(runner.ignored_modules)}")
         lines += [f"note: {text}" for text in runner.checks.assumptions()]
-        lines += [f"not simulated: {caveat}" for caveat in sorted(self._caveats)]
+        lines += self.caveat_lines()
         lines += [f"caught and logged: {signature}" for signature in sorted(self._logged)]
         return SimulationResult(self.runs, checks, "\n".join(lines), schedules, tuple(self.unfinished))
 

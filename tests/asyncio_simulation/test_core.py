@@ -1,0 +1,192 @@
+"""A real loop does nothing that no schedule does, unless the result names the use of something outside the core."""
+
+import asyncio
+import selectors
+import signal
+import socket
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from random import Random
+
+import pytest
+
+from tests.support.asyncio_systems import explore_node
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux")
+ACTIONS = ("yield", "sleep", "soon", "threadsafe", "later", "at", "timeout", "set", "wait", "cancel", "pause", "resume")
+DELAYS = (0.1, 0.2, 0.3, 0.1001, 0.47, 0.73, 1.19)
+SENDS = ("write", "write", "eof", "close", "abort")
+
+
+class FastLoop(asyncio.SelectorEventLoop):
+    """A loop on real sockets whose clock skips the waits. Each read takes time, and each wait overshoots."""
+
+    def __init__(self):
+        self.now = 0.0
+        selector = selectors.DefaultSelector()
+        poll = selector.select
+
+        def select(timeout):
+            if not (events := poll(0)) and timeout:  # The kernel handles a loopback packet within the call.
+                self.now += timeout + 1e-4
+            return events
+
+        selector.select = select
+        super().__init__(selector)
+
+    def time(self):
+        self.now += 1e-8
+        return self.now
+
+
+async def random_program(seed):
+    """Run three tasks of random actions on two TCP connections, and return the order of all that happened."""
+    random, loop, log, ends, event = Random(seed), asyncio.get_running_loop(), [], [], asyncio.Event()
+
+    class End(asyncio.Protocol):
+        def connection_made(self, transport):
+            self.transport = transport
+            ends.append(transport)
+
+        def data_received(self, data):
+            log.append((ends.index(self.transport), data))
+
+        def eof_received(self):
+            log.append((ends.index(self.transport), "eof"))
+
+        def connection_lost(self, error):
+            log.append((ends.index(self.transport), type(error)))
+
+    async def perform(label, action, delay, target):
+        end = ends[target]
+        calls = {
+            "soon": lambda: loop.call_soon(log.append, label),
+            "threadsafe": lambda: loop.call_soon_threadsafe(log.append, label),
+            "later": lambda: loop.call_later(delay, log.append, label),
+            "at": lambda: loop.call_at(start + delay, log.append, label),
+            "set": event.set,
+            "cancel": tasks[target % 3].cancel,
+            "pause": end.pause_reading,
+            "resume": end.resume_reading,
+            "write": lambda: end.is_closing() or end.write(b"x"),
+            "eof": end.write_eof,
+            "close": end.close,
+            "abort": end.abort,
+        }
+        if action in calls:
+            calls[action]()
+        elif action in ("yield", "sleep"):
+            await asyncio.sleep(delay * (action == "sleep"))
+        elif action == "wait":
+            await asyncio.wait_for(event.wait(), delay)
+        else:
+            async with asyncio.timeout(delay):
+                await event.wait()
+
+    async def follow(name, script):
+        for index, step in enumerate(script):
+            with suppress(OSError, RuntimeError):
+                await perform((name, index), *step)
+            log.append((name, index, "done"))
+
+    server = await loop.create_server(End, "127.0.0.1", 0)
+    for _ in range(2):
+        await loop.create_connection(End, *server.sockets[0].getsockname())
+        await asyncio.sleep(1)
+    ends.sort(key=lambda end: end.get_extra_info("sockname") == server.sockets[0].getsockname())
+    ends[0].write(b"x")
+    await asyncio.sleep(1)
+    actions = random.choices(ACTIONS, k=13) + random.choices(SENDS, k=2)
+    random.shuffle(actions)
+    steps = [(action, random.choice(DELAYS), random.randrange(4)) for action in actions]
+    start = loop.time()
+    tasks = [loop.create_task(follow(name, steps[index::3])) for index, name in enumerate("abc")]
+    await asyncio.sleep(9)
+    outcome = tuple(log)
+    for end in ends:
+        end.abort()
+    server.close()
+    await asyncio.sleep(1)
+    return outcome
+
+
+def compare(seed):
+    """Return whether some schedule does what the real loop did, and whether the result has a caveat."""
+    with asyncio.Runner(loop_factory=FastLoop) as runner:
+        real = runner.run(random_program(seed))
+    outcomes = set()
+
+    async def main(node):
+        outcomes.add(await random_program(seed))
+
+    for bound in range(4):
+        has_caveat = "not simulated" in str(explore_node(main, bound=bound, samples=0))
+        if real in outcomes or has_caveat:
+            break
+    return real in outcomes, has_caveat
+
+
+@pytest.mark.slow
+def test_the_real_order_is_explored_or_the_result_says_why_not():
+    results = {seed: compare(seed) for seed in range(20)}
+    assert [seed for seed, result in results.items() if result == (False, False)] == []
+    assert sum(result == (True, False) for result in results.values()) >= 5
+
+
+async def signal_to_itself(loop):
+    loop.add_signal_handler(signal.SIGUSR1, int)
+    signal.raise_signal(signal.SIGUSR1)
+
+
+async def one_deadline(loop):
+    for deadline in [loop.time() + 1] * 4:
+        loop.call_at(deadline, int)
+
+
+async def unsafe_call(loop):
+    await asyncio.to_thread(lambda: loop.call_soon(int))
+
+
+async def unsafe_cancellation(loop):
+    timer = loop.call_later(1, int)
+    await asyncio.to_thread(lambda: timer.cancel())  # noqa: PLW0108 - the note names this line
+
+
+async def queued_job(loop):
+    pool = ThreadPoolExecutor(1)
+    await asyncio.gather(loop.run_in_executor(pool, int), loop.run_in_executor(pool, int))
+
+
+async def cancelled_job(loop):
+    loop.run_in_executor(None, lambda: time.sleep(1)).cancel()
+
+
+async def raw_socket(loop):
+    sock = socket.socket()
+    sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    loop.add_reader(sock, loop.remove_reader, sock)
+    sock.getblocking()
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("program", "words"),
+    [
+        (signal_to_itself, "a signal is handled"),
+        (one_deadline, "orders of timers"),
+        (unsafe_call, "not thread-safe"),
+        (unsafe_cancellation, "not thread-safe"),
+        (queued_job, "queued job"),
+        (cancelled_job, "cancellation or resolution"),
+        *((raw_socket, words) for words in ("socket options", "loop.add_reader()", "socket.getblocking()")),
+    ],
+)
+def test_a_pass_names_a_corner_once_with_its_place(program, words):
+    async def main(node):
+        await program(asyncio.get_running_loop())
+
+    (line,) = [line for line in str(explore_node(main, samples=0)).splitlines() if words in line]
+    assert line.startswith("not simulated: ")
+    assert f"as at {__file__}:" in line
