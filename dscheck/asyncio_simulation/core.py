@@ -19,7 +19,10 @@ LOOP_METHODS = frozenset({
     "call_exception_handler", "get_debug", "get_exception_handler", "get_task_factory", "is_closed", "is_running",
     "add_signal_handler", "remove_signal_handler",  # Only the delivery of a signal is noted.
 })  # fmt: skip
-SOCKET_METHODS = frozenset({"bind", "fileno", "getpeername", "getsockname", "listen", "setblocking", "setsockopt"})
+SOCKET_METHODS = frozenset({
+    "bind", "close", "fileno", "getpeername", "getsockname", "listen", "setblocking",
+    "setsockopt",  # It notes the options outside the core.
+})  # fmt: skip
 # The other methods are in the core only as these modules call them.
 _CORE_CALLERS = frozenset({
     *(f"asyncio.{name}" for name in ("base_events", "selector_events", "unix_events")),

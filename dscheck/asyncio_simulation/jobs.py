@@ -205,7 +205,9 @@ class Jobs:
             note_corner("the moment at which a full executor starts a queued job")
         pool.unfinished += 1
         is_pure = isinstance(function, Redirected) and function is not time.sleep
-        job = _Job(partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals, calling_place())
+        job = _Job(
+            partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals, calling_place()
+        )
         if self._table.early_timers:
             job.is_cancellation_known = True
         else:

@@ -695,6 +695,8 @@ class StreamSocket(Socket):
             self._network.send("control", self._host, self._peer._host, self._peer._on_reset, lane=self)
 
     def _on_data(self, packet: Packet) -> None:
+        if packet.source is packet.target and (self._released or self.is_hung_up):
+            self._table.log.caveats.add(f"a reset that comes within the call when {self._host.name} writes to itself")
         if self._released:
             self._send_reset()
         elif not (self._read_closed and self._write_closed):

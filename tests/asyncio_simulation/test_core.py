@@ -12,6 +12,7 @@ from random import Random
 
 import pytest
 
+from dscheck.host.assumption_log import collecting
 from tests.support.asyncio_systems import explore_node
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux")
@@ -151,7 +152,7 @@ async def unsafe_call(loop):
 
 async def unsafe_cancellation(loop):
     timer = loop.call_later(1, int)
-    await asyncio.to_thread(lambda: timer.cancel())  # noqa: PLW0108 - the note names this line
+    await asyncio.to_thread(lambda: timer.cancel())
 
 
 async def queued_job(loop):
@@ -187,6 +188,29 @@ def test_a_pass_names_a_corner_once_with_its_place(program, words):
     async def main(node):
         await program(asyncio.get_running_loop())
 
-    (line,) = [line for line in str(explore_node(main, samples=0)).splitlines() if words in line]
+    with collecting() as pytest_summary:
+        (line,) = [line for line in str(explore_node(main, samples=0)).splitlines() if words in line]
+    assert line in pytest_summary
     assert line.startswith("not simulated: ")
     assert f"as at {__file__}:" in line
+
+
+async def two_writes_to_a_closed_peer():
+    server = await asyncio.start_server(lambda _, writer: (writer.write(b"bye"), writer.close()), "127.0.0.1", 0)
+    reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
+    await reader.read()
+    writer.write(b"x")
+    writer.write(b"y")
+    has_failed = writer.is_closing()
+    writer.close()
+    server.close()
+    return has_failed
+
+
+def test_a_pass_says_that_loopback_resets_come_sooner():
+    async def main(node):
+        assert not await two_writes_to_a_closed_peer()
+        await asyncio.sleep(1)
+
+    assert asyncio.run(two_writes_to_a_closed_peer())
+    assert "within the call" in str(explore_node(main, samples=0))

@@ -788,7 +788,7 @@ def test_a_pass_says_if_a_small_send_buffer_could_have_filled():
 
 def test_a_pass_says_if_a_real_send_buffer_could_have_filled():
     assert "not simulated: a full send buffer" in str(explore_node(lambda node: half_close(), bound=0))
-    assert "not simulated" not in str(explore_node(lambda node: closed_peer(b"x"), bound=0))
+    assert "a full send buffer" not in str(explore_node(lambda node: closed_peer(b"x"), bound=0))
 
 
 @pytest.mark.parametrize("kind", [socket.SOCK_STREAM, socket.SOCK_DGRAM])
