@@ -20,7 +20,7 @@ from inspect import iscoroutinefunction
 from random import Random
 from typing import Any, cast
 
-from dscheck.asyncio_simulation import core
+from dscheck.asyncio_simulation import corners
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, escape, is_user_code
 from dscheck.asyncio_simulation.jobs import UNLIMITED, Jobs, is_job_thread
 from dscheck.asyncio_simulation.sockets import Socket, SocketTable
@@ -225,7 +225,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         if self._scheduled and self._scheduled[0]._when < end:
             due = [timer._when for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
             if due:
-                self._note_close_timers(end + core.TIMER_PRECISION_SECONDS)
+                self._note_close_timers(end + corners.TIMER_PRECISION_SECONDS)
             due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
             self.table.host.reached = max([self.table.host.reached, *due])
         self._clock_resolution = math.ulp(self.time())
@@ -235,7 +235,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         close = [timer._when for timer in self._scheduled if timer._when < end and not timer.cancelled()]
         if len({self._timer_delays.get(when, when) for when in close}) > 1:
             place = next(filter(None, map(self._timer_places.get, close)), "")
-            core.note_corner("other orders of timers that expire within a millisecond", place)
+            corners.note_corner("other orders of timers that expire within a millisecond", place)
 
     def wake_time(self) -> float:
         """Return the virtual time at which the loop next has work, or infinity."""
@@ -355,7 +355,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def _check_closed(self) -> None:  # Every method that schedules work calls this one.
         if is_job_thread() and sys._getframe(1).f_code.co_name != "call_soon_threadsafe":
-            core.note_corner(_UNSAFE_CALL)
+            corners.note_corner(_UNSAFE_CALL)
         self.has_new_work = True
 
     def _process_events(self, events: list[tuple[selectors.SelectorKey, int]]) -> None:
@@ -420,7 +420,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         previous = self._deadlines.get(moment)
         self._deadlines[moment] = when if previous is None else max(when, math.nextafter(previous, math.inf))
         timer = super().call_at(self._deadlines[moment], callback, *args, context=context)
-        self._timer_places[timer.when()] = core.calling_place()
+        self._timer_places[timer.when()] = corners.calling_place()
         if timer.when() != when and not self._early_timers:
             self.requested_deadlines[timer.when()] = when
             timer.__class__ = _TiedTimer
@@ -431,7 +431,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def _timer_handle_cancelled(self, timer: Any) -> None:
         super()._timer_handle_cancelled(timer)  # type: ignore[misc]
         if is_job_thread():
-            core.note_corner(_UNSAFE_CALL)
+            corners.note_corner(_UNSAFE_CALL)
         is_awaited = is_job_thread(self.table) and timer._scheduled and timer not in self._unannounced_timers
         if is_awaited and not self._early_timers:
             self._stale_deadline = min(self._stale_deadline, timer._when)
@@ -513,4 +513,4 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     create_unix_connection = create_unix_server = _refuse
 
 
-core.note_other_methods(SteppedLoop, asyncio.AbstractEventLoop, core.LOOP_METHODS, "loop")
+corners.note_other_methods(SteppedLoop, asyncio.AbstractEventLoop, corners.LOOP_METHODS, "loop")

@@ -24,7 +24,7 @@ from queue import Queue, SimpleQueue
 from typing import Any
 from weakref import WeakValueDictionary
 
-from dscheck.asyncio_simulation.core import calling_place, note_corner
+from dscheck.asyncio_simulation.corners import calling_place, note_corner
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
 from dscheck.asyncio_simulation.network import Packet, require_duration
 from dscheck.asyncio_simulation.sockets import SocketTable

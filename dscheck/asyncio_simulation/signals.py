@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
-from dscheck.asyncio_simulation.core import note_corner
+from dscheck.asyncio_simulation.corners import note_corner
 from dscheck.asyncio_simulation.event_loop import can_handle_signal
 from dscheck.asyncio_simulation.isolation import entered, escape
 from dscheck.asyncio_simulation.jobs import is_job_thread

@@ -15,7 +15,7 @@ from functools import wraps
 from heapq import heappop, heappush
 from typing import Any, Self, TypeVar, cast
 
-from dscheck.asyncio_simulation.core import SOCKET_METHODS, note_corner, note_other_methods
+from dscheck.asyncio_simulation.corners import SOCKET_METHODS, note_corner, note_other_methods
 from dscheck.asyncio_simulation.event_log import EventLog
 from dscheck.asyncio_simulation.isolation import active_run, escape
 from dscheck.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet

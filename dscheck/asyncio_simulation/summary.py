@@ -2,7 +2,7 @@
 
 import sys
 
-from dscheck.asyncio_simulation.core import with_one_example
+from dscheck.asyncio_simulation.corners import with_one_example
 from dscheck.asyncio_simulation.output import Output
 from dscheck.asyncio_simulation.runner import Run, Runner
 from dscheck.record import record
