@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import Any, Literal, get_args
 
 from dscheck.record import record
+from dscheck.traces.events.unread_text import UnreadText
 
 EventKind = Literal["internal", "send", "recv", "invoke", "ok", "fail", "info"]
 OrderKind = Literal["total", "causal", "per-node"]
@@ -218,6 +219,8 @@ class FileEdges:
         is_mapped: the user's rules or pattern say which lines are events.
         times: the nanoseconds and the scale of the first and the last dated line that is not an event.
         messages: for `messages = in-order`, the number of events with each kind and message.
+        node_key: the source of the node in a service log.
+        constants: if that is the file name, the keys that could name a node but have only one value.
     """
 
     first_line: str = ""
@@ -226,6 +229,8 @@ class FileEdges:
     is_mapped: bool = False
     times: tuple[tuple[int, str], ...] = ()
     messages: Counter[tuple[str, str]] = field(default_factory=Counter)
+    node_key: str = ""
+    constants: Mapping[str, Any] = field(default_factory=dict)
 
 
 @record
@@ -255,6 +260,7 @@ class Trace:
         edges: the beginning and the end of its file.
         unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
         declared_nodes: the `nodes` of a native header, whose order also applies to the other files of the run.
+        unread_text: the parts of a service log that were not interpreted.
     """
 
     name: str
@@ -280,6 +286,7 @@ class Trace:
     edges: FileEdges = field(default_factory=FileEdges, compare=False, repr=False)
     unit_doubt: str = field(default="", compare=False)
     declared_nodes: tuple[str, ...] = field(default=(), compare=False)
+    unread_text: UnreadText = field(default_factory=UnreadText, compare=False, repr=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

@@ -20,6 +20,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import undeclared_node
 from dscheck.traces.formats.header_fields import (
@@ -32,7 +33,12 @@ from dscheck.traces.formats.header_fields import (
 from dscheck.traces.formats.line_order import NEWEST_FIRST, has_falling_times
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
-from dscheck.traces.formats.rotations import boundary_problems, joined_edges, with_continued_messages
+from dscheck.traces.formats.rotations import (
+    boundary_problems,
+    joined_edges,
+    with_common_node_key,
+    with_continued_messages,
+)
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
@@ -92,7 +98,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
         doubts.doubt_at(place, problem)
-    traces = list(with_continued_messages(traces)) if rotated else traces
+    traces = list(with_continued_messages(list(with_common_node_key(traces)))) if rotated else traces
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
     chosen = traces[0].why
@@ -103,6 +109,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "has_header": (any if rotated else all)(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
+        "unread_text": UnreadText(trace.unread_text for trace in traces),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max(trace.overlap for trace in traces),
         "edges": joined_edges(traces),

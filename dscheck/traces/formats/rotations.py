@@ -10,7 +10,7 @@ from itertools import combinations, pairwise
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.service_logs.log_lines import LEVEL, leading_time, split_prefix
+from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
 
 
@@ -41,6 +41,23 @@ def _continues(older: FileEdges, first: str) -> bool:
 def _opening(line: str) -> list[str]:
     """Return how a line begins, whatever its numbers and its level."""
     return [] if LEVEL.match(line) else re.findall(r"\A\W*\w*\W?", re.sub(r"\d+", "0", line[:100]))
+
+
+def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
+    """Name a rotation with one writer by the key, such as `host`, that tells the writers of another rotation apart."""
+    keys = sorted({trace.edges.node_key for trace in traces} - {FILE})
+    for trace in traces:
+        if (key := next((key for key in keys if trace.edges.constants.get(key) is not None), None)) is None:
+            yield trace
+            continue
+        node = str(trace.edges.constants[key])
+        yield replace(
+            trace,
+            header=replace(trace.header, nodes=(node,)),
+            events=packed(trace.events).mapped(partial(replace, node=node)),
+            time_bases=dict(zip([node], trace.time_bases.values(), strict=False)),
+            notes=(*trace.notes, f"As in other rotations, {node} replaces the file name as the node of {trace.name}."),
+        )
 
 
 def with_continued_messages(traces: Sequence[Trace]) -> Iterator[Trace]:

@@ -11,6 +11,7 @@ from dataclasses import replace
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.json_text import CUT_OFF
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
@@ -150,6 +151,7 @@ class SkippedLines:
         has_colours: colour codes were removed from a line.
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
+        unread_text: what was not interpreted, in skipped lines and in those of events.
     """
 
     def __init__(self, file: str, *, permitted: bool) -> None:
@@ -168,11 +170,17 @@ class SkippedLines:
         self.has_colours = False
         self.has_spec = False
         self.translated: Callable[[str], str] = str
+        self.unread_text = UnreadText()
 
     def add(self, line: int) -> None:
         """Count a line that is not an event."""
         self._count += 1
         self._first_line = min(self._first_line or line, line)
+
+    def add_unread(self, line: int, text: str) -> None:
+        """Account for a line, or a part of one, that was not interpreted."""
+        if text:
+            self.unread_text.add(self._file, line, text)
 
     def add_text(self, line: int, text: str) -> None:
         """Count a line of unstructured text."""
@@ -184,6 +192,7 @@ class SkippedLines:
     def add_stack_trace(self, line: int, text: str, *, matches: bool = False) -> None:
         """Count a line of a stack trace. One that looks like an event, or `matches` the user's pattern, is quoted."""
         self.add(line)
+        self.add_unread(line, text.strip())
         if not self._exception_note and (matches or may_hold_event(self.translated(text))):
             self._exception_note = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
 

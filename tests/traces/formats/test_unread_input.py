@@ -179,9 +179,9 @@ STATED = {
     "time of the line": (
         SECTION.format("10:00:01 ts=1", "10:00:05 ts=2", "10:00:02 ts=3"),
         None,
-        "outside the fields",
+        "such as '10:00:01'",
     ),
-    "first word": (ELECTION + "INFO [LEADER] node=b term=2\n", None, "outside the fields"),
+    "first word": (ELECTION + "INFO [LEADER] node=b term=2\n", None, "such as 'LEADER'"),
     "text called extra": (ELECTION + "node=b term=2 extra=won\n", None, "not read: `extra`"),
     "replaced field": (
         "node=a role=leader gen=2\nnode=b role=leader gen=1\nnode=b role=leader term=2\n",

@@ -13,6 +13,7 @@ from typing import Any
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, kinds_of
+from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
@@ -27,10 +28,16 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading
+from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
 from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS
-from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, message_text, uninterpreted_text, unread_kind
+from dscheck.traces.formats.service_logs.log_fields import (
+    EVENT_FIELDS,
+    message_text,
+    normalized,
+    uninterpreted_text,
+    unread_kind,
+)
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
 from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
@@ -104,6 +111,7 @@ class MappedReader:
         self._first_without_node: Place | None = None
         self._is_sorted = False
         self._node_key = "node"
+        self._constants: dict[str, Any] = {}
         self._claims = LeaderClaims()
         self._pending_claims: list[Claim] = []  # These wait until the key of the node is known.
         self._role_count = 0
@@ -173,6 +181,7 @@ class MappedReader:
             claims=() if self._claims.records_elections else tuple(claims[:1]),
             unread_time=self._unread_times.first_fall(),
             edges=self._edges(),
+            unread_text=self.skipped.unread_text if self._has_chatter else UnreadText(),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
         return self.skipped.attach_to(trace)
@@ -184,7 +193,8 @@ class MappedReader:
                 if found := parse_date(text, given.zone, given.year) or parse_unix_time(text):
                     times.append((found.time, found.scale))
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
-        return replace(self.skipped.edges(), is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
+        edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants)
+        return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
         timing = timing_of(events, self._times, self.mapping.unit, errors_in_ns=self.mapping.has_errors_in_ns)
@@ -246,12 +256,12 @@ class MappedReader:
             entry = Entry(place, logged, native)
             if not self._has_chatter:
                 if not uses_defaults:
-                    self._reading.add(logged, native)
+                    self._reading.add(logged, native, self._node_key)
             elif self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native, place):
                     self.skipped.doubt(line, problem)
-                self._reading.add(logged, native)
             else:
+                self.skipped.add_unread(line, skipped_text(logged, native))
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
                 continue
@@ -301,12 +311,15 @@ class MappedReader:
             if entry.native.get("node") is not None:
                 if self._has_chatter:
                     self._claims.add_event(entry.native)
+                    rest = self._reading.add(entry.logged, entry.native, self._node_key)
+                    self.skipped.add_unread(entry.place.line, rest)
                 is_log = self._has_chatter or self.mapping.detect is not None
                 if is_log and ("role" in entry.native or "hold" in entry.native):
                     self._check_writer(entry)
                 yield entry
                 continue
             self._first_without_node = self._first_without_node or entry.place
+            self.skipped.add_unread(entry.place.line, skipped_text(entry.logged, entry.native))
             if entry.native.keys() & EVENT_FIELDS <= {"term"}:
                 self.skipped.add(entry.place.line)
             else:
@@ -340,7 +353,11 @@ class MappedReader:
         for name, value in identity.items():  # Another rotation may have another.
             if value is not None:
                 self._spellings.problem(f"`{name}`", (FILE, sample[0][FILE]), str(value), decisive[0].place)
+        if key == FILE:
+            self._constants = {name: value for name, value in sample[0].items() if normalized(name) in SHARED_KEYS}
         for entry in chain(first, entries):
+            if self._constants and not self._constants.items() <= entry.logged.items():
+                self._constants = {name: one for name, one in self._constants.items() if entry.logged.get(name) == one}
             for name, value in identity.items():
                 if entry.logged.get(name, value) != value and not _DECISIVE_FIELDS.isdisjoint(entry.native):
                     self.skipped.doubt(entry.place.line, f"has another `{name}`, so the file may hold several nodes")

@@ -15,7 +15,13 @@ from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, st
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, plain_lines
+from dscheck.traces.formats.service_logs.log_envelopes import (
+    NO_MESSAGE,
+    LineReader,
+    LoggedLine,
+    has_own_fields,
+    plain_lines,
+)
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     VECTOR_CLOCKS,
@@ -135,7 +141,11 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
     clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
-    for number, prefix, text in lines(source, skipped):
+    last_record = 0
+    for number, prefix, written in lines(source, skipped):
+        # The further lines of a message repeat the fields of its envelope.
+        needs_record = prefix and number != last_record and has_own_fields(prefix)
+        text = NO_MESSAGE if needs_record and not written.strip() else written
         if not text or text.isspace():
             continue
         if damaged is not None:
@@ -146,7 +156,9 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
         if stack_traces.includes(text, prefix.get(CONTAINER)):
             skipped.add_stack_trace(number, text)
-            continue
+            if not needs_record:
+                continue
+            text = NO_MESSAGE
         try:
             record = parse_line(text)
         except DamagedLine:
@@ -174,6 +186,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
                 record[key] = value
             else:  # a custom field of a collector, which the message may contradict
                 record.add_default(key, value)
+        last_record = number
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):
         skipped.add_truncated(*damaged)

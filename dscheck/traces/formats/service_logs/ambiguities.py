@@ -113,6 +113,9 @@ class Ambiguities:
             return problem
         if TEXT in logged and (pair := self._near_pair(logged, native)):
             return f"has a field that was not understood: {shortened(pair)}"
+        for key in ("Term", "TERM") if self._reads_terms else ():
+            if key in logged and is_term(logged[key]) and int(logged[key]) != native.get("term"):
+                return f"has the term {native.get('term')}, but `{key}` is {logged[key]}"
         if self._reads_terms and _LEADER.search(role := str(native.get("role", ""))) and is_role(role):
             return _other_term(logged, native.get("term"))
         return ""

@@ -1,6 +1,6 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Container, Hashable, Iterable, Iterator, Mapping
 from itertools import compress
 from typing import Any
 
@@ -10,18 +10,19 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import constant, header_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
-from dscheck.traces.formats.service_logs.key_values import has_prose
 from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
-from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in
+from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in, other_spellings
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     FILE,
     INVOCATION,
+    LEVEL,
     LOGGER,
     NESTED_TIME,
     PID,
     TEXT,
     TIME,
+    LogRecord,
 )
 from dscheck.wording import counted, listed
 
@@ -35,84 +36,128 @@ PARTS_OF_LINE = {
     NESTED_TIME: "`instant` or `t.$date`",
 }
 _NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
-# No list of phrases finds every event, so this is said whether or not anything looks suspicious.
+_PUNCTUATION = " \t,;:()[]{}"  # between pairs
 _REST_IS_HARMLESS = "It is assumed that skipped lines, unchecked fields and message text hide no violation."
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
 
 class GuessedReading:
-    """Keeps one event for each set of keys that a log uses and the paths that a mapping file omits."""
+    """Divides each record into the fields that were read and the rest."""
 
     def __init__(self, mapping: FieldMapping, *, has_spec: bool) -> None:
         self._keeps_rest = has_spec and mapping.is_partial
         self._mapping = mapping
         self._mapped_keys = mapping.source_keys
-        self._examples: dict[tuple[str, ...], tuple[Mapping[str, Any], Mapping[str, Any]]] = {}
-        self._has_prose = False
+        self._mapped_paths = mapping.source_paths
+        self._examples: dict[Hashable, tuple[Mapping[str, Any], Mapping[str, Any], list[str]]] = {}
         self._has_state = False  # a role, lock or operation; a mapping for a spec is expected to select its fields
         self._read_paths = mapping.source_paths | _NOT_CONTENT
         self._entered_paths = {path[:at] for path in self._read_paths for at, sign in enumerate(path) if sign == "."}
         self._entered_keys = self._entered_paths & self._mapped_keys
         self._unread_paths: dict[str, None] = {}
 
-    def add(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
-        """Take note of an event, as it was logged and in native fields."""
+    def add(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> str:
+        """Take note of an event, as it was logged and in native fields. Return its text that was not read."""
         if not self._mapping.is_partial:
             self._has_state |= not native.keys().isdisjoint(("role", "term", "hold", "f"))
-            self._add_paths(logged.items(), "")
-        else:
-            if self._entered_keys:
-                self._add_paths([(key, value) for key, value in logged.items() if key in self._entered_keys], "")
-            if len(self._examples) < _MAX_SHAPES and (shape := (*logged, *native)) not in self._examples:
-                # The reader goes on to add the node and the time to an event, but takes a whole operation apart.
-                self._examples[shape] = (logged, {"node": None, **native} if is_operation(native) else native)
-        if not self._has_prose and TEXT in logged and TEXT not in self._mapped_keys:
-            self._has_prose = has_prose(str(logged[TEXT]))
+            unread = dict(self._unread_members(logged.items(), ""))
+            self._unread_paths |= dict.fromkeys(unread)
+            return _rest(logged, unread, self._mapped_paths) if self._has_state else ""
+        aliases = aliases_in(logged)
+        shape = (*logged, *native, *aliases.values())
+        if (example := self._examples.get(shape)) is None:
+            # The reader goes on to add the time to an event, but takes a whole operation apart.
+            example = (
+                logged,
+                {**native} if is_operation(native) else native,
+                self._unread_keys(logged, native, node_key),
+            )
+            if len(self._examples) < _MAX_SHAPES:
+                self._examples[shape] = example
+        unread = {key: logged[key] for key in example[2]}
+        if self._entered_keys:
+            unread.update(self._unread_members([item for item in logged.items() if item[0] in self._entered_keys], ""))
+        if len(self._unread_paths) < _MAX_SHAPES:
+            self._unread_paths |= dict.fromkeys(unread)
+        time_key = aliases.get("timestamp") if "timestamp" in native and "ts" not in native else None
+        return _rest(logged, unread, (node_key, time_key, *self._mapped_paths))
 
-    def _add_paths(self, members: Iterable[tuple[Any, Any]], prefix: str) -> None:
+    def _unread_members(self, members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, Any]]:
         for key, value in members:
             if (path := f"{prefix}{key}") in self._read_paths:
                 continue
             if path in self._entered_paths:
                 inner = constant(value) if isinstance(value, str) else value
                 if isinstance(inner, dict | list):
-                    self._add_paths(inner.items() if isinstance(inner, dict) else enumerate(inner), f"{path}.")
+                    parts = inner.items() if isinstance(inner, dict) else enumerate(inner)
+                    yield from self._unread_members(parts, f"{path}.")
                     continue
-            self._unread_paths[path] = None
+            yield path, value
+
+    def _sources(self, logged: Mapping[str, Any], fields: Container[str], node_key: str) -> dict[str, str]:
+        """Return the key from which each of the fields was read."""
+        keys = {"node": node_key, **aliases_in(logged)}
+        keys["ts"] = keys.pop("timestamp", "ts")
+        keys |= {rule.name: rule.lines[0].path for rule in self._mapping.rules}
+        return {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in fields}
+
+    def _unread_keys(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> list[str]:
+        # A time that turns out to be invalid gets its own note.
+        fields = {*native, "ts"} if "timestamp" in native and not is_operation(native) else native
+        read = {*self._sources(logged, fields, node_key).values(), *self._mapped_keys, *self._read_paths}
+        read.update(key for key in NESTED_FIELDS if _is_lifted(logged, key))
+        if "role" in native or "term" in native:
+            read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
+            read.add(REPORTED_LEADER)
+        read.update(key for key, known in other_spellings(tuple(logged), self._mapped_keys) if known in read)
+        replaceable = {*self._mapping.fields, *aliases_in(logged), "node", "timestamp", "other"}
+        suspects = replaceable.union(native.get("other", ()))
+        unused = (key for key in logged if key in suspects or key.startswith("@"))
+        return [key for key in unused if key not in read and not _is_level(key, logged[key])]
 
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
-        if not self._mapping.is_partial:
-            return self._unread_note(self._unread_paths) if self._has_state else ()
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
-        unread = dict(self._unread_paths)
-        for logged, native in self._examples.values():
-            keys = {"node": node_key, **aliases_in(logged)}
-            keys["ts"] = keys.pop("timestamp", "ts")
-            keys |= {rule.name: rule.lines[0].path for rule in self._mapping.rules}
-            keys = {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in native}
-            self._has_prose |= any(
-                part in logged and part not in (*keys.values(), *self._mapping.source_paths) for part in (LOGGER, TIME)
-            )
-            for field, key in keys.items():
+        for logged, native, _ in self._examples.values():
+            for field, key in self._sources(logged, native, node_key).items():
                 sources[field][key] = None
-            read = {*keys.values(), *self._mapped_keys, *self._read_paths}
-            read.update(key for key in NESTED_FIELDS if _is_lifted(logged, key))
-            if "role" in native or "term" in native:
-                read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
-                read.add(REPORTED_LEADER)
-            suspects = {*native.get("other", ()), *self._mapping.fields, "node"}  # the last two may be replaced
-            unused = (key for key in logged if key in suspects or key.startswith("@"))
-            unread |= {key: None for key in unused if read.isdisjoint((key, key.lower()))}
-        return (_describe_sources(sources), *self._unread_note(unread)) if self._examples else ()
-
-    def _unread_note(self, unread: Collection[str]) -> tuple[str, ...]:
-        if unread:
+        notes = [_describe_sources(sources)] if self._examples else []
+        if self._unread_paths and (self._examples or self._has_state):
             text = ", except by conformance if the spec has such a variable or argument" if self._keeps_rest else ""
-            text += "; nor any words outside the fields" if self._has_prose else ""
-            return (f"Fields not read: {listed((f'`{key}`' for key in unread), _MAX_LISTED)}{text}.",)
-        return ("Words outside the fields are not read.",) if self._has_prose else ()
+            notes.append(f"Fields not read: {listed((f'`{key}`' for key in self._unread_paths), _MAX_LISTED)}{text}.")
+        return tuple(notes)
+
+
+def skipped_text(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+    """Return the text of a record that is not an event, without its time and its level."""
+    time = native.get("ts") or native.get("timestamp")
+    fields = {key: value for key, value in logged.items() if key not in _NOT_CONTENT and (not time or value != time)}
+    return _rest(logged, fields, (TIME,))
+
+
+def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[str | None]) -> str:
+    """Join the unread fields of a record, the parts of its line that are not `read`, and replaced values."""
+    parts = []
+    if isinstance(logged, LogRecord):
+        if CONTAINER in logged and CONTAINER not in read:
+            parts.append(f"{logged[CONTAINER]} |")
+        if logged.own_time and TIME not in read:
+            parts.append(logged.own_time)
+        if LOGGER in logged and LOGGER not in read and str(logged[LOGGER]) not in "".join(logged.prose[:1]):
+            parts.append(str(logged[LOGGER]))
+        if TEXT not in read:
+            parts += [part.strip() for part in logged.prose or [str(logged.get(TEXT, ""))] if part.strip(_PUNCTUATION)]
+        for key, values in logged.conflicts.items():
+            parts += [f"{key}={value}" for value in values if value != logged.get(key)]
+    for key in LEVEL_KEYS:
+        if key in logged and key not in read and not _is_level(key, logged[key]):
+            parts.append(f"{key}={logged[key]}")
+    return " ".join(parts + [f"{key}={value}" for key, value in unread.items()])
+
+
+def _is_level(key: str, value: Any) -> bool:
+    return key.lower() in LEVEL_KEYS and (str(value).isdecimal() or LEVEL.fullmatch(str(value)) is not None)
 
 
 def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:
@@ -122,8 +167,10 @@ def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:
 
 def node_notes(trace: Trace) -> Iterator[str]:
     """Yield notes on the nodes of a guessed reading or a known system, and on what may happen unseen."""
+    unread = trace.unread_text.sentence()
+    if trace.is_guessed or unread:
+        yield f"{_REST_IS_HARMLESS} {unread}".rstrip()
     if trace.is_guessed:
-        yield _REST_IS_HARMLESS
         yield f"Nodes found: {listed(nodes_in(trace.events), _MAX_LISTED)}."
     if trace.mentioned is None:
         return

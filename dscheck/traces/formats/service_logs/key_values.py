@@ -14,7 +14,6 @@ SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a val
 _WORD = lazy_pattern(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
 _QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
 _PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:({_QUOTED})|({_WORD.pattern}))")
-_ONLY_PAIRS = lazy_pattern(r'(?:[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|\S*+)\s*+)*+')
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain.
 _BRACKET = lazy_pattern(r"""[()\[\]{}]|(?<=[=(\[{,: ])(?:"(?:[^"\\]|\\.){0,2000}+"|'(?:[^'\\]|\\.){0,2000}+')""")
@@ -35,11 +34,12 @@ class DamagedLine(ValueError):
     """A line starts a JSON object or a quoted value, and does not finish it."""
 
 
-def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
+def pairs_in(text: str, prose: list[str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:
     """Yield the pairs of a text from left to right.
 
     After the key and the value come whether the pair is in a span at the start of the text, and the text after the
-    value that may be the rest of it, such as the words before the next key.
+    value that may be the rest of it, such as the words before the next key. All text outside the pairs is
+    appended to `prose`.
 
     >>> [pair[:2] for pair in pairs_in('job{lock=a}: put value=Order(id=7, qty=1) by="b c"')]
     [('lock', 'a'), ('value', 'Order(id=7, qty=1)'), ('by', 'b c')]
@@ -53,7 +53,11 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
     spans_end = spans.end() if spans else 0
     brackets: _Brackets | None = None
     first = pair = _PAIR.search(text)
+    prose = [] if prose is None else prose
+    end = 0
     while pair is not None:
+        if (between := text[end : pair.start()]) != " ":
+            prose.append(between)
         key, quoted, word = pair.groups()
         start, end = pair.start(3), pair.end()
         in_span = end < spans_end
@@ -90,11 +94,7 @@ def pairs_in(text: str) -> Iterator[tuple[str, str | None, bool, str]]:
             following = f". {following}".strip() if key == "key" else following
         if word or not key.startswith(SPEC_VALUES):
             yield key, _LITERALS.get(word, word), in_span, following
-
-
-def has_prose(text: str) -> bool:
-    """Return whether a text may have words that belong to no pair."""
-    return _ONLY_PAIRS.fullmatch(text) is None
+    prose.append(text[end:])
 
 
 class _Brackets:

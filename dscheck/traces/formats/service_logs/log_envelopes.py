@@ -8,8 +8,16 @@ from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME, StackTraces, leading_time, split_prefix
+from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    PID,
+    TIME,
+    StackTraces,
+    additions_to,
+    leading_time,
+    split_prefix,
+)
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
@@ -26,7 +34,7 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
 _SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
-_NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
+NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
@@ -46,6 +54,12 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     if TIME in prefix:
         stream = (prefix.get(CONTAINER), line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line)
         skipped.watch_for_split(number, text, is_continued=_is_part(line, text), writer=stream)
+        if line.startswith("{"):
+            members = object_or_none(line) or {}
+            if repeated := repeated_keys(line, members):
+                skipped.doubt(number, f"gives `{min(repeated)}` two values")
+            additions = additions_to(members).items()
+            skipped.add_unread(number, " ".join(f"{key}={value}" for key, value in additions if key not in prefix))
     if CONTAINER in prefix and ("| " in text or "[pod/" in text) and _has_prefix_like(prefix[CONTAINER], text):
         skipped.doubt(number, "names a second container, as if a line end was lost")
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
@@ -77,14 +91,19 @@ def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
             yield number, prefix, text
 
 
+def has_own_fields(envelope: dict[str, Any]) -> bool:
+    """Return whether an envelope has custom fields, which may be an event whatever the message is."""
+    return any(not key.startswith("@") for key in envelope)
+
+
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
     is_part = envelope.pop(IS_PART, False)
     skipped.watch_for_split(number, message, is_continued=is_part, writer=envelope.get(CONTAINER, ""))
     skipped.has_colours |= "\x1b[" in message
-    lines = (plain_text(message).rstrip() or _NO_MESSAGE).split("\n")
-    if any(not key.startswith("@") for key in envelope) and StackTraces().includes(lines[0]):
-        lines.insert(0, _NO_MESSAGE)
+    lines = (plain_text(message).rstrip() or NO_MESSAGE).split("\n")
+    if has_own_fields(envelope) and StackTraces().includes(lines[0]):
+        lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
     for line in lines[1:]:
         yield _unwrapped(number, {key: value for key, value in envelope.items() if key not in _ONCE}, line, skipped)

@@ -141,21 +141,22 @@ def lift_nested_fields(record: LogRecord) -> bool:
 
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
-    for key, known in _other_spellings(tuple(record), mapped_keys):
+    for key, known in other_spellings(tuple(record), mapped_keys):
         record.add_default(known, record[key])
         if key in record.following:
             record.following = {known: record.following[key], **record.following}
 
 
 @lru_cache(maxsize=1024)
-def _other_spellings(keys: tuple[str, ...], mapped_keys: frozenset[str]) -> list[tuple[str, str]]:
+def other_spellings(keys: tuple[str, ...], mapped_keys: frozenset[str]) -> list[tuple[str, str]]:
+    """Pair each key that differs only in case from a native field or mapped key with that one."""
     known = {key.lower(): key for key in (*_ANY_CASE, *sorted(mapped_keys))}
     return [(key, known[key.lower()]) for key in keys if key not in mapped_keys and known.get(key.lower(), key) != key]
 
 
 def is_from_logger(record: Mapping[str, Any]) -> bool:
     """Return whether a JSON record follows the conventions of a logging library rather than the native format."""
-    if _other_spellings(tuple(record), frozenset()):
+    if other_spellings(tuple(record), frozenset()):
         return True
     if "node" not in record:
         return EVENT_FIELDS.isdisjoint(record)

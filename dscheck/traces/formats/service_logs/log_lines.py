@@ -8,7 +8,7 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 import ast
 import re
 import warnings
-from collections.abc import Callable, Container, Mapping
+from collections.abc import Callable, Container, Mapping, Sequence
 from functools import cache
 from typing import Any
 
@@ -58,6 +58,8 @@ _STACK_LINE = lazy_pattern(
     r"|During handling of the above exception|The above exception was the direct cause"
 )
 _CASE_SENSITIVE = frozenset({"node", "lock", "key", "value", "result", "group"})
+_STREAMS = ("stdout", "stderr")
+_MAX_DATES = 4  # in one line, to keep the time linear; the rest of further ones counts as prose
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
 
@@ -72,6 +74,7 @@ class LogRecord(dict[str, Any]):
         own_time: the timestamp at the start of that text, which a collector's may have replaced.
         unparsed: the rest of that text from the start of an object that could not be parsed.
         label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
+        prose: the parts of the message that belong to no pair and no object.
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
@@ -81,6 +84,7 @@ class LogRecord(dict[str, Any]):
     own_time = ""
     unparsed = ""
     label = ""
+    prose: Sequence[str] = ()
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
@@ -165,10 +169,14 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     return fields, line
 
 
+def additions_to(envelope: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the members of an envelope other than its line, its time and the name of its stream."""
+    return {key: value for key, value in envelope.items() if key not in ("log", "time") and value not in _STREAMS}
+
+
 def fields_beside_line(envelope: Mapping[str, Any]) -> dict[str, Any]:
     """Return the plain fields next to `log` if they record an event, as after a forwarder has parsed the line."""
-    others = {key: value for key, value in envelope.items() if key not in ("log", "stream", "source", "time")}
-    plain = {key: value for key, value in others.items() if not isinstance(value, dict | list)}
+    plain = {key: value for key, value in additions_to(envelope).items() if not isinstance(value, dict | list)}
     return plain if plain and ("role" in plain or "term" in plain or resembles_event(str(plain))) else {}
 
 
@@ -207,7 +215,7 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         if label and record.keys().isdisjoint((label[1], "value")):
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
-        record.following, record.repeated = before.following, before.repeated
+        record.following, record.repeated, record.prose = before.following, before.repeated, before.prose
         for key, value in before.items():
             record.add_default(key, value)
         return record
@@ -222,11 +230,13 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record = TextRecord(preamble)
     record[TEXT] = text
     if "=" not in text:
+        record.prose = (text,)
         return record
+    record.prose = prose = list[str]()
     record.following = following = {}
     record.repeated = repeated = set[str]()
-    spans = []
-    for key, value, in_span, words in pairs_in(text):
+    spans, rests_of_dates = [], []
+    for key, value, in_span, words in pairs_in(text, prose):
         if in_span:
             spans.append((key, value))
         elif key in record:
@@ -242,6 +252,9 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
             date = words and key.lower() not in _CASE_SENSITIVE and _timestamp().match(f"{value} {words} ")
             if date and len(date[1]) > len(str(value)):
                 record[key] = date[1]  # an unquoted date has spaces before its time or its zone
+                rests_of_dates.append(date[1][len(str(value)) :])
+    for rest in rests_of_dates[:_MAX_DATES]:
+        record.prose = [part.removeprefix(rest) for part in record.prose]
     for key, value in reversed(spans):
         record.add_context(key, value)
     return record

@@ -270,7 +270,7 @@ def test_unread_time_prevents_acceptance_in_one_file_of_a_run(tmp_path):
         ('INFO node=b role=candidate term=2 msg="took over"', "not read: `msg`"),
         ("INFO node=b term=2 event=takeover", "not read: `event`"),
         ('{"node":"b","term":2,"@mt":"took over"}', "not read: `@mt`"),
-        ("INFO took over node=b role=candidate term=2", "outside the fields are not read"),
+        ("INFO took over node=b role=candidate term=2", "such as 'took over'"),
         ("INFO node=c role=follower term=3 seq=2\nINFO node=c role=follower term=2 seq=1", "`seq`"),
     ],
 )
