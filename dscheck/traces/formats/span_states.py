@@ -110,6 +110,7 @@ class SpanStates:
             self._assumptions[note] = None
         if any("role" in record.fields for record in records):
             self._read_roles(records)
+        self._assumptions |= dict.fromkeys(_loose_parts(records))
         has_unix_times = any(span.start > _UNIX_TIME for span in spans)
         suspects = spans if self.fields else filter(lists_locks, spans) if any(map(meaning_of, self._unread)) else ()
         parts = (unread_part(span, has_unix_times=has_unix_times) for span in suspects)
@@ -380,6 +381,19 @@ class SpanStates:
                         f"is its term, pass a mapping file with `term = {key}`."
                     )
                     return
+
+
+def _loose_parts(records: Sequence[Mention]) -> Iterator[str]:
+    """Describe the first name that may list several locks, and the first span event without a time."""
+    locks = (record.fields.get("lock", "") for record in records)
+    if lock := next((lock for lock in locks if "," in lock or lock.startswith("[")), None):
+        yield f"It is assumed that {shortened(lock)} is the name of one lock, and no list."
+    for record in records:
+        _, part = record.first
+        if isinstance(part, int) and record.span.events[part][0] is None:
+            event = f"The event {shortened(record.name)} ({record.span.place})"
+            yield f"{event} has no time, so it is assumed to follow at once the previous one of its span."
+            return
 
 
 def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:

@@ -98,19 +98,18 @@ def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -
         if not isinstance(resource, dict):
             raise TraceError(whole, "`resource` must be an object")
         about = _attributes(resource, whole)
-        node = str(about.get("service.name", "unknown_service"))
-        if "service.instance.id" in about:
-            node = f"{node}/{about['service.instance.id']}"
-        host, keys = host_of(about), tuple(about)
+        node, host = writer_of(about.get("service.name", "unknown_service"), about)
+        keys = tuple(about)
         for scope in objects_in(resource_spans, whole, *_SCOPES):
             for span in objects_in(scope, whole, "spans"):
                 yield _span(span, node, host, keys, Place(file, lines.get(id(span), 1)))
 
 
-def host_of(resource: Mapping[str, Any]) -> str:
-    """Return what distinguishes the replicas of a service that has no instance id."""
-    names = () if "service.instance.id" in resource else _HOST_ATTRIBUTES
-    return ":".join(dict.fromkeys(str(resource[name]) for name in names if name in resource))
+def writer_of(service: Any, resource: Mapping[str, Any]) -> tuple[str, str]:
+    """Return the node of a resource, and what distinguishes the replicas of a service that has no instance id."""
+    if (instance := resource.get("service.instance.id")) not in (None, "", {}):
+        return f"{service}/{instance}", ""
+    return str(service), ":".join(dict.fromkeys(str(resource[name]) for name in _HOST_ATTRIBUTES if name in resource))
 
 
 def _span(span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[str, ...], place: Place) -> Span:
@@ -223,7 +222,7 @@ def _plain(value: Any) -> Any:
     if not isinstance(value, dict) or len(value) != 1:
         return value
     ((kind, inner),) = value.items()
-    if kind.startswith("int") and isinstance(inner, str) and len(inner) < 20 and inner.lstrip("-").isdecimal():
+    if kind.startswith("int") and isinstance(inner, str) and len(inner) < 20 and inner.removeprefix("-").isdecimal():
         return int(inner)
     return inner if kind in _SCALARS else value
 
@@ -282,6 +281,8 @@ def trace_of_spans(
     if unpaired := _unpaired(spans, messages):
         reason = "the sender is missing or of another kind, or the service already has it"
         notes = (*notes, _assumed(unpaired, f"received no message from a parent or link, since {reason}"))
+    if unheard := _unheard(spans, messages):
+        notes = (*notes, _assumed(unheard, "sent no message that was lost, although no span receives one"))
     if unanswered:
         notes = (
             *notes,
@@ -485,6 +486,12 @@ def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
         if expected > sum(kind == "recv" and not str(name).endswith("/response") for kind, name, _ in endpoints):
             unpaired.append(span)
     return unpaired
+
+
+def _unheard(spans: list[Span], messages: _Messages) -> list[Span]:
+    """Return the clients and producers without a receiver, whose message is either lost or not traced."""
+    senders = (span for span in spans if span.kind in ("client", "producer") and _arrival(span) == "start")
+    return [span for span in senders if (span.key, "start") not in messages] if messages else []
 
 
 def _receives(sender: Span, span: Span) -> bool:

@@ -136,3 +136,99 @@ def test_query_row_with_two_messages(verify):
     rows[0].insert(0, ("message", "role=leader term=1"))
     results = [[{"field": "@" + name.removesuffix("Name"), "value": value} for name, value in row] for row in rows]
     assert "several values of '@message'" in " ".join(str(verify(json.dumps({"results": results}))).split())
+
+
+@pytest.mark.parametrize("kind", [3, 4])
+def test_sender_without_a_receiver(verify, kind):
+    assert "lost" not in said(verify(CALL, delivery=["lossless"]))
+    text = CALL + span("a", "put", 20, 30, {}, spanId="01", kind=kind)
+    assert "'put' at" in said(verify(text, delivery=["lossless"]))
+
+
+def test_list_of_locks_in_a_string(verify):
+    text = EARLIER + HOLDS + span("c", "hold lock", 22, 25, {"lock": '["jobs","y"]'})
+    assert "name of one lock" in said(verify(text, skew=0))
+
+
+def test_span_event_without_a_time(verify):
+    job = span("a", "job", 1, 50, events=[(2, "lock acquired"), (0, "lock released")])
+    assert "has no time" in said(verify(job + span("a", "x", 3, 4, {}) + HOLDS, skew=0))
+
+
+def test_empty_instance_id(verify):
+    documents = [json.loads(span("a", "hold lock", start, 30)) for start in (10, 20)]
+    for pod, document in zip("pq", documents, strict=True):
+        more = {"service.instance.id": "", "k8s.pod.name": pod}
+        attributes = document["resourceSpans"][0]["resource"]["attributes"]
+        attributes += [{"key": key, "value": {"stringValue": value}} for key, value in more.items()]
+    assert " a/p " in str(verify(lines(*documents), skew=0))
+
+
+@pytest.mark.parametrize(
+    ("ids", "outcome"),
+    [([{"@ptr": "1"}, {"@ptr": "2"}], "rejected"), ([{}] * 2, "rejected"), ([{"@ptr": "1"}] * 2, "accepted")],
+)
+def test_query_that_extracts_an_event_id(verify, ids, outcome):
+    send = {"@timestamp": "2025-03-14 10:00:01.000", "@message": "kind=send msg=1", "@logStream": "a"}
+    got = {"@timestamp": "2025-03-14 10:00:02.000", "@message": "kind=recv msg=1", "@logStream": "b", "eventId": "e"}
+    assert verify(json.dumps([send, *(got | own for own in ids)])).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("times", "options"),
+    [
+        ((NOW, NOW + 10_000), {}),
+        ((NOW // 1000, NOW // 1000 + 10), {}),
+        ((NOW * 1000, NOW * 1000 + 10**7), {}),
+        ((95, 105), {"time_unit": "s"}),
+        (("2025-03-14 10:00:00.000", "2025-03-14T09:00:10.000Z"), {"time_zone": "Europe/Berlin"}),
+    ],
+)
+@pytest.mark.parametrize(("bound", "outcome"), [("1s", "rejected"), ("20s", "accepted")])
+def test_timestamps_and_messages_of_any_origin(verify, times, options, bound, outcome):
+    text = "timestamp,message\n{},node=a kind=send msg=1\n{},node=b kind=recv msg=1\n".format(*times)
+    assert verify(text, skew=0, delay_max=bound, **options).outcome == outcome
+
+
+@pytest.mark.parametrize("step", [1, -1])
+@pytest.mark.parametrize(("terms", "outcome"), [((3, 2), "rejected"), ((2, 3), "accepted")])
+def test_lines_of_a_journal_entry_keep_their_order(verify, step, terms, outcome):
+    both = "role=leader term={}\nrole=follower term={}".format(*terms)
+    messages = [
+        ("b", "role=follower term=1"),
+        ("a", "role=follower term=1"),
+        ("a", both),
+        ("a", "term=4 role=follower"),
+    ]
+    entries = [
+        {"__REALTIME_TIMESTAMP": str(NOW * 1000 + at), "_HOSTNAME": host, "MESSAGE": text}
+        for at, (host, text) in enumerate(messages)
+    ]
+    assert verify(lines(*entries[::step])).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("times", "outcome"),
+    [
+        ((NOW // 1000, NOW // 1000 + 10), "unknown"),
+        ((1.5, 11.5), "unknown"),
+        ((NOW, NOW + 10), "accepted"),
+        ((1, 11), "accepted"),
+    ],
+)
+def test_unit_of_the_errors_only(verify, times, outcome):
+    text = "node,kind,msg,ts,ts_err (ms)\na,send,1,{},1\nb,recv,1,{},1\n".format(*times)
+    report = verify(text, delay_max="1s")
+    assert report.outcome == outcome
+    assert outcome == "unknown" or "`ts` is assumed to be in ms" in said(report)
+
+
+def test_cloudwatch_event_with_a_list_of_events(verify):
+    outer = logged("b", 2, "role=leader term=1", events=[logged("b", 2, "started")])
+    assert verify(lines(*ELECTED, outer)).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("first", "outcome"), [({}, "rejected"), ({"role": "follower"}, "unknown")])
+def test_repeated_cloudwatch_event_with_other_fields(verify, first, outcome):
+    copies = (logged("b", 2, "term=1", eventId="7", **more) for more in (first, {"role": "leader"}))
+    assert verify(lines(*ELECTED, *copies)).outcome == outcome

@@ -25,7 +25,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, resembles_event
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimestampParser
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "cloudwatch"
@@ -38,6 +38,8 @@ _JSON = lazy_pattern(
     r'|\A\s*\[\s*\{\s*"@timestamp"\s*:\s*"[\d :.-]+"\s*,\s*"@message"'
 )
 _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
+_GENERIC = {"timestamp", "message"}
+_NUMBER = lazy_pattern(r"(\d{1,19})(?:\.\d+)?")
 _IN_UTC = lazy_pattern(r"\d{4}-\d\d-\d\dT\d\d:[\d:.]+\+00:00")  # These sort as strings.
 _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
@@ -57,7 +59,7 @@ def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file was exported from CloudWatch Logs, or None."""
     is_json = _JSON_START.match(head) and _JSON.search(head) and all(key.search(head) for key in _REQUIRED)
     columns = {name.strip('"') for name in _SEPARATOR.split(head.partition("\n")[0])}
-    is_csv = columns == {"timestamp", "message"} or any(required <= columns for required in _COLUMNS)
+    is_csv = columns == _GENERIC or any(required <= columns for required in _COLUMNS)
     return "its records have the fields of CloudWatch log events" if is_json or is_csv else None
 
 
@@ -68,11 +70,13 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     is_query = False
     for line, event in _json_events(source, skipped) if is_json else _csv_events(source):
         is_query = "@timestamp" in event
-        identity = event.get("eventId") or event.get("@ptr") or (event.get("id") if "logStream" in event else None)
+        own_id = event.get("eventId") or (event.get("id") if "logStream" in event else None)
+        identity = event.get("@ptr") or (None if is_query else own_id)  # A query may extract the service's own ids.
         message = _, envelope, text = _message(event, Place(source.name, line))
-        # A query may extract an `eventId` of the service's own, so the id alone does not identify an event.
         key = (str(identity), envelope[TIME], envelope.get(CONTAINER), text) if identity else len(messages)
-        messages.setdefault(key, message)
+        _, first, _ = messages.setdefault(key, message)
+        if first is not envelope and any(first.setdefault(name, value) != value for name, value in envelope.items()):
+            skipped.doubt(line, "repeats an event, but with other values")
     ordered = list(messages.values())
     times = _comparable([envelope[TIME] for _, envelope, _ in ordered], source.name, skipped)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
@@ -89,8 +93,8 @@ def _comparable(dates: list[str], file: str, skipped: SkippedLines) -> list[Any]
     """Return values in the order of some dates, whose layout or offset a spreadsheet or a browser may have changed."""
     if all(map(_IN_UTC.fullmatch, dates)):
         return dates
-    parser = TimestampParser(".", NO_DEFAULTS)
-    parsed = [parser.optional(date, Place(file, 0), None) for date in dates]
+    parser, place = TimestampParser(".", NO_DEFAULTS), Place(file, 0)
+    parsed = [unix.time if (unix := parse_unix_time(date)) else parser.optional(date, place, None) for date in dates]
     if None not in parsed:
         return parsed
     skipped.doubt(0, "has a timestamp that is not understood, so its events cannot be sorted")
@@ -136,10 +140,8 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
     if message is None or time is None:
         remedy = "export both; in Logs Insights, use `fields @timestamp, @message, @logStream`"
         raise TraceError(place, "the log event lacks its `message` or its `timestamp`", remedy)
-    is_date = isinstance(time, str) and not time.isdecimal()  # Logs Insights writes UTC without saying so
-    date = re.sub(r"\A(\d{4}\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time) if is_date else None
     envelope = {name: value for name, value in event.items() if not KEYS.fullmatch(name) and not name.startswith("@")}
-    envelope[TIME] = date or date_of_unix_time(time, "milliseconds", place)
+    envelope[TIME] = _time(time, place, is_generic=event.keys() == _GENERIC)
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
@@ -150,6 +152,21 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
         is_docker_part = forwarded.get("partial_message") == "true" and forwarded.get("partial_last") != "true"
         envelope[IS_PART] = is_docker_part or "P" in (forwarded.get("_p"), forwarded.get("logtag"))
     return place.line, envelope, text
+
+
+def _time(time: Any, place: Place, *, is_generic: bool) -> str:
+    """Return a timestamp of CloudWatch as a date with a zone, and any other as it is written.
+
+    Args:
+        is_generic: the record may come from any program, so neither milliseconds nor UTC are implied.
+    """
+    whole = _NUMBER.fullmatch(text := str(time))
+    unit = unix_unit(int(whole[1])) if whole else None
+    if unit != "ms" and text and (unit or is_generic):
+        return text
+    if isinstance(time, str) and time and not time.isdecimal():  # Logs Insights writes UTC without saying so
+        return re.sub(r"\A(\d{4}\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time)
+    return date_of_unix_time(time, "milliseconds", place)
 
 
 def _json_events(source: Source, skipped: SkippedLines) -> _Events:
@@ -168,8 +185,9 @@ def _json_events(source: Source, skipped: SkippedLines) -> _Events:
                 events = [*(events or ()), *_listed_events(cursor, skipped)]
             else:
                 response[name] = cursor.value()
-        if events is None or (not events and response.keys() & {"message", "@message"}):
-            yield line, response
+        has_time = not events or response.keys() & {"timestamp", "@timestamp"}
+        if events is None or (has_time and response.keys() & {"message", "@message"}):
+            yield from ((line, response), *(events or ()))
         elif response.get("messageType") != "CONTROL_MESSAGE":
             yield from ((at, {"logStream": response.get("logStream"), **event}) for at, event in events)
             _check_query(response, len(events), skipped)

@@ -27,7 +27,7 @@ from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
-from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults
+from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _SEPARATORS = (",", "\t", ";", "|")
@@ -158,6 +158,8 @@ def _translated(names: Sequence[str], words: _Words) -> tuple[str, ...]:
 
 
 NAME = "csv"
+_Rows = Iterator[tuple[int, TextRecord]]
+_NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
 
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
@@ -189,7 +191,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
     table = table_in(source.head.split("\n"))
     mapping = mapping_of(options)
-    units = _time_units(table, mapping, mapping.unit or options.times.unit)
+    given = mapping.unit or options.times.unit
+    timed = _time_columns(table, mapping)
+    units = _time_units(timed, given)
+    borrows_unit = units and not given and not _time_units([column for column in timed if column[1] != "ts_err"], None)
     unit = next((unit for unit in TIME_UNITS if units == [unit] and not mapping.unit), None)
     options = replace(options, times=options.times.over(TimeDefaults(unit=unit)))
     # If commas separate cells, the decimal separator is a point. Otherwise it may be either.
@@ -198,7 +203,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
     _skip_title(source.head, table, reader.skipped)
     notes: dict[str, str] = {}
-    trace = reader.trace(_rows(source, table, reader.skipped, notes, named=not reader.mapping.rules), NAME, why)
+    rows = _rows(source, table, reader.skipped, notes, named=not reader.mapping.rules)
+    if borrows_unit and (bare := next((name for name, field in timed if field == "ts"), None)):
+        rows = _with_shown_units(rows, bare, units, notes)
+    trace = reader.trace(rows, NAME, why)
     guesses = _column_notes(table, reader.mapping) if reader.mapping.is_partial else ()
     if len(units) > 1:
         doubt = f"The columns of times in {source.name} are in {' and '.join(units)}. Convert them to one unit."
@@ -209,20 +217,34 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
 
 
-def _time_units(table: Table, mapping: FieldMapping, given: str | None) -> list[str]:
-    """Return the distinct units in the names of the columns that supply the timestamps, as in `start (ms)`.
-
-    The unit that the user has `given` replaces that of the timestamps, but must agree with that of their errors.
-    """
+def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
+    """Return the name and the field of each column that supplies timestamps or their errors."""
     by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
     columns = [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
     fields = ("call", "return") if any(field == "call" for _, field in columns) else ("ts", "ts_err")
-    names = [name for name, field in columns if field in fields]
-    prefixes = {unit[1].lower() for name in names if (unit := _TIME_UNIT.search(name))}
+    return [(name, field) for name, field in columns if field in fields]
+
+
+def _time_units(columns: Sequence[tuple[str, str]], given: str | None) -> list[str]:
+    """Return the distinct units in the names of these columns, as in `start (ms)`.
+
+    The unit that the user has `given` replaces that of the timestamps, but must agree with that of their errors.
+    """
+    prefixes = {unit[1].lower() for name, _ in columns if (unit := _TIME_UNIT.search(name))}
     units = {f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes}
     if given and any(field == "ts_err" and _TIME_UNIT.search(name) for name, field in columns):
         units.add(given)
     return sorted(units)
+
+
+def _with_shown_units(rows: _Rows, column: str, units: list[str], notes: dict[str, str]) -> _Rows:
+    """Yield the rows, and add to `units` those that the numbers of a column show by their size or their fraction."""
+    for line, row in rows:
+        if number := _NUMBER.fullmatch(row.get(column, "")):
+            unit = unix_unit(int(number[1])) or ("s" if (number[2] or "").strip("0") else units[0])
+            units += [unit] if unit not in units else []
+            notes.setdefault("unit", f"`{column}` is assumed to be in {units[0]}, like its errors.")
+        yield line, row
 
 
 def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
@@ -264,9 +286,7 @@ def _may_be_row(row: Table, table: Table) -> bool:
     return _fullness(row) == (True, len(table.names))
 
 
-def _rows(
-    source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str], *, named: bool
-) -> Iterator[tuple[int, TextRecord]]:
+def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str], *, named: bool) -> _Rows:
     """Yield the rows, and add the first note on each topic to `notes`."""
     columns = table.fields if named else table.names
     place = Place(source.name, table.line)

@@ -23,12 +23,12 @@ from dscheck.traces.formats.spans import (
     DROPPED_LINK,
     attributes_of,
     doubt_other_spans,
-    host_of,
     identifier,
     kind_of_span,
     objects_in,
     span_lines,
     trace_of_spans,
+    writer_of,
 )
 
 NAME = "jaeger"
@@ -92,7 +92,7 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     causes: dict[str, list[str]] = {"CHILD_OF": [], "FOLLOWS_FROM": []}
     for entry in objects_in(span, place, "references"):
         kind = entry.get("refType")
-        if kind not in causes:
+        if not isinstance(kind, str) or kind not in causes:
             raise TraceError(place, f"`refType` is {str(kind)[:60]!r}", "expected CHILD_OF or FOLLOWS_FROM")
         causes[kind].append(f"{identifier(entry, place, 'traceID')}/{identifier(entry, place, 'spanID')}")
     parent = identifier(span, place, "parentSpanID", optional=True)
@@ -102,8 +102,7 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     if tags.get("otel.dropped_links_count") not in (None, 0, "0"):
         causes["FOLLOWS_FROM"].append(DROPPED_LINK)
     about = _values(process, place, "tags")
-    node = str(process.get("serviceName", "unknown_service"))
-    instance = about.get("service.instance.id")
+    node, host = writer_of(process.get("serviceName", "unknown_service"), about)
     start = _microseconds(span, place, "startTime")
     events = tuple(_logged(entry, place) for entry in objects_in(span, place, "logs"))
     parts = (tags, *(fields for _, _, fields in events))
@@ -115,13 +114,13 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         causes=(*causes["CHILD_OF"], *causes["FOLLOWS_FROM"]),
         name=str(span.get("operationName", "")),
         kind=kind_of_span(tags.get(_KIND, "unspecified"), place),
-        node=node if instance is None else f"{node}/{instance}",
+        node=node,
         start=start,
         end=start + _microseconds(span, place, "duration"),
         place=place,
         attributes={name: value for name, value in tags.items() if name != _KIND},
         events=events,
-        host=host_of(about),
+        host=host,
         resource_keys=tuple(about),
         is_truncated=any(part.get(name) not in (None, 0, "0") for part in parts for name in _DROPPED),
     )

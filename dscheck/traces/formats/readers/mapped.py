@@ -24,6 +24,7 @@ from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
+from dscheck.traces.formats.readers.journald import NAME as JOURNAL
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carried_nodes
@@ -148,7 +149,8 @@ class MappedReader:
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
         declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record)
-        events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared)
+        is_journal = format_name == JOURNAL
+        events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared, has_entries=is_journal)
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
         header = self.mapping.header(inferred, self._header_record)
