@@ -71,3 +71,27 @@ def test_any_change_to_a_class_attribute_is_named(name, first, then, monkeypatch
 def test_a_change_that_another_method_undoes_is_named(monkeypatch):
     source = MODEL.replace("FIND()().CHANGE", "HELD.append(item)").replace("True", "not HELD.clear()") + "HELD = []"
     assert "has changed `HELD`" in reason_for(source, monkeypatch)
+
+
+@pytest.mark.parametrize("empty", ["array.array('i')", "collections.UserList()", "{0: array.array('i')}"])
+@pytest.mark.parametrize(("name", "method"), [("items", "__init__"), ("__items__", "add")])
+def test_a_change_to_a_library_object_in_a_class_attribute_is_named(empty, name, method, monkeypatch):
+    items = f"self.{name}[0]" if "{" in empty else f"self.{name}"
+    source = "import array, collections" + MODEL.replace("FIND()().CHANGE", "pass") + f"    {name} = {empty}\n"
+    source += f"    def {method}(self, item=1) -> None:\n        {items}.CHANGE(item)"
+    assert f"has changed `Model.{name}`" in reason_for(source.replace("CHANGE", "append"), monkeypatch)
+    assert "has changed" not in reason_for(source.replace("CHANGE", "count"), monkeypatch)
+
+
+def test_a_change_to_an_attribute_of_an_installed_base_class_is_named(monkeypatch):
+    source = "Base = type('Base', (), {'__module__': 'json', 'items': []})"
+    source += MODEL.replace("Model", "Model(Base)").replace("FIND()().CHANGE", "pass")
+    source += "    def __init__(self):\n        self.items.append(1)"
+    assert "has changed `Base.items`" in reason_for(source, monkeypatch)
+
+
+@pytest.mark.parametrize(("name", "index", "other"), [("__last__", "", 1), ("__last__", "[0]", 1), ("last", "", False)])
+def test_a_change_to_a_class_attribute_is_named_even_if_it_is_undone(name, index, other, monkeypatch):
+    source = MODEL.replace("FIND()().CHANGE", f"Model.{name}{index} = item") + f"    {name} = {index or 0}\n"
+    trace = sequential_trace(*(("a", "add", item, None) for item in (0, other, 0)))
+    assert f"has changed `Model.{name}`" in reason_for(source, monkeypatch, trace)

@@ -1,7 +1,8 @@
 """Finds state that a model class keeps outside its instances, where the search can neither copy nor reset it.
 
 The *surroundings* of a class are all variables that its code can reach by name: attributes of classes, modules and
-functions, global and enclosed variables, and default arguments. The code and the objects of libraries are not entered.
+functions, global and enclosed variables, and default arguments. The code of libraries is not entered, and their objects
+only in the attributes of classes.
 """
 
 import io
@@ -32,9 +33,24 @@ class Surroundings:
 
     def __init__(self, model: type) -> None:
         self._model = model
+        self._bases = model.__mro__[:-1]
         self._alive: dict[int, Any] = {}  # what is compared by identity, so that no id is reused
         self._todo: list[Any] = []
+        self._mentioned: set[str] = set()  # the names in the code that was reached
         self._before = self._snapshot()
+        self._special = [  # `InstanceStates` does not watch these, because Python and libraries keep caches in some.
+            value
+            for base in self._bases
+            for name, value in vars(base).items()
+            if name.endswith("__") and name in self._mentioned and not hasattr(type(value), "__get__")
+        ]
+        self._attributes = self._attributes_now()
+
+    def watch_class(self) -> None:
+        """Remember a change to an attribute of the class. This is cheap enough for every call of a method."""
+        if (now := self._attributes_now()) != self._attributes:
+            self._attributes = now
+            self.changed()
 
     def changed(self) -> str | None:
         """Describe a variable that has been seen to change, now or in an earlier check."""
@@ -45,13 +61,18 @@ class Surroundings:
                     _CHANGED[holder] = names[0]
         return next((_CHANGED[holder] for holder in self._before if holder in _CHANGED), None)
 
+    def _attributes_now(self) -> list[object]:
+        identities = [id(value) for base in self._bases for value in vars(base).values()]
+        return [identities, *map(self._attribute_contents, self._special)]
+
     def _snapshot(self) -> dict[Any, dict[str, object]]:
         """Return for each reachable class and function the contents of its variables, by description."""
         contents: dict[Any, dict[str, object]] = {}
-        self._todo = [self._model]
+        self._todo = list(self._bases)
         while self._todo:
             if (holder := self._todo.pop()) not in contents:
-                contents[holder] = {name: self._contents(value) for name, value in self._variables(holder)}
+                read = self._attribute_contents if isinstance(holder, type) else self._contents
+                contents[holder] = {name: read(value) for name, value in self._variables(holder)}
         return contents
 
     def _variables(self, holder: type | FunctionType) -> Iterator[tuple[str, Any]]:
@@ -66,6 +87,7 @@ class Surroundings:
             with suppress(ValueError):  # The cell may be empty.
                 yield f"`{name}`", cell.cell_contents
         names = dict.fromkeys(_names_in(holder.__code__))
+        self._mentioned.update(names)
         namespaces = [("", holder.__globals__)]
         for prefix, namespace in namespaces:
             for name in filter(namespace.__contains__, names):
@@ -74,16 +96,19 @@ class Surroundings:
                 if is_entered and all(vars(value) is not known for _, known in namespaces):
                     namespaces.append((f"{prefix}{name}.", vars(value)))
 
-    def _contents(self, value: Any) -> object:
+    def _attribute_contents(self, value: Any) -> object:
+        return self._contents(value), self._contents(value, enters_libraries=True)
+
+    def _contents(self, value: Any, *, enters_libraries: bool = False) -> object:
         output = io.BytesIO()
         try:
-            PartPickler(output, self._identify).dump(value)
+            PartPickler(output, partial(self._identify, enters_libraries=enters_libraries)).dump(value)
         except Exception:  # noqa: BLE001  (an object may refuse `pickle` with any error)
             self._alive[id(value)] = value
             return id(value)
         return output.getvalue()
 
-    def _identify(self, part: Any) -> object:
+    def _identify(self, part: Any, *, enters_libraries: bool = False) -> object:
         """Return what is saved in place of a part, if anything, and remember the code that it leads to."""
         kind = type(part)
         if kind in _SCALARS:
@@ -101,7 +126,9 @@ class Surroundings:
                 self._todo.append(part)
             elif kind is FunctionType:
                 self._identify(vars(part).get("__wrapped__"))
-        elif issubclass(kind, _DATA) or (self._is_own(kind.__module__) and not issubclass(kind, Enum)):
+        elif issubclass(kind, _DATA) or (
+            not issubclass(kind, Enum) and (enters_libraries or self._is_own(kind.__module__))
+        ):
             return None
         self._alive[id(part)] = part
         return id(part)
