@@ -62,8 +62,9 @@ class Surroundings:
         return next((_CHANGED[holder] for holder in self._before if holder in _CHANGED), None)
 
     def _attributes_now(self) -> list[object]:
-        identities = [id(value) for base in self._bases for value in vars(base).values()]
-        return [identities, *map(self._attribute_contents, self._special)]
+        values = [value for base in self._bases for value in vars(base).values()]
+        # The values are kept so that no id is reused. Where the ids agree, comparing them calls no `__eq__`.
+        return [list(map(id, values)), values, *map(self._attribute_contents, self._special)]
 
     def _snapshot(self) -> dict[Any, dict[str, object]]:
         """Return for each reachable class and function the contents of its variables, by description."""
