@@ -20,6 +20,7 @@ from dscheck.traces.causality.versions import (
     at_most,
     format_dot,
     is_kept,
+    is_merge_of,
     is_newer,
     maximal,
     sibling_fault,
@@ -92,7 +93,7 @@ def check_versions(
         if event.key is None and index in send_of:  # A delivery need not repeat the key.
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
         elif index in invocations:
-            versioned[index] = _completed(event, columns.events[invocations[index]])
+            versioned[index] = _completion(event, columns.events[invocations[index]])
     for end, call in invocations.items():
         if call in versioned and not (marks[0][end] or marks[1][end]):
             versioned[call] = _completed(versioned[call], columns.events[end])
@@ -146,6 +147,7 @@ class _Versions:
             for end, call in invocations.items()
             if end in versioned and call in versioned
         }
+        self._invocations = invocations
         self._gaps = gaps
         self._replicas = {
             node for event in versioned.values() for node in (*(event.version or ()), *(event.dot or ())[:1])
@@ -155,6 +157,8 @@ class _Versions:
         self._seen: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}
         self._contexts: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}  # likewise for contexts that it read
         self._greatest: dict[tuple[str, _Key], dict[str, int]] = {}  # the largest entries that each node has seen
+        # The merges of siblings that each node has read. It may store them, but need not.
+        self._merges: dict[tuple[str, _Key, frozenset[tuple[str, int]]], HeldVersions] = {}
         self._is_write: set[int] = set()
         self._by_dot: dict[tuple[_Key, Dot], int] = {}
         self._by_vector: dict[tuple[_Key, frozenset[tuple[str, int]]], int] = {}
@@ -166,6 +170,7 @@ class _Versions:
         self._row = columns.row
         self._by_entry: dict[tuple[_Key, Dot], int] = {}  # the writes without a dot, by the entry that each adds
         self._missing: dict[tuple[_Key, Dot], Event] = {}  # the writes that only gaps explain, and who includes them
+        self._unexplained: list[Event] = []  # the writes and deliveries that add siblings, but record no version
         # For each sibling without a recorded context: the greatest entries of that, and each node's first event with it
         self._ceilings: dict[tuple[_Key, Dot], dict[str, int]] = {}
         self._first_stored: dict[tuple[_Key, Dot], dict[str, int]] = {}
@@ -178,8 +183,10 @@ class _Versions:
             self._is_write.add(index)
             self._written.add(key)
             if event.dot is not None:
-                if self._by_dot.setdefault((key, event.dot), index) == index:
+                if (first := self._by_dot.setdefault((key, event.dot), index)) == index:
                     self._numbers.setdefault((key, event.dot[0]), []).append((event.dot[1], index))
+                elif self._one_operation(event, self._events[first]) and _adds_context(event, self._events[first]):
+                    self._by_dot[key, event.dot] = index
             else:
                 if event.context is None:
                     self._plainly_written.add(key)
@@ -249,7 +256,12 @@ class _Versions:
         writes = map(self._events.__getitem__, sorted(self._is_write))
         if ahead := [one for one in writes if one.dot and (one.version or {}).get(one.dot[0], 0) > one.dot[1]]:
             clause = f"`vv` exceeds the dot of {counted(len(ahead), 'write')}, first at {ahead[0].place}"
-            yield "beyond_dot", len(ahead), f"{clause}, and is assumed to be the stored vector"
+            read = ", whose earlier writes the writer had read" if any(one.context is None for one in ahead) else ""
+            yield "beyond_dot", len(ahead), f"{clause}, and is assumed to be the stored vector{read}"
+        if self._unexplained:
+            count, place = len(self._unexplained), self._unexplained[0].place
+            clause = f"the new siblings of {counted(count, 'event')}, first at {place}, are not checked"
+            yield "unexplained_siblings", count, f"{clause}, because the write or the send records no version"
 
     def learn(self, node: str, event: Event) -> None:
         """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
@@ -274,7 +286,7 @@ class _Versions:
         arriving = [] if version is None else [HeldVersions(event, (version,))]
         sent = self._sent(index, key)
         if sent is not None and event.siblings is None and version is not None and event.dot is None:
-            for entry in sent.versions:
+            for entry in (*sent.versions, Version(sent.event.version or {})):
                 if not is_kept(entry, version):
                     return _not_above(NOT_CLOSED, event, version, sent.event, entry)
         seen = self._seen.setdefault((event.node, key), [])
@@ -283,10 +295,14 @@ class _Versions:
         if event.siblings is not None:
             stored = tuple(self._sibling(entry, key) for entry in event.siblings)
             had = [HeldVersions(cause, (entry,)) for entry, cause in seen]
-            complete = not self._gaps and (write or sent is not None)
+            vectors = (_entries(one.vector) for one in stored if self._merges and one.dot is None)
+            had += filter(None, (self._merges.get((event.node, key, vector)) for vector in vectors))
+            complete = not self._gaps and (write or sent is not None or self._invocations.get(index) in self._is_write)
+            if not write and (event.kind != "recv" or sent is not None) and self._summarises(version, stored, key):
+                arriving = []
             if complete and not write and version and any(at_most(version, entry) for entry in stored):
                 # The delivery's own version is kept. It brings nothing that was not sent.
-                arriving = arriving if _is_merge(version, [entry for entry, _ in seen]) else []
+                arriving = arriving if _is_known(version, [entry for entry, _ in seen]) else []
             unrecorded = [one.dot for one in stored if one.dot and (key, one.dot) in self._ceilings]
             fault = sibling_fault(
                 replace(event, dot=None, version=None) if _returns_context(event) else event,
@@ -297,6 +313,10 @@ class _Versions:
             )
             if fault is not None:
                 return fault
+            if not (complete or self._gaps) and (event.kind == "recv" or _names_a_write(event.function)):
+                known = [one for held in (*had, *arriving) for one in held.versions]
+                if not all(any(at_most(one, other) for other in known) for one in stored):
+                    self._unexplained.append(event)
             self._held[event.node, key] = HeldVersions(event, stored)
             for entry, cause in seen if unrecorded and key in self._plainly_written else ():
                 _include(self._contexts.setdefault((event.node, key), []), entry, cause)  # No sibling stands for it.
@@ -310,9 +330,20 @@ class _Versions:
                         return _not_above(BACKWARDS, event, version, held.event, entry)
             kept = () if plain or held is None else held.versions
             self._held[event.node, key] = HeldVersions(event, maximal([*kept, version]))
-            _include(seen, version, event, partial(self._as_written, key))
-            self._learn_contexts(event.node, key, (version,), event)
+            parts = [self._as_written(key, entry) for entry, _ in seen] if _names_a_read(event.function) else []
+            if self._summarises(version, parts, key):
+                self._merges[event.node, key, _entries(version.vector)] = HeldVersions(event, (version,))
+            else:
+                _include(seen, version, event, partial(self._as_written, key))
+        self._learn_contexts(event.node, key, () if version is None else (version,), event)
         return None
+
+    def _summarises(self, version: Version | None, parts: Sequence[Version], key: _Key) -> bool:
+        """Return whether a plain vector is only the merge of several versions, and not that of a write."""
+        if version is None or version.dot is not None or len(parts) < 2 or not is_merge_of(version.vector, parts):
+            return False
+        written = (self._sibling(entry, key) for entry in _entries(version.vector))
+        return not any(at_most(version, one) for one in (*parts, *written))
 
     def receive(self, index: int, node: str) -> None:
         """Process the versions that the send of a delivery records."""
@@ -323,13 +354,13 @@ class _Versions:
             _include(self._contexts.setdefault((node, key), []), Version(send.context), send)
         for version in () if sent is None else sent.versions:
             _include(self._seen.setdefault((node, key), []), version, send, partial(self._as_written, key))
-            self._learn_contexts(node, key, (version,), send)
+        self._learn_contexts(node, key, () if sent is None else sent.versions, send)
 
     def _learn_contexts(self, node: str, key: _Key, versions: Iterable[Version], cause: Event) -> None:
-        """Note what the writers of some dots had read, which a plain write must dominate too."""
-        for version in versions if key in self._plainly_written else ():
-            if version.dot is not None:
-                _include(self._contexts.setdefault((node, key), []), Version(version.vector), cause)
+        """Note the `vv` of an event and what the writers of some dots had read. A plain write must dominate these."""
+        if key in self._plainly_written:
+            for vector in filter(None, (*(version.vector for version in versions if version.dot), cause.version)):
+                _include(self._contexts.setdefault((node, key), []), Version(vector), cause)
 
     def _dot_fault(self, index: int, event: Event, key: _Key, *, write: bool) -> Fault | None:
         """Check that a dot belongs to one write, is not in its own context, and always has the same context."""
@@ -343,14 +374,17 @@ class _Versions:
                 "already: it would have been read before it was written"
             )
             return Fault(CYCLE, reason, (witness(event, f"{format_dot(dot)} in its own context"),))
-        first = self._by_dot.get((key, dot), index)
+        first = self._by_dot.get((key, dot), index if write else self._by_entry.get((key, dot), index))
         other = self._events[first]
         if first != index and write and not self._one_operation(event, other):
             reason = f"{subject} and {placed(other)} are both {format_dot(dot)}{_of(event)}"
             return Fault(DUPLICATE, reason, (witness(event, format_dot(dot)), witness(other, format_dot(dot))))
         if first != index and event.context is not None and not write and not _returns_context(event):
-            had = _version(other)
-            if had is not None and _entries(had.vector) != _entries(event.context):
+            had = self._sibling(dot, key)
+            # A plain vector does not show which earlier writes of its own replica the writer had read.
+            own = {} if other.dot == dot else {dot[0]: 0}
+            is_recorded = other.context is not None and _entries(other.context) == _entries(event.context)
+            if not is_recorded and _entries({**had.vector, **own}) != _entries({**event.context, **own}):
                 now = entries(event.context)
                 was = entries(had.vector)
                 where = "at its write" if first in self._is_write else "in a message"
@@ -511,6 +545,21 @@ def _completed(end: Event, other: Event) -> Event:
     return replace(event, context=other.context) if event.context is None and _is_write(event, {}) else event
 
 
+def _completion(end: Event, call: Event) -> Event:
+    """Apply `_completed` to a completion. If both ends of a write record a context, its writer had read both."""
+    event = _completed(end, call)
+    if end.context is None or call.context is None or not _is_write(event, {}):
+        return event
+    greater = {node: number for node, number in call.context.items() if number > end.context.get(node, 0)}
+    return replace(event, context={**end.context, **greater})
+
+
+def _adds_context(later: Event, earlier: Event) -> bool:
+    """Whether the later of two events of one write defines its context. `vv_context` takes precedence over `vv`."""
+    had, has = (Version(_read_before(event, event.dot) if event.dot else {}) for event in (earlier, later))
+    return (later.context is not None or earlier.context is None) and supersedes(has, had)
+
+
 def _include(
     maximal_versions: list[tuple[Version, Event]],
     version: Version,
@@ -523,7 +572,7 @@ def _include(
         maximal_versions[:] = [*(pair for pair in maximal_versions if not at_most(pair[0], written)), (version, cause)]
 
 
-def _is_merge(version: Version, parts: Sequence[Version]) -> bool:
+def _is_known(version: Version, parts: Sequence[Version]) -> bool:
     """Return whether some versions together include the dot of another or, if it has none, all its writes."""
     writes = [version.dot] if version.dot else version.vector.items()
     return all(any(part.knows(write) for part in parts) for write in writes if write[1])
@@ -552,7 +601,7 @@ def _context_of_dot(event: Event) -> Mapping[str, int] | None:
 def _returns_context(event: Event) -> bool:
     """Whether a read has a context that includes its dot. That is the one for the client, not that of the write."""
     is_included = event.dot is not None and event.context is not None and Version(event.context).knows(event.dot)
-    return is_included and (event.function or "").lstrip(":").casefold() in _READS
+    return is_included and _names_a_read(event.function)
 
 
 def _all_entries(event: Event) -> Iterator[Dot]:
@@ -599,6 +648,10 @@ def _entries(version: Mapping[str, int]) -> frozenset[tuple[str, int]]:
 
 def _names_a_write(function: str | None) -> bool:
     return (function or "").lstrip(":").casefold() in WRITES
+
+
+def _names_a_read(function: str | None) -> bool:
+    return (function or "").lstrip(":").casefold() in _READS
 
 
 def unknown_functions(events: Sequence[Event]) -> list[str]:

@@ -57,6 +57,16 @@ def is_kept(lower: Version, upper: Version) -> bool:
     return at_most(lower, upper) and (upper.dot is not None or at_most(Version(lower.vector), upper))
 
 
+def is_merge_of(vector: Mapping[str, int], parts: Sequence[Version]) -> bool:
+    """Return whether some versions together include every write of a vector, not only its last ones."""
+    dots = {part.dot for part in parts}
+    for node, count in vector.items():
+        read = max(part.vector.get(node, 0) for part in parts)
+        if not all((node, number) in dots for number in range(read + 1, count + 1)):
+            return False
+    return True
+
+
 def supersedes(upper: Version, lower: Version) -> bool:
     """Return whether `upper` strictly dominates `lower`."""
     return at_most(lower, upper) and not at_most(upper, lower)

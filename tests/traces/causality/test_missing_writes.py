@@ -105,7 +105,40 @@ BOTH = {"a": 1, "b": 1}
 CONCURRENT = [put("a", A1), put("b", B1)]
 PLAIN = [put("a", vv={"a": 1}), put("b", vv=BOTH)]
 RELAYED = [{"node": "d", "kind": "send", "msg": "m", "dot": A1, "vv": BOTH}, {"node": "c", "kind": "recv", "msg": "m"}]
+C1 = ("c", 1)
+SEND, DELIVERY = {"node": "d", "kind": "send", "msg": "m"}, {"node": "c", "kind": "recv", "msg": "m"}
+GREATER = {"dot": A1, "vv": BOTH, "vv_context": {}}
+LACKS_B = put("c", vv={"a": 1, "c": 1})
+MERGED = {"node": "c", "f": "get", "vv": BOTH}
+CALLED = [*CONCURRENT, put("c", C1, kind="invoke")]
 CASES = {
+    "a write lacks a vector that was read": ([*CONCURRENT, get(vv=BOTH, siblings=[A1]), LACKS_B], "rejected"),
+    "or one that was stored": ([put("b", B1), put("c", **GREATER), LACKS_B], "rejected"),
+    "or one that was received": ([*CONCURRENT, SEND | GREATER, DELIVERY, LACKS_B], "rejected"),
+    "a delivery lacks the vector": ([*CONCURRENT, SEND | GREATER, DELIVERY | {"vv": {"a": 1}}], "rejected"),
+    "a completion adds a sibling": ([*CALLED, stores(C1, B1) | {"kind": "ok"}], "rejected"),
+    "it adds its own": ([*CALLED, stores(C1) | {"kind": "ok"}], "accepted"),
+    "only it has the context": ([*CALLED, put("c", C1, kind="ok", vv_context=BOTH), stores(A1, C1)], "rejected"),
+    "only it has the vector": ([*CALLED, put("c", C1, kind="ok", vv={"a": 1, "c": 1}), stores(A1, C1)], "rejected"),
+    "it has a smaller context": (
+        [*CONCURRENT, put("c", kind="invoke", vv_context=BOTH), LACKS_B | {"kind": "ok", "vv_context": {}}],
+        "rejected",
+    ),
+    "a plain write is sent with another context": ([*PLAIN, SEND | {"dot": A1, "vv_context": {"b": 1}}], "rejected"),
+    "it is sent with its own": ([*PLAIN, SEND | {"dot": B1, "vv_context": {"a": 1}}], "accepted"),
+    "a read merges its siblings": ([*CONCURRENT, MERGED | {"siblings": [A1, B1]}], "accepted"),
+    "it merges the stored ones": ([*CONCURRENT, stores(A1, B1), MERGED, stores(A1, B1)], "accepted"),
+    "that merge is stored": ([*CONCURRENT, stores(A1, B1), MERGED, put("c", C1, siblings=[BOTH, C1])], "accepted"),
+    "a delivery stores its merge": (
+        [*CONCURRENT, put("c", C1), SEND | {"siblings": [A1, B1]}, DELIVERY | {"vv": BOTH, "siblings": [BOTH, C1]}],
+        "accepted",
+    ),
+    "a sibling is lost after that": ([*CONCURRENT, stores(A1, B1), MERGED, stores(A1)], "rejected"),
+    "a write lacks that merge": ([*CONCURRENT, stores(A1, B1), MERGED, LACKS_B], "rejected"),
+    "the merge is a write": (
+        [*CONCURRENT, put("p", vv=BOTH | {"p": 1}), MERGED | {"vv": BOTH | {"p": 1}, "siblings": [BOTH, {"p": 1}]}],
+        "rejected",
+    ),
     "the vector of a read hides a loss": ([*CONCURRENT, stores(B1), get(vv=BOTH), stores(A1)], "rejected"),
     "that of a message does": ([*CONCURRENT, stores(B1), *RELAYED, stores(A1)], "rejected"),
     "it hides a later loss": ([*CONCURRENT, get(vv=BOTH), get(dot=B1), stores(A1)], "rejected"),
@@ -139,3 +172,8 @@ def test_a_dot_has_the_context_of_its_write(events, outcome):
 )
 def test_an_acceptance_names_what_it_assumes(events, expected):
     assert expected in " ".join(result_of(events, gaps=True).assumptions)
+
+
+@pytest.mark.parametrize("events", [[put("c", siblings=[A1, B1])], [SEND, DELIVERY | {"siblings": [A1]}]])
+def test_an_acceptance_names_siblings_that_no_version_explains(events):
+    assert "the new siblings of 1 event" in " ".join(result_of([*CONCURRENT, *events], gaps=False).assumptions)
