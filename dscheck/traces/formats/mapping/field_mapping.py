@@ -183,7 +183,10 @@ class FieldMapping:
     def _keep_value(self, of: Mapping[str, Any], place: Place | None = None) -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
         for rule in reversed(self.keep):
-            value = rule.value(of, "", place)
+            try:
+                value = rule.value(of, "", place)
+            except ValueError as error:
+                raise self._error(rule, error, place) from None
             if value.__class__ is str:  # tables and text have no other Booleans
                 return value.lower() != "false"
             if value is not ABSENT and value is not None:
@@ -222,9 +225,7 @@ class FieldMapping:
             try:
                 value = rule.value(of, node, place)
             except ValueError as error:
-                raise TraceError(
-                    place, f"`{rule.name}` cannot be computed: {error}", f"{self.file}:{rule.line}"
-                ) from None
+                raise self._error(rule, error, place) from None
             if value is ABSENT:
                 continue
             if value is None:
@@ -245,11 +246,18 @@ class FieldMapping:
                     node = str(value)
         return native
 
+    def _error(self, rule: Rule, error: ValueError, place: Place | None = None) -> TraceError:
+        own = Place(self.file, rule.line)
+        return TraceError(place or own, f"`{rule.name}` cannot be computed: {error}", str(own))
+
     def header(self, known: TraceHeader, of: Mapping[str, Any] | None = None) -> TraceHeader:
         """Apply the `header.` rules to a header. Their paths refer to `of`, a record that is not an event."""
         found: dict[str, Any] = {}
         for rule in self.header_rules:
-            value = rule.value(of or {}, "")
+            try:
+                value = rule.value(of or {}, "")
+            except ValueError as error:
+                raise self._error(rule, error) from None
             if value is not ABSENT:
                 check_setting(rule.name, value, Place(self.file, rule.line))
                 found[rule.name] = value

@@ -27,7 +27,7 @@ from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, o
 from dscheck.traces.formats.readers.journald import NAME as JOURNAL
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
-from dscheck.traces.formats.service_logs.carried_nodes import Entry, with_carried_nodes
+from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
@@ -40,7 +40,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     unread_kind,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
-from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale
+from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale, with_whole_dates
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events
@@ -134,6 +134,8 @@ class MappedReader:
         options = self._options
         entries = self._with_nodes(self._translated(records))
         if self.mapping.detect is not None:
+            if "term" not in self.mapping.fields:  # Leaders are compared by their times.
+                entries = with_whole_dates(entries, options.times, self._notes)
             entries = with_one_scale(entries, options.times, self._notes)
         events = self._events(entries)
         if not events:
@@ -266,6 +268,8 @@ class MappedReader:
                 self.skipped.add_unread(line, skipped_text(logged, native))
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
+                if mapping.carry and "node" in mapping.fields and "node" in native:
+                    yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
             is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
             if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):

@@ -9,6 +9,7 @@ from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
 
+ONLY_NAMES = "@only_names"  # marks an entry that is no event, but names the node of later ones
 _DIGITS = re.compile(r"\d+")
 
 
@@ -55,7 +56,8 @@ def with_carried_nodes(entries: Sequence[Entry], skipped: SkippedLines, notes: l
                     problem = f"announces a leader of term {term} like {first}, and may come from another node"
                     skipped.doubt(place.line, problem)
             current[writer] = native.setdefault("node", current[writer])
-        yield entry
+        if ONLY_NAMES not in native:
+            yield entry
 
 
 def _writer(entry: Entry) -> str:

@@ -38,6 +38,7 @@ PARTS_OF_LINE = {
 _NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
 _PUNCTUATION = " \t,;:()[]{}"  # between pairs
 _REST_IS_HARMLESS = "It is assumed that skipped lines, unchecked fields and message text hide no violation."
+_NO_TERM = "The mapping finds no term, so successive leaders are assumed to have different ones."
 _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
@@ -181,8 +182,8 @@ def node_notes(trace: Trace) -> Iterator[str]:
         f"Read the logs of {logged}; the mapping finds a role in {counted(int(roles.sum()), 'line')}, and assumes that "
         "no other line changes one. Any other node is checked only as far as these logs report it as a leader."
     )
-    if header_value(trace.header, "crashes") and not marks_of(trace.events, "term").any():
-        yield from ending_notes(trace)
+    if roles.any() and not marks_of(trace.events, "term").any():
+        yield from ending_notes(trace) if header_value(trace.header, "crashes") else (_NO_TERM,)
     if missing := trace.mentioned.difference(nodes):
         yield f"Mentioned, but no log of that name was found: {listed(sorted(missing), _MAX_LISTED)}."
     with_role = set(compress(column_of(trace.events, "node"), roles))

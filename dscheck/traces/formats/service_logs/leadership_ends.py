@@ -30,6 +30,8 @@ def ending_notes(trace: Trace) -> Iterator[str]:
             ends.append(at)
             if role != "resigned" and last_alive.get(node, 0) > min(ended):
                 cancelled.append(last_alive[node])
+    if trace.skipped and any(leading.values()):
+        yield "Skipped lines are assumed to be no signs of life of a leader."
     for positions, assumption in (
         (ends, "Taken for a program's own message that it no longer leads, and not for a quotation"),
         (

@@ -11,16 +11,37 @@ from itertools import chain
 
 from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
+from dscheck.traces.formats.service_logs.log_lines import LEVEL, leading_time
+from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
-_KLOG = lazy_pattern(r"[IWEF](\d\d)(\d\d) (\d\d:[\d:.,]+)(Z?)")
+_KLOG = lazy_pattern(r"[IWEF](\d{4})?(\d\d)(\d\d) (\d\d:[\d:.,]+)(Z?)")
 _OFFSET = lazy_pattern(r"(?<=\d) ?[+-]\d\d:?\d\d\Z")
 _FRACTION = lazy_pattern(r"\d[.,]\d")
 _NOTE = (
     "A log has times in two layouts. Those without a year are assumed to be in that of the others, and those without a "
     "zone in {}."
 )
+_NO_YEARS = "Without --year, years are not read, as klog omits them. The logs are assumed to span under six months."
+_MAX_SUFFIX = 50  # characters after the seconds of a date
+
+
+def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:
+    """Extend the time that a rule found to the whole date in the line, such as one that ends in `PM` or `GMT+1`.
+
+    A date in klog's form loses its year unless the lines that omit it are given one.
+    """
+    for entry in entries:
+        text, line = str(entry.native.get("ts", "")), str(entry.logged.get(LINE, ""))
+        if (klog := _KLOG.fullmatch(text)) and klog[1] and not given.year:
+            entry.native["ts"] = text[0] + text[klog.end(1) :]
+            notes += [] if _NO_YEARS in notes else [_NO_YEARS]
+        elif ":" in text and not klog:
+            rest = line.partition(text)[2][:_MAX_SUFFIX].partition("\t")[0].partition('"')[0]
+            if rest and not LEVEL.match(rest.lstrip()):
+                entry.native["ts"] = max(text, leading_time(f"{text}{rest} .") or "", key=len)
+        yield entry
 
 
 def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:
@@ -65,10 +86,11 @@ def _like(model: str, text: str, zone: str | None) -> str | None:
     date = datetime.fromtimestamp(found.time // SECOND, UTC)
     if klog is None:
         digits = f"{found.time % SECOND + SECOND}"[1 : 11 - len(str(found.resolution))]
-        return f"I{date:%m%d %H:%M:%S}{digits and '.'}{digits}Z"
-    month, day, time, is_utc = klog.groups()
-    year = date.year + round((date.month - int(month)) / 12)  # the closest
-    return f"{year}-{month}-{day}T{time}{is_utc or (offset[0] if offset else '' if zone else 'Z')}"
+        year = date.year if (form := _KLOG.fullmatch(model)) and form[1] else ""
+        return f"I{year}{date:%m%d %H:%M:%S}{digits and '.'}{digits}Z"
+    own_year, month, day, time, is_utc = klog.groups()
+    closest = date.year + round((date.month - int(month)) / 12)
+    return f"{own_year or closest}-{month}-{day}T{time}{is_utc or (offset[0] if offset else '' if zone else 'Z')}"
 
 
 def _is_in_second_of(previous: str, text: str, given: TimeDefaults) -> bool:
