@@ -11,6 +11,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
+    LEVEL,
     PID,
     TIME,
     StackTraces,
@@ -31,8 +32,12 @@ ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an env
 _SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
-# The time, host and program that syslog and `journalctl -o short`, `short-iso` or `short-precise` put before a message.
-_SYSLOG_PREFIX = re.compile(r"(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:\S++ (\S++) ([^\s\[]++)\[(\d++)\]: ")
+# The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
+# id they resemble the start of any line, so the server's own timestamp must follow.
+_SYSLOG_PREFIX = re.compile(
+    r"(?:(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:|[A-Z][a-z]{2} \d{4}-\d\d-\d\d [\d:]{8} )\S++ (\S++) "
+    r"([^\s\[]+)(?:\[(\d++)\]: |: (?=\d{4}-\d\d-\d\d \d|[IWEF]\d{4} \d|\d++:X ))"
+)
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
@@ -85,8 +90,9 @@ def _is_part(line: str, text: str) -> bool:
 def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log for a named mapping, which expects them as the server wrote them."""
     for number, prefix, text in plain_lines(source, skipped):
-        if syslog := _SYSLOG_PREFIX.match(text):
-            yield number, {CONTAINER: f"{syslog[1]}/{syslog[2]}", PID: syslog[3]} | prefix, text[syslog.end() :]
+        if (syslog := _SYSLOG_PREFIX.match(text)) and (syslog[3] or not _is_own_preamble(text, syslog[1])):
+            writer = {CONTAINER: f"{syslog[1]}/{syslog[2]}", PID: syslog[3]} if syslog[3] else {}
+            yield number, writer | prefix, text[syslog.end() :]
         else:
             yield number, prefix, text
 
@@ -94,6 +100,11 @@ def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 def has_own_fields(envelope: dict[str, Any]) -> bool:
     """Return whether an envelope has custom fields, which may be an event whatever the message is."""
     return any(not key.startswith("@") for key in envelope)
+
+
+def _is_own_preamble(line: str, word: str) -> bool:
+    """Return whether the time and the next word of a line are a logger's. Syslog writes no level there, and no `Z`."""
+    return line.partition(" ")[0].endswith("Z") or LEVEL.fullmatch(word) is not None
 
 
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:

@@ -80,3 +80,13 @@ def test_a_line_that_only_names_a_node_is_carried():
 def test_an_invalid_date_is_an_error_in_every_rule(rule):
     log = '{"n": "a", "d": "x"}\n{"n": "a", "d": "x", "k": 1}\n'
     assert "cannot be computed" in refused(log, mapping=f"node = n\nrole = d\n{rule}\n").message
+
+
+@pytest.mark.parametrize("prefix", ["2025-03-14T11:00:{}+01:00 {} patroni: ", "Fri 2025-03-14 11:00:{} CET {} sh[7]: "])
+def test_the_time_at_which_syslog_received_a_line_is_not_its_own(prefix, tmp_path):
+    def log(node, delay, *seconds):
+        return [
+            f"{prefix.format(at + delay, node)}2025-03-14 11:00:{at}{LEADS['patroni'].format(node)}" for at in seconds
+        ]
+
+    assert verify(as_files({"a": log("a", 0, 10, 19), "b": log("b", 20, 13, 15)}), tmp_path).outcome == "rejected"
