@@ -63,6 +63,7 @@ def lower(
     *,
     link_format_1: bool = False,
     for_traces: bool = False,
+    expired: dict[str, Variable] | None = None,
 ) -> System:
     """Build the transition system of a spec under one configuration.
 
@@ -72,11 +73,12 @@ def lower(
         probe: A branch outcome to replace by a failing assertion, in order to test whether it is reachable.
         link_format_1: Number the steps as format 1 of explorer links does. The result is unfit for verdicts.
         for_traces: Keep the steps that a recorded trace may need although others have the same effect.
+        expired: See `Lowering`. The caller adds the steps that set these flags.
 
     Raises:
         SpecError: The spec is invalid under this configuration, for example because a range is empty.
     """
-    lowering = Lowering(checked, configuration, probe, link_format_1, for_traces)
+    lowering = Lowering(checked, configuration, probe, link_format_1, for_traces, expired or {})
     traffic = [pair for pairs in checked.senders.values() for pair in pairs]
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.
@@ -200,7 +202,7 @@ def _variables(lowering: Lowering) -> list[Variable]:
     variables.extend(initial_flags(lowering))
     if monitor := monitor_of(lowering):
         variables.extend(monitor.variables())
-    return variables
+    return [*variables, *lowering.expired.values()]
 
 
 def _initial_values(lowering: Lowering) -> Effects:
@@ -262,6 +264,8 @@ def _initial_faults(lowering: Lowering) -> list[Effect]:
             case "up":
                 value = TRUE
             case "cut" | "paused":
+                value = FALSE
+            case "time" if lowering.expired:
                 value = FALSE
             case "kept" | "due" | "receipts":
                 value = Literal(frozenset(), variable.domain)

@@ -1,7 +1,7 @@
 """The system against which recorded runs are validated: it ignores time, but allows all that the timed system does.
 
 `timed = false` alone would not. There a timer runs until its timeout is handled, whereas with time it can expire and
-wait, so that other steps see it stopped. Such a timer gets a step `expiry` that can happen at any moment. Pauses and
+wait, so that other steps see it stopped. Such a timer gets a step `expiry` that needs no time to pass. Pauses and
 waiting messages need nothing, since without time any step may be late.
 """
 
@@ -9,10 +9,11 @@ from dataclasses import replace
 
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.analysis.rewriting import map_effects
-from dscheck.model.effects import Effect, Effects, ForEach, Write
+from dscheck.model.effects import Effect, Effects, Write
 from dscheck.model.expressions import Bound, Read
 from dscheck.model.lower import lower
-from dscheck.model.lowering.context import BOOL, FALSE, TRUE
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, negation
+from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.real_time import also_when_expired
 from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
@@ -31,36 +32,45 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration) -> Sy
     if durations.within:
         only = frozenset(checked.properties if only is None else only).difference(durations.within)
     untimed = replace(configuration, durations=durations.without_bounds(), pause={}, only=only)
-    system = lower(checked, untimed, for_traces=True)
     timers_only = replace(durations, delay=None)  # This and the omitted properties could be refused with time.
     timed = lower(checked, replace(configuration, durations=timers_only, only=frozenset(), assumptions=frozenset()))
-    for rule in timed.rules:
-        if rule.kind == "expiry":
-            system = _with_expiry(system, rule)
+    expiries = {f"{rule.process}.{rule.about}": rule for rule in timed.rules if rule.kind == "expiry"}
+    flags = {
+        name: Variable(f"{name} expired", timed.variable(name).indices, BOOL, "time", hidden=True) for name in expiries
+    }
+    system = lower(checked, untimed, for_traces=True, expired=flags)
+    unordered = Lowering(checked, untimed).unordered
+    for name, rule in expiries.items():
+        may_pause = configuration.may_pause(name.partition(".")[0])
+        system = _with_expiry(system, rule, flags[name], unordered, may_pause=may_pause)
     return replace(system, settings=configuration.shown())
 
 
-def _with_expiry(system: System, expiry: Rule) -> System:
-    """Let the timer of a timed `expiry` rule expire at any moment before its timeout is handled."""
+def _with_expiry(system: System, expiry: Rule, flag: Variable, unordered: frozenset[str], *, may_pause: bool) -> System:
+    """Let the timer of a timed `expiry` rule expire whenever no handler accepts it, or its process may be paused."""
     (owner,) = expiry.parameters
     own = Bound(owner.name, owner.domain)
     timer = system.variable(f"{expiry.process}.{expiry.about}")
-    flag = Variable(f"{timer.name} expired", timer.indices, BOOL, "time", hidden=True)
+
+    def is_handler(rule: Rule) -> bool:
+        return (rule.kind, rule.process, rule.about) == ("timeout", expiry.process, expiry.about)
 
     def cancelling(effect: Effect) -> Effects | None:
         is_set = isinstance(effect, Write) and effect.variable == timer.name
         return (effect, Write(flag.name, (own,), FALSE)) if is_set else None
 
     def changed(rule: Rule) -> Rule:
-        is_handler = (rule.kind, rule.process, rule.about) == ("timeout", expiry.process, expiry.about)
-        guard = also_when_expired(rule, Read(flag.name, (own,), BOOL)) if is_handler else rule.guard
+        guard = also_when_expired(rule, Read(flag.name, (own,), BOOL)) if is_handler(rule) else rule.guard
         return replace(rule, guard=guard, body=map_effects(rule.body, cancelling))
 
     body = Write(timer.name, (own,), FALSE), Write(flag.name, (own,), TRUE)
-    expires = replace(expiry, guard=Read(timer.name, (own,), BOOL), body=body, obligations=())
+    handlers = () if may_pause else (rule for rule in system.rules if is_handler(rule) and not rule.is_fault)
+    is_handled = disjunction(*(true_or_failing(rule.guard, unordered) for rule in handlers))
+    guard = conjunction(Read(timer.name, (own,), BOOL), negation(is_handled))
+    expires = replace(expiry, guard=guard, body=body, obligations=())
+    pauses = (f"{expiry.process} may pause any number of times",) if may_pause else ()
     return replace(
         system,
-        variables=(*system.variables, flag),
-        initial=(ForEach(own.name, owner.over, (Write(flag.name, (own,), FALSE),)), *system.initial),
+        assumptions=tuple(dict.fromkeys((*system.assumptions, *pauses))),
         rules=(*map(changed, system.rules), expires),
     )

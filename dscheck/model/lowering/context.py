@@ -42,6 +42,7 @@ class Lowering:
         settled: The conditions that are constant in some call. Their branches are not reported as dead.
         listeners: For each variable of pending messages, the handlers that could receive them.
         for_traces: Whether a quorum may count Byzantine votes where honest ones suffice, which may not have arrived.
+        expired: For each timer whose timeout can wait although time is ignored, the flag that says that it does.
         link_format_1: Whether to divide the steps into rules as format 1 of explorer links does. Such a system has
             the same steps, but is unfit for verdicts; see `verdicts.link_formats`.
         broadcasting_hooks: The process sets whose `on start` or `on recover` can send several messages.
@@ -59,6 +60,7 @@ class Lowering:
     probe: int | None = None
     link_format_1: bool = False
     for_traces: bool = False
+    expired: dict[str, Variable] = field(default_factory=dict)
     branches: list[tuple[Span, Span | None]] = field(default_factory=list)
     branch_numbers: dict[int, int] = field(default_factory=dict)
     counters: frozenset[str] = frozenset()
@@ -360,7 +362,7 @@ class Lowering:
     @property
     def needs_exact_guards(self) -> bool:
         """Whether the check depends on knowing from a guard alone that its step is enabled."""
-        return self.uses_quiescence or self.configuration.durations.restricts_runs
+        return self.uses_quiescence or self.configuration.durations.restricts_runs or bool(self.expired)
 
     @cached_property
     def uses_enabled(self) -> bool:

@@ -46,6 +46,8 @@ def timer_kind(process: str, timer: str) -> str:
 
 def has_expired(lowering: Lowering, process: str, timer: str, owner: Expression) -> Expression:
     """Return the formula that a timer is no longer running, but its timeout has not been handled."""
+    if flag := lowering.expired.get(f"{process}.{timer}"):
+        return Read(flag.name, (owner,), BOOL)
     if (process, timer) not in lowering.configuration.durations.timers:
         return FALSE
     waiting = Read(WAITING, (), lowering.variables[WAITING].domain)

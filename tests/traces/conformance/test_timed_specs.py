@@ -72,3 +72,56 @@ def test_a_deviation_after_a_pause_is_explained():
 def test_steps_are_driven_only_in_an_order_that_time_allows():
     with pytest.raises(AssertionError, match="Lock timeout lease"):
         dscheck.drive(Lease(), PAUSE, ["Lock timeout lease"])
+
+
+WAITING = """
+protocol Waiting
+
+process P:
+    var x: 0..3 = 0
+    timer t = 10
+    timer u after t
+
+    action arm when x == 0:
+        x = 1
+        start t
+        start u
+
+    action mark when x == 1:
+        x = 2
+
+    action notice when not running(t):
+        pass
+
+    action forget when x == 1:
+        stop u
+
+    on timeout t when x == READY:
+        x = 3
+
+    on timeout u:
+        x = 0
+
+"""
+PAUSES = "faults:\n    pause up to 1 of P\n"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("ready", "rest", "actions", "outcome", "text"),
+    [
+        (2, "invariant i: P.x == 2 implies quiet", ["forget", "mark"], "rejected", "invariant i is broken"),
+        (2, "step s: P.x == 2 implies old(quiet)", ["forget", "mark"], "rejected", "step s is broken"),
+        (2, "invariant i: P.x == 3 implies quiet", ["forget", "notice", "mark", "timeout t"], "accepted", ""),
+        (2, "", ["timeout u"], "rejected", ""),
+        (2, "", ["notice", "mark", "timeout t", "timeout u"], "accepted", "expiry t"),
+        (1, "", ["notice"], "rejected", ""),
+        (1, PAUSES, ["notice"], "accepted", "P may pause any number of times"),
+    ],
+)
+def test_a_timeout_waits_only_as_it_does_with_time(ready, rest, actions, outcome, text, tmp_path):
+    (tmp_path / "waiting.dsc").write_text(WAITING.replace("READY", str(ready)) + rest)
+    (tmp_path / "run.jsonl").write_text("".join(f'{{"node": "P", "action": "{one}"}}\n' for one in ("arm", *actions)))
+    report = dscheck.verify(tmp_path / "run.jsonl", spec=tmp_path / "waiting.dsc")
+    assert report.traces[0].outcome == outcome, str(report)
+    assert text in " ".join(str(report).split())
