@@ -240,7 +240,7 @@ def _validate_steps(
         if is_seen and moves.tags.is_fifo and persistent_kinds(system):
             notes.append("assumed that after a persistent message is delivered, a copy may remain in its FIFO channel")
         left = problem.partly_read
-        if others := other_fields(problem.classes):
+        if others := other_fields(problem.classes, is_itf=trace.format == "itf"):
             finding = replace(finding, data={**finding.data, "other_fields": others})
             left = [*left, listed_values([f"`{name}`" for name in others], _MAX_UNREAD)]
         if left:

@@ -17,7 +17,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.wording import counted
 
 _STEP_FIELDS = ("node", "kind", "msg", "peer", "action", "args", "vars", "vars_before", "src")
-_ORDER_FIELDS = ("seq", "ts", "ts_err", "lc", "vc", "hlc")
+_ORDER_FIELDS = ("seq", "ts", "ts_err", "vc")
 _ITF_PREFIXES = ("#meta", "mbt::")  # The reader keeps these copies only for the writer.
 
 
@@ -130,7 +130,7 @@ def partly_read_fields(
         yield "`f`, `key` and `value` of operation events"
 
 
-def other_fields(classes: EventClasses) -> list[str]:
+def other_fields(classes: EventClasses, *, is_itf: bool) -> list[str]:
     """Return the fields of a trace that are neither compared with the spec nor used to order or group the events.
 
     They are found by subtraction, so a field is listed unless this check is known to read it.
@@ -138,7 +138,7 @@ def other_fields(classes: EventClasses) -> list[str]:
     used = {*_STEP_FIELDS, *_ORDER_FIELDS, *classes.flat_names}
     is_step = kinds_of(classes.events, ("internal", "send", "recv"))
     native = (name for name in FIELDS.keys() - used if (is_step & marks_of(classes.events, FIELDS[name][0])).any())
-    recorded = (name for name in map(str, classes.unused_names) if not name.startswith(_ITF_PREFIXES))
+    recorded = (name for name in map(str, classes.unused_names) if not (is_itf and name.startswith(_ITF_PREFIXES)))
     return sorted({*native, *recorded})
 
 
