@@ -16,12 +16,13 @@ from contextlib import suppress
 from copy import deepcopy
 from dataclasses import replace
 from enum import Enum
+from functools import partial
 from os import PathLike
 from pathlib import Path
 from secrets import token_hex
 from threading import RLock
 from typing import Any, NamedTuple, Self
-from weakref import WeakKeyDictionary, finalize
+from weakref import WeakKeyDictionary, finalize, ref
 
 from dscheck.clocks.vector import VectorClock
 from dscheck.traces.errors import TraceError
@@ -104,7 +105,8 @@ class TraceRecorder:
         elif nodes is not None:
             warnings.warn(f"nodes={nodes!r} is ignored; pass a list of names", stacklevel=2)
         self._zeros = zeros_in(header, Place(name, 1))
-        parsed = _parsed_header({field: header.pop(field) for field in _PARSED_FIELDS if field in header})
+        fields = (*_PARSED_FIELDS, "lease") if isinstance(header.get("lease"), str) else _PARSED_FIELDS
+        parsed = _parsed_header({field: header.pop(field) for field in fields if field in header})
         if initial and parsed.initial:
             raise ValueError("`init` and `initial` are the same header field; pass only one of the two")
         initial = self._snapshots.of(dict(initial or parsed.initial))
@@ -112,7 +114,8 @@ class TraceRecorder:
         self._header = replace(parsed, order=order, spec=spec, initial=initial, other=other)
         self._confused = ConfusedValues(initial.get("value"), is_streamed=stream_to is not None)
         self._lock_names: WeakKeyDictionary[object, str] = WeakKeyDictionary()
-        self._kept_locks: dict[int, tuple[str, object]] = {}  # by id, which the reference keeps from being reused
+        self._locks_by_id: dict[int, tuple[str, Callable[[], object]]] = {}
+        self._kept_locks: dict[object, object] = {}
         self._lock = RLock()
         self._events: list[Event] = []
         self._clocks: dict[str, VectorClock[str]] = {}
@@ -355,13 +358,24 @@ class TraceRecorder:
             return self._snapshots.of(value)
 
     def _lock_name(self, lock: object) -> str:
-        """Return the first text of a lock. That of a lock object can show its state."""
-        if not isinstance(lock, str | int):
-            with self._lock, suppress(TypeError):  # It has no hash or no weak references.
-                return self._lock_names.setdefault(lock, str(lock))
-            if type(lock).__hash__ in (None, object.__hash__) and not isinstance(lock, list | dict | set):
-                return self._kept_locks.setdefault(id(lock), (str(lock), lock))[0]
-        return text_of_name(lock)
+        """Return the first text of a lock or of an equal one. The text and the hash of an object can show its state."""
+        if isinstance(lock, str | int) or type(lock) in (bytes, float, tuple, list, dict, set):
+            return text_of_name(lock)
+        with self._lock:
+            if (known := self._locks_by_id.get(id(lock))) is not None and known[1]() is lock:
+                return known[0]
+            name = str(lock)
+            try:
+                reference: Callable[[], object] = ref(lock, partial(self._locks_by_id.pop, id(lock)))
+                with suppress(TypeError):  # It has no hash.
+                    name = self._lock_names.setdefault(lock, name)
+            except TypeError:  # Without weak references, one object is kept for each value.
+                with suppress(TypeError):
+                    if (first := self._kept_locks.setdefault(lock, lock)) is not lock:
+                        return self._lock_name(first)
+                reference = lambda: lock  # noqa: E731
+            self._locks_by_id[id(lock)] = name, reference
+            return name
 
     def _new_id(self, prefix: str) -> str:
         self._id_counts[prefix] += 1

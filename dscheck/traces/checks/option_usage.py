@@ -31,7 +31,7 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         ("clock drift", header.drift_ppm, "time", "a timestamp, `ts`"),
         ("minimum delay", header.delay_min, "time", "a timestamp, `ts`"),
         ("maximum delay", header.delay_max is not None, "time", "a timestamp, `ts`"),
-        ("lease", header_value(header, "lease"), "lock", "a `lock`"),
+        ("lease", header_value(header, "lease") is not None, "lock", "a `lock`"),
     )
     notes = [
         f"The {name} is not used, because no event has {field}."
@@ -65,7 +65,7 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         given = {
             "delivery": options.delivery or header_value(header, "delivery"),
             "model": options.model or options.object,
-            "lease": header_value(header, "lease"),
+            "lease": header_value(header, "lease") is not None,
             "delay_min": header.delay_min,
             "delay_max": header.delay_max is not None,
         }

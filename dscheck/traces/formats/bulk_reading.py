@@ -16,6 +16,7 @@ from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import CodedColumn, EventColumns, EventList
 from dscheck.traces.formats.json_text import fast_decode, is_unambiguous
 from dscheck.traces.formats.sources import LineBlock
+from dscheck.traces.formats.tagged_values import may_have_tags
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.scanner import Column, Dialect, Scan, scan_lines
 
@@ -85,6 +86,11 @@ def _template(reader: BulkReader, text: bytes) -> Event | None:
         return None
 
 
+def _is_plain(value: bytes) -> bool:
+    """Return whether a JSON text needs no more than parsing. The scanner finds only the tags without an escape."""
+    return is_unambiguous(value) and not (b"{" in value and may_have_tags(value.decode()))
+
+
 def _with_lookahead(blocks: Iterator[LineBlock], lines: int) -> Iterator[LineBlock]:
     """Yield the leading lines, then a block that shows whether the file has this many lines, then the other blocks."""
     first: list[LineBlock] = []
@@ -115,7 +121,7 @@ class _ScannedBlock:
             regular &= np.array([*(len(set(names)) == len(names) for names in self._shapes), True])[cells[Column.CLOCK]]
         for column in (Column.KEY, Column.VALUE):
             if b"{" in b"".join(texts := self._scan.texts[column]):
-                regular &= np.array([*map(is_unambiguous, texts), True])[cells[column]]
+                regular &= np.array([*map(_is_plain, texts), True])[cells[column]]
         ends = np.append(np.flatnonzero(~regular), len(regular))
         starts = np.append(0, ends[:-1] + 1)
         is_long = ends - starts >= MIN_RUN

@@ -24,6 +24,7 @@ _ENTRY = lazy_pattern(
     """,
     re.VERBOSE,
 )
+_ENTRY_IN_NAME = lazy_pattern(r"(?:=>?|->)\d+\W")  # A colon may belong to an address.
 _LIST = lazy_pattern(r"\s*\d{1,19}(?:[,\s]+\d{1,19})*,?\s*")
 _MAX_SHOWN = 10
 _NUMBERED = lazy_pattern(r".*?(\d+)\D*")
@@ -48,6 +49,8 @@ def clock_in_text(text: str) -> dict[str, int] | list[int] | None:
     clock: dict[str, int] = {}
     position = 0
     while entry := _ENTRY.match(inside, position):
+        if _ENTRY_IN_NAME.search(entry["bare"] or ""):
+            return None
         count = int(entry["count"])
         if clock.setdefault(entry["json"] or entry["python"] or entry["bare"] or "", count) != count:
             return None

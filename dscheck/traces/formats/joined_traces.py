@@ -208,7 +208,8 @@ def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: Sk
 def _differences(parts: Sequence[Part], *, rotated: bool) -> Iterator[str]:
     """Yield a note on each setting that is not the same for a file alone and as a part of the run."""
     traces = [part.trace for part in parts]
-    declaring = [part for part in parts if not rotated or part.trace.has_header or part.trace.header.gaps]
+    later = [part for part in parts[1:] if not rotated or part.trace.has_header or part.trace.header.gaps]
+    declaring = [parts[0], *later]  # The oldest rotation continues no header.
     settings = [(name, part.file) for part in declaring for name in _setting_names(part)]
     headers = Counter(name for name, _ in settings)
     if files := {name: file for name, file in settings if headers[name] < len(declaring)}:

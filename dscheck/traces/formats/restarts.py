@@ -39,7 +39,7 @@ def resolve_restarts(
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
     of_operation, invokes = kinds_of(events, OPERATION_KINDS), kinds_of(events, ("invoke",))
     file = np.repeat(np.arange(len(sizes)), sizes)
-    restarted, overlapping, falling, inverted = [], [], [], []
+    restarted, overlapping, falling, inverted, interrupted = [], [], [], [], []
     clocks_restart = False
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
@@ -47,6 +47,10 @@ def resolve_restarts(
         in_files = _runs(own, file)
         entries = np.concatenate([np.unique(clocks[part]) for part in in_files])
         clocks_restart |= _has_duplicates(entries[entries > 0])
+        calls = own[of_operation[own]]
+        lacks_id = invokes[calls] & (events.codes("op")[calls] <= 0)
+        if rotated and (lacks_id[:-1] & lacks_id[1:] & (np.diff(file[calls]) != 0)).any():
+            interrupted.append(name)
         if not _has_duplicates(seq[own]):
             if rotated and _falls_between_files(own, seq, file):
                 inverted.append(name)
@@ -73,6 +77,8 @@ def resolve_restarts(
         notes = (f"`seq` of {_shown(falling)} falls within a file, which is assumed to be a restart.", *notes)
     if inverted:
         notes += (f"`seq` of {_shown(inverted)} is assumed not to restart, so a newer file has earlier events.",)
+    if interrupted:
+        notes += (f"An operation of {_shown(interrupted)} is open at the end of a file, so a restart is assumed.",)
     if clocks_restart:
         events.forget_clocks()
         notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")

@@ -35,6 +35,23 @@ def decode(value: Any, *, hashable: bool = False) -> Any:
     return Record(record) if hashable else record
 
 
+def may_have_tags(text: str) -> bool:
+    """Return whether a JSON text may need `decode`."""
+    return '"#' in text or '"\\u0023' in text
+
+
+def has_tags(value: Any) -> bool:
+    """Return whether the plain lists and dictionaries of a value in memory hold a tag."""
+    pending, seen = [value], set()
+    for part in pending:
+        if part.__class__ in (list, dict) and id(part) not in seen:
+            seen.add(id(part))
+            if part.__class__ is dict and len(part) == 1 and not _TAGS.isdisjoint(part):
+                return True
+            pending += part.values() if part.__class__ is dict else part
+    return False
+
+
 def _decode_tagged(tag: str, inner: Any, *, hashable: bool) -> Any:
     if tag == "#bigint":
         if not isinstance(inner, str):

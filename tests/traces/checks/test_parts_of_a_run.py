@@ -13,6 +13,8 @@ from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.header_fields import KINDS
 from dscheck.traces.formats.joined_traces import Part, joined
 from dscheck.traces.formats.readers import read_source
+from dscheck.traces.formats.readers.json_lines import read_records
+from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import time_bases_of
@@ -105,3 +107,72 @@ def test_a_lock_object_keeps_its_name_when_its_state_changes(eq: bool, slots: bo
     for lock.owner in "ab":
         recorder.acquire(lock.owner, lock)
     assert [event.lock for event in recorder.trace.events] == ["Lock(owner='a')"] * 2
+
+
+@pytest.mark.parametrize("slots", [True, False])
+def test_a_lock_object_keeps_its_name_when_its_hash_changes(slots: bool) -> None:
+    recorder, lock = dscheck.TraceRecorder(), make_dataclass("Lock", ["owner"], unsafe_hash=True, slots=slots)(None)
+    for lock.owner in "ab":
+        recorder.acquire(lock.owner, lock)
+    assert [event.lock for event in recorder.trace.events] == ["Lock(owner='a')"] * 2
+
+
+def test_the_lease_of_a_recorder_may_have_a_unit() -> None:
+    assert dscheck.TraceRecorder(lease="5ms").trace.header.other["lease"] == 5_000_000
+
+
+def rotated_notes(older: list[dict[str, Any]], newer: list[dict[str, Any]]) -> str:
+    parts = [Part("old", read(older, "old")), Part("new", read(newer, "new"))]
+    return " ".join(joined(parts, "", SkippedLines("old", permitted=False), rotated=True).notes)
+
+
+def test_a_setting_that_reaches_back_to_an_older_rotation_is_named() -> None:
+    plain, declaring = [{"node": "a"}], [HEADER | {"gaps": True}, {"node": "a"}]
+    assert "`gaps`" in rotated_notes(plain, declaring)
+    assert "`gaps`" not in rotated_notes(declaring, plain)
+
+
+@pytest.mark.parametrize("kind", ["invoke", "ok"])
+def test_an_operation_that_a_rotation_leaves_open_is_named(kind: str) -> None:
+    notes = rotated_notes([{"node": "a", "kind": "invoke"}], [{"node": "a", "kind": kind}])
+    assert ("a restart is assumed" in notes) == (kind == "invoke")
+
+
+TRACEBACK = '{"node": "a"}\nTraceback (most recent call last):\n'
+
+
+@pytest.mark.parametrize(
+    ("text", "is_doubted"),
+    [
+        (TRACEBACK + 'ValueError: boom{"node": "b", "role": "leader"}', True),
+        (TRACEBACK + '  File "x.py", line 1, in f{"node": "b", "role": "leader"}', True),
+        (TRACEBACK + '    emit({"node": "b", "role": "leader"})', False),
+        (TRACEBACK + '    event = {"node": "b", "role": "leader"}', False),
+        ('{"node": "a", "reported_leader": "a", "reported_leader": "b"}', True),
+        ('{"node": "a", "ts": 1, "level": "a", "level": "b"}', False),
+        ('a {"a":1}\nsenta {"a":2,"b":9}\nreceived', True),
+        ('a {"a":1}\nsent a {"a":1}\nand more\na {"a":2}\nreceived', False),
+        ('sent\na {"a":1}\n\n\nmore\nreceived\na {"a":2}', False),
+    ],
+)
+def test_a_record_inside_another_line_is_doubted(text: str, is_doubted: bool) -> None:
+    (trace,) = read_source(source_of(text + "\n", "t"), "native" if text[0] == "{" else "shiviz")
+    assert bool(trace.unparsed) == is_doubted
+
+
+def test_tags_are_read_from_dictionaries_and_if_escaped() -> None:
+    record = {"node": "a", "value": [{"#set": [2, 1]}]}
+    escaped = read_source(source_of(json.dumps(record).replace("#", "\\u0023"), "t"), "native")
+    for (trace,) in (escaped, read_records([record], "t", NO_OPTIONS)):
+        assert trace.events[0].value == [{1, 2}]
+    assert record["value"] == [{"#set": [2, 1]}]
+
+
+def test_an_extra_field_does_not_replace_a_checked_one() -> None:
+    (event,) = read([{"node": "a", "reported_leader": "b", "other": {"reported_leader": "c"}}]).events
+    assert event.other["reported_leader"] == "b"
+
+
+def test_an_unknown_separator_does_not_hide_an_entry_of_a_clock() -> None:
+    assert clock_in_text("{b=1, a=5/c=0}") is None
+    assert clock_in_text("{host:80/c=1}") == {"host:80/c": 1}

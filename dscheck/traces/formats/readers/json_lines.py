@@ -13,7 +13,7 @@ from typing import Any
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.lossy_values import lossy_example
 from dscheck.traces.events.packed_events import (
     CHECKED_OTHER_FIELDS,
@@ -46,7 +46,7 @@ from dscheck.traces.formats.service_logs.log_fields import is_from_logger, messa
 from dscheck.traces.formats.service_logs.log_lines import StackTraces
 from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.tagged_values import decode
+from dscheck.traces.formats.tagged_values import decode, has_tags, may_have_tags
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.native.scanner import Column, Dialect
 
@@ -69,6 +69,8 @@ _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _BOUNDS = {"clock": "skew", "delay": "max"}  # the objects of a header, and what a number in their place may mean
 _MAX_DROPPED_FIELDS = 32
 _REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
+_SINGLE_VALUED = frozenset({*FIELDS, *GROUP_SYNONYMS, REPORTED_LEADER, "message", "observes", "step", "step_of"})
+_GLUED_RECORD = re.compile(r'[^\s=]\{"')  # as when a record is written before another line is complete
 _WITH_VALUES = ("key", "value", "args", "vars", "vars_before")
 
 
@@ -108,7 +110,7 @@ def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadO
     options = with_mapped_settings(options)
     reader = _NativeReader(name, options, "the records were passed as Python objects", drafts_mapping=False)
     for number, record in enumerate(records, 1):
-        reader.add(dict(record), number)
+        (reader.add_tagged if has_tags(fields := dict(record)) else reader.add)(fields, number)
     traces = (replace(trace, format="records") for trace in reader.finish())
     return tuple(with_unused_settings(trace, options, mapping_of(options)) for trace in traces)
 
@@ -144,8 +146,8 @@ class _NativeReader:
                 self.add_parsed(line, record, number)
             elif line.lstrip().startswith(("{", "[{", "[[", "[]")):
                 damaged = (number, line)
-            elif stack_traces.includes(line):
-                self._skipped.add(number)
+            elif stack_traces.includes(line) and not _ends_in_record(line):
+                self._skipped.add_stack_trace(number, line)
             elif '":' in line:
                 self._skipped.add_damaged(number, line)
             else:
@@ -159,16 +161,23 @@ class _NativeReader:
     def add_parsed(self, text: str, record: dict[str, Any], number: int) -> None:
         """Add an event or a header, and report each field to which its text gives two values."""
         repeated = repeated_keys(text, record)
-        fields = decoded(record, Place(self._file, number)) if '"#' in text else record
-        self.add(fields, number)
-        if not self._value_notes and '"#unserializable"' in text:
-            example = lossy_example([fields], lambda part: isinstance(part, Unserializable)) or "one"
+        if may_have_tags(text):
+            self.add_tagged(record, number, may_be_lossy="unserializable" in text)
+        else:
+            self.add(record, number)
+        for key in repeated:
+            if str(record.get("format")).startswith(FORMAT_FAMILY) or key.partition(".")[0] in _SINGLE_VALUED:
+                self._skipped.doubt(number, f"gives `{key}` two values")
+
+    def add_tagged(self, record: dict[str, Any], number: int, *, may_be_lossy: bool = True) -> None:
+        """Add an event or a header whose values may have tags."""
+        self.add(decoded(record, Place(self._file, number)), number)
+        if self._value_notes or not may_be_lossy:
+            return
+        if example := lossy_example([record], lambda part: isinstance(part, Unserializable)):
             self._value_notes = (
                 f"Values saved only as text, like {example} at line {number}, are assumed equal if their texts are.",
             )
-        for key in repeated:
-            if str(record.get("format")).startswith(FORMAT_FAMILY) or key.partition(".")[0] in FIELDS:
-                self._skipped.doubt(number, f"gives `{key}` two values")
 
     def _skip_damaged(self, number: int, line: str) -> None:
         try:
@@ -215,7 +224,7 @@ class _NativeReader:
         record = object_or_none(text)
         if record is None or not _IRREGULAR_FIELDS.isdisjoint(record):
             return None
-        if repeated_keys(text, record) or miscased_fields(tuple(record)):
+        if may_have_tags(text) or repeated_keys(text, record) or miscased_fields(tuple(record)):
             return None
         return EventBuilder().event(record, Place(self._file, 0))
 
@@ -272,6 +281,13 @@ class _NativeReader:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
         self._traces.append(self._skipped.attach_to(with_unread_zeros(trace, self._zeros)))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
+
+
+def _ends_in_record(line: str) -> bool:
+    """Whether a whole event or header directly follows other text."""
+    glued = _GLUED_RECORD.search(line)
+    record = glued and object_or_none(line[glued.start() + 1 :])
+    return bool(record and record.keys() & {"node", "format"})
 
 
 def _can_be_sorted(events: Sequence[Event], header: TraceHeader) -> bool:

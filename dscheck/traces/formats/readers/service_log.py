@@ -43,6 +43,7 @@ from dscheck.traces.formats.skipped_lines import (
     resembles_event,
 )
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.tagged_values import may_have_tags
 
 NAME = "log"
 JSON = "ndjson"
@@ -179,7 +180,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             if lift_nested_fields(record):
                 add_known_spellings(record, mapped_keys)
             prefer_date_to_duration(record)
-            if '"#' in text or "{'" in text:
+            if may_have_tags(text) or "{'" in text:
                 decoded(record, place)
         for key, value in prefix.items():
             if key.startswith("@"):

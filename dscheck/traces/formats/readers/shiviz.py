@@ -164,6 +164,13 @@ def _skip(text: str, first_line: int, skipped: SkippedLines, last_line: int, hos
             skipped.watch_for_loss(number, line)
 
 
+def _ends_in_clock(line: str, last: Mapping[str, int]) -> bool:
+    """Return whether other text is followed by a host and a clock beyond its `last`, as if a line end were lost."""
+    text, brace, entries = line.rpartition(" {")
+    clock = clock_in_text(brace + entries) if brace else None
+    return isinstance(clock, dict) and any(text.endswith(host) and clock[host] > last.get(host, 0) for host in clock)
+
+
 def _is_one_run(expression: re.Pattern[str], text: str) -> bool:
     """Return whether appended sections form one run, which holds if no host repeats an event number."""
     events = [(match["host"], clock_in_text(match["clock"])) for match in expression.finditer(text)]
@@ -210,6 +217,7 @@ class _Execution:
         self.unordered: dict[str, Place] = {}
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
+        self._last_text = ""
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:
         start = 0
@@ -235,11 +243,14 @@ class _Execution:
                 f"the regular expression does not match here: {shortened(left.strip())}",
                 "remove `unmatched = refuse` from the mapping file to skip such text",
             )
+        if text.endswith(before := self._last_text, 0, start) and _ends_in_clock(before, self._last):
+            self.skipped.doubt(line, f"may end in the clock of an event whose text is skipped: {shortened(before)}")
         _skip(left, line, self.skipped, self.last_line, self._last)
 
     def _event(self, groups: Mapping[str, str | None], line: int) -> Event:
         place = Place(self.file, line)
         host = groups["host"] or ""
+        self._last_text = groups["event"] or ""
         clock_text = groups["clock"] or ""
         if _IN_A_TEXT.match(clock_text):
             clock_text = parse(f'"{clock_text}"', self.file, line)
