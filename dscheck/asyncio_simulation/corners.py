@@ -7,7 +7,7 @@ core is listed positively, so a method that a later Python adds lies outside it.
 import sys
 from collections.abc import Callable, Iterable
 from functools import wraps
-from inspect import isfunction
+from inspect import iscoroutinefunction, isfunction
 from types import FrameType
 from typing import Any
 
@@ -64,13 +64,18 @@ def note_other_methods(kind: type, interface: type, core: frozenset[str], label:
 
 
 def _noting(method: Callable[..., Any], what: str) -> Callable[..., Any]:
-    @wraps(method)
-    def noted(*args: Any, **kwargs: Any) -> Any:
-        caller = sys._getframe(1)
+    def note(caller: FrameType) -> None:
         if caller.f_globals.get("__name__") == "asyncio.trsock":  # the result of `get_extra_info("socket")`
             caller = caller.f_back or caller
         if caller.f_globals.get("__name__") not in _CORE_CALLERS:
             note_corner(what)
+
+    def noted(*args: Any, **kwargs: Any) -> Any:
+        note(sys._getframe(1))
         return method(*args, **kwargs)
 
-    return noted
+    async def awaited(*args: Any, **kwargs: Any) -> Any:  # `mock.patch` and others ask what kind a function is.
+        note(sys._getframe(1))
+        return await method(*args, **kwargs)
+
+    return wraps(method)(awaited if iscoroutinefunction(method) else noted)

@@ -77,6 +77,7 @@ def _events(sock: Socket | None) -> int:
     """Return the poll events of a socket, following `tcp_poll` of Linux."""
     if sock is None:
         return _INVALID
+    sock.note_missed_packets()
     conditions = (
         (_READ, sock.readable),
         (_WRITE, sock.writable),

@@ -189,6 +189,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(self.time()))
         if not self._early_timers:
             self._reach_due_timers()
+        self.table.addressees.clear()
         self._unannounced = 0
         self._unannounced_timers.clear()
         self._stale_deadline = math.inf

@@ -7,7 +7,7 @@ import signal
 import socket
 import struct
 import sys
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from dataclasses import replace
@@ -24,7 +24,7 @@ Address = tuple[str, int]
 Method = TypeVar("Method", bound=Callable[..., Any])
 _MAX_DATAGRAM = 65_507
 _SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers of a real connection.
-_DATAGRAM_BUFFER_BYTES, _DATAGRAM_OVERHEAD_BYTES = 212_992, 1024  # the default of Linux, and its cost per datagram
+_DATAGRAM_BUFFER_BYTES, _DATAGRAM_OVERHEAD_BYTES = 212_992, 1024  # the default of Linux, and its least cost
 _EPHEMERAL_PORTS = range(32_768, 61_000)
 _DEFAULT_BACKLOG, _MAX_BACKLOG = 128, 4096  # those of Python and of Linux
 _SYN_RETRIES = 6  # Linux waits 1 s for the first, and twice as long for each further one.
@@ -88,6 +88,8 @@ class SocketTable:
         blocked_signals: the signal mask of its loop's thread.
         undecoded: whether a stream was closed in the middle of a message.
         free_descriptors: a heap of those of closed sockets.
+        addressees: the ends of connections, and the types and ports, to which it has sent on its own host in this step,
+            each with the buffer space that its datagrams take.
         early_timers: as in `Schedule`.
     """
 
@@ -102,6 +104,7 @@ class SocketTable:
         self.blocked_signals: set[int] = set()
         self.undecoded = False
         self.free_descriptors: list[int] = []
+        self.addressees: Counter[Socket | tuple[int, int]] = Counter()
 
     def require_current(self, what: str) -> None:
         """Refuse a live node's use of an object of this incarnation if that has ended. It would have no effect."""
@@ -281,6 +284,7 @@ class Socket:
         self._port = port
         self._ip = ip
         self._host.ports[self.type, port] = self
+        self.note_missed_packets()
 
     def _can_share_port(self, ip: str, other: "Socket") -> bool:
         """Return whether Linux would bind this socket to the address `ip` and the port of another one."""
@@ -323,6 +327,8 @@ class Socket:
         return len(data)
 
     def close(self) -> None:
+        del self._table.addressees[self]  # Only unread data changes how a connection closes, and its arrival is noted.
+        self.note_missed_packets()
         self._table.undecoded |= bool(self.unframed)
         self.release()
         if self._table.sockets.pop(self._descriptor, None) and not self._table.early_timers:
@@ -334,6 +340,21 @@ class Socket:
         self._released = True
         if self._host.ports.get((self.type, self._port)) is self:
             del self._host.ports[self.type, self._port]
+
+    def note_missed_packets(self) -> None:
+        """Note a use in the step that sent it a packet from its own host. Linux would have delivered that already."""
+        addressees, port = self._table.addressees, (self.type, self._port)
+        if self in addressees or (port in addressees and self._host.ports.get(port) is self):
+            note_corner("a packet to the sender's own host, which really arrives within the call")
+
+    def _address(self, target: Host, addressee: "Socket | tuple[int, int]", cost: int = 0) -> None:
+        if target is self._host:
+            self._table.addressees[addressee] += cost
+            if self._table.addressees[addressee] > _DATAGRAM_BUFFER_BYTES:  # Nothing can read during a step.
+                self._note_full_buffer(target)
+
+    def _note_full_buffer(self, target: Host) -> None:
+        self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
 
     def _handed_out(self) -> Self:
         """Take the lowest free descriptor, as POSIX requires, at the moment when the program receives the socket."""
@@ -400,6 +421,7 @@ class Socket:
         self._table.require_current("a socket")
         if self._descriptor < 0:
             raise os_error(errno.EBADF)
+        self.note_missed_packets()
         if flags and (others := int(flags) & ~int(supported | _HARMLESS_FLAGS)):
             escape(f"the socket flag {others:#x}")
 
@@ -449,14 +471,15 @@ class DatagramSocket(Socket):
             receiver = self._receiver(target, address)
             if receiver is not None and receiver._remote in (None, sender):
                 receiver._enqueue((packet, sender))
-                if receiver._add_unread(len(data) + _DATAGRAM_OVERHEAD_BYTES, _DATAGRAM_BUFFER_BYTES):
-                    self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
+                if receiver._add_unread(_buffer_cost(data), _DATAGRAM_BUFFER_BYTES):
+                    self._note_full_buffer(target)
             elif self._remote is not None and not self._released:
                 self._table.log.caveats.add(f"the ICMP error for a datagram from {self._host.name} to a closed port")
 
         if self._table.alive:
             self._table.log.traffic.add("udp")
             messages = self._table.log.message_sent(self._host, target, data)
+            self._address(target, (self.type, address[1]), _buffer_cost(data))
             self._network.send("udp", self._host, target, deliver, data=data, messages=messages)
         return len(data)
 
@@ -468,7 +491,7 @@ class DatagramSocket(Socket):
         packet, sender = self._inbox[0]
         if not flags & socket.MSG_PEEK:
             self._inbox.popleft()
-            self._unread_bytes -= len(packet.data) + _DATAGRAM_OVERHEAD_BYTES
+            self._unread_bytes -= _buffer_cost(packet.data)
             self._table.log.packet_read(packet)
         return packet.data[:size], sender
 
@@ -554,6 +577,7 @@ class StreamSocket(Socket):
         target, (self._ip, _), self._remote = self._route(address)
         self._connecting = True
         self._table.log.traffic.add("connect")
+        self._address(target, (self.type, address[1]))
         self.connection = self._send_syn(target, self._remote, 0).name
         raise os_error(errno.EINPROGRESS)
 
@@ -585,6 +609,7 @@ class StreamSocket(Socket):
             self.unframed += data
             self._table.log.traffic.add("tcp")
             messages = self._table.log.stream_written(self._host, target, self.unframed)
+            self._address(target, self._peer)
             self._network.send("tcp", self._host, target, self._peer._on_data, data=data, lane=self, messages=messages)
         return len(data)
 
@@ -655,6 +680,7 @@ class StreamSocket(Socket):
     def _send_end(self) -> None:
         if self._peer is not None and not self._write_closed:
             self._write_closed = True
+            self._address(self._peer._host, self._peer)
             self._network.send("control", self._host, self._peer._host, self._peer._on_end, lane=self)
 
     def _send_syn(self, target: Host, address: Address, retries: int) -> Packet:
@@ -692,6 +718,7 @@ class StreamSocket(Socket):
         if self._peer is not None and not self._was_reset:
             self._was_reset = True
             self._write_closed = True
+            self._address(self._peer._host, self._peer)
             self._network.send("control", self._host, self._peer._host, self._peer._on_reset, lane=self)
 
     def _on_data(self, packet: Packet) -> None:
@@ -720,6 +747,11 @@ class StreamSocket(Socket):
 
 for _kind in (DatagramSocket, StreamSocket):
     note_other_methods(_kind, socket.socket, SOCKET_METHODS, "socket")
+
+
+def _buffer_cost(datagram: bytes) -> int:
+    """Return the most bytes that a datagram takes in a receive buffer. Linux rounds up to a power of two."""
+    return 2 * len(datagram) + _DATAGRAM_OVERHEAD_BYTES
 
 
 def _require_address(address: Any) -> None:

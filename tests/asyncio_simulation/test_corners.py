@@ -1,13 +1,15 @@
 """A real loop does nothing that no schedule does, unless the result names the use of something outside the core."""
 
 import asyncio
+import select
 import selectors
 import signal
 import socket
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import asynccontextmanager, closing, suppress
+from inspect import iscoroutinefunction
 from random import Random
 
 import pytest
@@ -29,12 +31,12 @@ class FastLoop(asyncio.SelectorEventLoop):
         selector = selectors.DefaultSelector()
         poll = selector.select
 
-        def select(timeout):
+        def skip_wait(timeout):
             if not (events := poll(0)) and timeout:  # The kernel handles a loopback packet within the call.
                 self.now += timeout + 1e-4
             return events
 
-        selector.select = select
+        selector.select = skip_wait
         super().__init__(selector)
 
     def time(self):
@@ -169,6 +171,7 @@ async def raw_socket(loop):
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
     loop.add_reader(sock, loop.remove_reader, sock)
     sock.getblocking()
+    await loop.shutdown_asyncgens()
 
 
 @pytest.mark.second_tier
@@ -182,6 +185,7 @@ async def raw_socket(loop):
         (queued_job, "queued job"),
         (cancelled_job, "cancellation or resolution"),
         *((raw_socket, words) for words in ("socket options", "loop.add_reader()", "socket.getblocking()")),
+        (raw_socket, "loop.shutdown_asyncgens()"),
     ],
 )
 def test_a_pass_names_a_corner_once_with_its_place(program, words):
@@ -207,10 +211,89 @@ async def two_writes_to_a_closed_peer():
     return has_failed
 
 
-def test_a_pass_says_that_loopback_resets_come_sooner():
+async def listen_after_connect():
+    sock = socket.socket()
+    sock.bind(("127.0.0.1", 0))
+    client = asyncio.open_connection(*sock.getsockname())
+    server = asyncio.start_server(lambda _, writer: writer.close(), sock=sock)
+    connection, server = await asyncio.gather(client, server, return_exceptions=True)
+    server.close()
+    return isinstance(connection, ConnectionRefusedError)
+
+
+@asynccontextmanager
+async def unread_byte():
+    """Yield the two ends of a connection, the second of which has paused with a byte to read."""
+    accepted = asyncio.Queue()
+    async with await asyncio.start_server(lambda *end: accepted.put_nowait(end), "127.0.0.1", 0) as server:
+        _, near = await asyncio.open_connection(*server.sockets[0].getsockname())
+        reader, far = await accepted.get()
+        near.write(b"0")
+        await reader.read(1)
+        far.transport.pause_reading()
+        near.write(b"1")
+        await asyncio.sleep(0.002)
+        with closing(near), closing(far):
+            yield near, reader, far
+
+
+async def write_before_a_read():
+    async with unread_byte() as (near, reader, far):
+        far.transport.resume_reading()
+        asyncio.get_running_loop().call_soon(near.write, b"2")
+        return await reader.read(2) == b"12"
+
+
+async def shutdown_after_a_reset():
+    async with unread_byte() as (near, _, far):
+        far.close()
+        await asyncio.sleep(0)
+        with suppress(OSError):
+            near.write_eof()
+            return False
+        return True
+
+
+async def select_after_a_write():
+    async with unread_byte() as (near, _, far):
+        far.write(b"x")
+        return bool(select.select([near.get_extra_info("socket")], [], [], 0)[0])
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    "program",
+    [
+        two_writes_to_a_closed_peer,
+        listen_after_connect,
+        write_before_a_read,
+        shutdown_after_a_reset,
+        select_after_a_write,
+    ],
+)
+def test_a_pass_says_that_loopback_packets_come_sooner(program):
     async def main(node):
-        assert not await two_writes_to_a_closed_peer()
+        assert not await program()
         await asyncio.sleep(1)
 
-    assert asyncio.run(two_writes_to_a_closed_peer())
-    assert "within the call" in str(explore_node(main, samples=0))
+    assert asyncio.run(program())
+    words = "a reset that comes" if program is two_writes_to_a_closed_peer else "really arrives"
+    assert f"{words} within the call" in str(explore_node(main, bound=0, samples=0))
+
+
+def test_a_pass_says_that_large_datagrams_cost_twice_their_size():
+    async def main(node):
+        loop = asyncio.get_running_loop()
+        end, _ = await loop.create_datagram_endpoint(asyncio.DatagramProtocol, local_addr=(node.ip, 0))
+        for _ in range(20):  # Linux keeps 12.
+            end.sendto(bytes(8000), end.get_extra_info("sockname"))
+        await asyncio.sleep(1)
+
+    assert "a full receive buffer" in str(explore_node(main, bound=0, samples=0))
+
+
+def test_a_noted_coroutine_method_is_still_one():
+    async def main(node):
+        assert iscoroutinefunction(asyncio.get_running_loop().sock_connect)
+
+    explore_node(main, samples=0)
