@@ -35,6 +35,13 @@ _DETAIL = KeywordPattern(
     rf"{_FIELD_START}(?:lc{ASSIGNED}\d|(?:vc|vv|hlc){ASSIGNED}[\[{{]|vars\.\w++ ?="
     rf"|call{ASSIGNED}\d.{{0,500}}\breturn{ASSIGNED}\d)",
 )
+# Later roles of a node may take the term of such an event.
+_TERM_EVENT = KeywordPattern(
+    ["term", "role", "state"],
+    rf"term{ASSIGNED}\d|(?:role|state){ASSIGNED}.{{0,500}}(?:epoch|view|ballot){ASSIGNED}\d"
+    rf"|(?:epoch|view|ballot){ASSIGNED}\d.{{0,500}}(?:role|state){ASSIGNED}",
+    re.IGNORECASE,
+)
 _ACTION = KeywordPattern(["action"], r"""(?<![\w.-])action(?: ?=|["']:) *+["']?\w++(?!=)""")
 # The keys of a step. Prose uses some of them too.
 STEP_KEY = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|["']: ?)""")
@@ -214,7 +221,7 @@ class SkippedLines:
         """Report an event in a line that a container runtime or a collector has split, wherever the cut is."""
         previous = self._previous_parts.pop(writer, "")
         joined = previous + text
-        if (is_continued or previous) and may_hold_event(self.translated(joined)):
+        if (is_continued or previous) and (may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined)):
             self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
         elif is_continued:  # one report is enough
             self._previous_parts[writer] = joined[-_MAX_OVERLAP:]

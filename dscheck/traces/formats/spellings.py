@@ -66,7 +66,7 @@ class Spellings:
         if "kind" in native or "f" in native:
             whole = _VALUE.findall(str(cells[TEXT])) if TEXT in cells else [cells.get("value")]
             if len(whole) == 1 and whole[0] is not None:
-                self.problem(_ANY_TEXT, frozen(native.get("value")), str(whole[0]), place)
+                self.problem(_ANY_TEXT, frozen(native.get("value", native.get("result"))), str(whole[0]), place)
             if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):
                 self.problem(_ANY_TEXT, ("key", frozen(native.get("key"))), key[1], place)
         for field, noun in _TYPED_FIELDS.items():

@@ -59,7 +59,8 @@ def _full_match(expression: re.Pattern[str], line: str) -> re.Match[str] | None:
 def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
     """Return whether a line has a second match, after the first one or after a carriage return."""
     line = match.string
-    if searches and match.re.search(line, max(1, match.end()), match.end() + _SEARCH_LENGTH):
+    starts = range(max(1, match.end()), len(line), _SEARCH_LENGTH // 2)
+    if searches and any(match.re.search(line, start, start + _SEARCH_LENGTH) for start in starts):
         return True
     return "\r" in line and any(_full_match(match.re, part) for part in line.strip().split("\r")[1:])
 
@@ -86,6 +87,7 @@ def _records(
         skipped.watch_for_loss(number, line)
         if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
             matches = _full_match(expression, line) if reads_events else detect and has_role(reader.mapping, text)
+            matches = matches or (reads_events and searches and expression.search(line[:_SEARCH_LENGTH]))
             skipped.add_stack_trace(number, text, matches=bool(matches))
         elif match := expression.search(line) if searches else _full_match(expression, line):
             if reads_events and _matches_again(match, searches=searches):

@@ -23,6 +23,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
 from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.formats.service_logs.unread_times import beside_time
+from dscheck.traces.formats.skipped_lines import ASSIGNED
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import listed
@@ -95,6 +96,11 @@ class Ambiguities:
                 ):
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
                 if self._is_partial and key not in LEVEL_KEYS:
+                    self._repeated_keys[key] = None
+            if self._is_partial and ("vc" in logged or "vv" in logged):
+                self._repeated_keys |= dict.fromkeys(_repeated_entries(logged))
+            for key in sorted(logged.nulls) if logged.nulls else ():
+                if key in self._value_keys or key.startswith(SPEC_VALUES):
                     self._repeated_keys[key] = None
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"
@@ -215,6 +221,12 @@ class Ambiguities:
 
 def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
     return [path for rule in mapping.rules if rule.name in fields for path in rule.paths]
+
+
+def _repeated_entries(logged: Mapping[str, Any]) -> list[str]:
+    """Return the keys such as `vc.a` whose entry the whole vector has too."""
+    entries = (key for key in logged if key.startswith(("vc.", "vv.")) and key[:2] in logged)
+    return [key for key in entries if re.search(rf"(?<!\w){re.escape(key[3:])}{ASSIGNED}", str(logged[key[:2]]))]
 
 
 def _qualifies(key: str, native: Mapping[str, Any]) -> bool:

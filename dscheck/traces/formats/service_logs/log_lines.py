@@ -8,14 +8,14 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 import ast
 import re
 import warnings
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from functools import cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
-from dscheck.traces.formats.skipped_lines import resembles_event
+from dscheck.traces.formats.skipped_lines import may_hold_event, resembles_event
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -51,13 +51,15 @@ _LABEL = lazy_pattern(r"(?<![\w.-])([\w.]++) ?(?:=>|[=:]) *+\Z")
 _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
+_PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
 _TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _STACK_LINE = lazy_pattern(
     r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
     r"|During handling of the above exception|The above exception was the direct cause"
 )
-_CASE_SENSITIVE = frozenset({"node", "lock", "key", "value", "result", "group"})
+_NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
+_CASELESS_KEY = lazy_pattern(r"(?:new|raft)?[_.-]?(?:role|state)|kind|hold|f|action|level", re.IGNORECASE)
 _STREAMS = ("stdout", "stderr")
 _MAX_DATES = 4  # in one line, to keep the time linear; the rest of further ones counts as prose
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
@@ -68,6 +70,7 @@ class LogRecord(dict[str, Any]):
 
     Attributes:
         conflicts: two of the values of each key that has several.
+        nulls: the keys that have a null beside the value that was kept.
         following: for each key of a `key=value` pair, the words that may be the rest of its value.
         repeated: the keys of several pairs, even if their values are equal.
         line: the text of the record, unless all of it is an object.
@@ -79,6 +82,7 @@ class LogRecord(dict[str, Any]):
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
     following: Mapping[str, str] = NOTHING
+    nulls: frozenset[str] = frozenset()
     repeated: Container[str] = ()
     line = ""
     own_time = ""
@@ -89,15 +93,17 @@ class LogRecord(dict[str, Any]):
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
         earlier = self.get(key)
-        fold: Callable[[str], str] = str if key.lower() in _CASE_SENSITIVE else str.lower
-        if earlier is not None and value is not None and fold(str(earlier)) != fold(str(value)):
+        if earlier is None or value is None:
+            if key in self and earlier is not value:
+                self.nulls |= {key}
+        elif earlier is not value and _comparable(key, earlier) != _comparable(key, value):
             self.conflicts = self.conflicts or {}
             self.conflicts[key] = (earlier, value)
         self[key] = earlier if value is None else value
 
     def add_default(self, key: str, value: Any) -> None:
         """Like `add`, but the earlier value wins."""
-        own = self.get(key)
+        own = self.get(key, value)
         self[key] = value
         self.add(key, own)
 
@@ -106,10 +112,14 @@ class LogRecord(dict[str, Any]):
 
         The innermost value is the current one. An inner `node` may be a peer, though, so it stays a conflict.
         """
-        if self.get(key) is None:
+        if key not in self or (self[key] is None and not _DATA_KEY.fullmatch(key)):  # Null may be a result.
             self[key] = value
         elif key.lower().startswith("node"):
             self.add_default(key, value)
+
+
+def _comparable(key: str, value: Any) -> str:
+    return str(value).lower() if isinstance(value, bool) or _CASELESS_KEY.fullmatch(key) else str(value)
 
 
 class TextRecord(LogRecord):
@@ -171,7 +181,8 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
 
 def additions_to(envelope: Mapping[str, Any]) -> dict[str, Any]:
     """Return the members of an envelope other than its line, its time and the name of its stream."""
-    return {key: value for key, value in envelope.items() if key not in ("log", "time") and value not in _STREAMS}
+    streams = [key for key in ("stream", "source") if envelope.get(key) in _STREAMS]
+    return {key: value for key, value in envelope.items() if key not in ("log", "time", *streams)}
 
 
 def fields_beside_line(envelope: Mapping[str, Any]) -> dict[str, Any]:
@@ -215,7 +226,9 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         if label and record.keys().isdisjoint((label[1], "value")):
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
-        record.following, record.repeated, record.prose = before.following, before.repeated, before.prose
+        record.following, record.repeated = before.following, before.repeated
+        record.nulls |= before.nulls
+        record.prose = (*before.prose, *record.prose)
         for key, value in before.items():
             record.add_default(key, value)
         return record
@@ -249,7 +262,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         else:
             record[key] = value
             following[key] = words
-            date = words and key.lower() not in _CASE_SENSITIVE and _timestamp().match(f"{value} {words} ")
+            date = words and key.lower() not in _NEVER_DATES and _timestamp().match(f"{value} {words} ")
             if date and len(date[1]) > len(str(value)):
                 record[key] = date[1]  # an unquoted date has spaces before its time or its zone
                 rests_of_dates.append(date[1][len(str(value)) :])
@@ -314,9 +327,12 @@ def _object(text: str) -> LogRecord | None:
             value = ast.literal_eval(tree)
     except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
         return None
-    if not isinstance(tree, ast.Dict):
+    # Python takes the rest of a line after `#` for a comment, but rsyslog writes a line end as `#012`.
+    comment = "".join(_PYTHON_COMMENT.findall(text)) if "#" in text else ""
+    if not isinstance(tree, ast.Dict) or may_hold_event(comment):
         return None
     record = LogRecord({str(key): encode(item) for key, item in value.items()})
+    record.prose = (comment,) if comment else ()
     if len(value) < len(tree.keys):
         for key, item in zip(tree.keys, tree.values, strict=True):
             record.add(str(key and ast.literal_eval(key)), encode(ast.literal_eval(item)))

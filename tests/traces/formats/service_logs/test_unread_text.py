@@ -143,3 +143,62 @@ def test_rotation_with_one_writer_names_it_like_the_others(tmp_path, writer, old
     (tmp_path / "app.log.1").write_text(f"10:00:01 {writer}1 {older[0]}\n10:00:02 {writer}2 {older[1]}\n")
     (tmp_path / "app.log").write_text(f"10:00:03 {writer}1 {newer}\n")
     assert dscheck.verify(tmp_path).traces[0].outcome == expected
+
+
+FOLLOWER = "{'node': 'c', 'role': 'follower', 'term': 1}"
+SPLIT_TERM = ("F node=a role=leader term=12", "P node=b role=candidate term=1", "F 2", "F node=b role=leader")
+READ = (*RUNS[3], "node=b kind=invoke f=read")
+
+
+def beside_line(**fields):
+    return json.dumps({"log": "hi\n", "stream": "stdout", **fields})
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ([*RUNS[0], f"INFO {FOLLOWER}#012{{'node': 'b', 'role': 'leader', 'term': 1}}"], "unknown"),
+        ([*RUNS[0], f"{FOLLOWER} # node=b role=leader term=1", "ready"], "unknown"),
+        ([READ[2], beside_line(node="b", kind="ok", value="stdout"), *RUNS[3]], "rejected"),
+        ([*RUNS[0], "{'node': 'c', 'role': 'follower' # x\r} #{'node': 'b', 'role': 'leader'}", "ready"], "unknown"),
+        ([*RUNS[0], "{'node': 'b', 'x': \"it's #1\", 'role': 'leader', 'term': 1}"], "rejected"),
+        ([f"2025-03-14T10:00:01Z stdout {part}" for part in SPLIT_TERM], "unknown"),
+        ([f"2025-03-14T10:00:01Z stdout {part}".replace("term", "epoch") for part in SPLIT_TERM], "unknown"),
+        ([*READ, "get{value=1}: node=b kind=ok value=None"], "rejected"),
+        ([*READ, '{"node":"b","kind":"ok","value":null,"span":{"name":"get","value":1}}'], "rejected"),
+        ([*READ, "get{value=1}: node=b kind=ok"], "accepted"),
+        ([RUNS[2][0].replace("=1", "=m"), "node=b kind=recv msg_id=M msg_id=m"], "unknown"),
+        (["node_id=a role=leader term=1", "node_id=A node_id=a role=leader term=1", "node_id=b role=x"], "unknown"),
+        ([*RUNS[0], 'node=b role=FOLLOWER vars.up=true {"role":"follower","vars.up":true}'], "accepted"),
+    ],
+)
+def test_part_of_a_line_does_not_replace_another(verified, lines, expected):
+    assert verified(lines).outcome == expected
+
+
+@pytest.mark.parametrize(
+    ("lines", "statement"),
+    [
+        ([*RUNS[0], f"INFO {FOLLOWER} # b rules"], "'# b rules'"),
+        ([*RUNS[0], f"{FOLLOWER} # b rules"], "'# b rules'"),
+        ([*READ, "node=b kind=ok value=1 value=None"], "two values to `value`"),
+        ([*READ, "{'node': 'b', 'kind': 'ok', 'value': 1, 'value': None}"], "two values to `value`"),
+        ([*READ, 'value=1 {"node":"b","kind":"ok","value":null}'], "two values to `value`"),
+        ([*READ, '{"node":"b","kind":"ok","value":null,"fields":{"value":1}}'], "two values to `value`"),
+        (['node=a vc={"a":1}', 'node=a vc={"a":0} vc.a=2'], "`vc.a`"),
+    ],
+)
+def test_acceptance_states_the_part_that_it_ignores(verified, lines, statement):
+    result = verified(lines)
+    assert result.outcome == "accepted"
+    assert statement in str([*result.notes, *result.assumptions])
+
+
+def test_second_match_of_a_pattern_is_found_at_any_distance(tmp_path):
+    path = write(tmp_path, ["x: a leader 1", f"x: c follower 1 {'-' * 4990} b leader 1"])
+    assert dscheck.verify(path, pattern=r"(?<node>\w+) (?<role>\w+) (?<term>\d+)").traces[0].outcome == "unknown"
+
+
+def test_different_results_of_whole_operations_are_not_called_equal(verified):
+    steps = ("f=read result=None call=1 return=2", "f=write value=1 call=3 return=4", "f=read result=1 call=5 return=6")
+    assert "assumed to be equal" not in str(verified([f"node=a {step}" for step in steps]).notes)
