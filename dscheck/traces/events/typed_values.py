@@ -35,6 +35,7 @@ from dscheck.traces.events.recorded_values import plain
 MAX_VALUES = 1_000  # the largest number of matches that are enumerated for one recorded value
 
 _NOTHING = frozenset({"none", "None", "null", "nil", ""})
+_EMPTY: tuple[object, ...] = (None, "", {}, [], ())  # how a variant without a payload is written
 _VARIANT = re.compile(r"([A-Za-z_]\w*)\((.*)\)", re.DOTALL)
 _Fields = tuple[tuple[str, Domain], ...]
 
@@ -97,13 +98,11 @@ class TypedValues:
                 pair = domains.Tuple((key, inner))
                 return _paired(_pairs(recorded), value, lambda part, item: self.agrees(part, item, pair))
             case domains.Record(name, fields):
-                parts = _fields(recorded, name, fields)
-                if parts is not None and parts is not recorded:
-                    self._report_other_keys(recorded, name)
+                parts = self._fields(recorded, name, fields)
                 return parts is not None and self._some_fields(parts, value, fields)
             case domains.Message():
                 kind = domain.kind(value[0])
-                parts = _fields(recorded, kind.name, kind.fields) if isinstance(recorded, Mapping) else None
+                parts = self._fields(recorded, kind.name, kind.fields) if isinstance(recorded, Mapping) else None
                 return parts is not None and self._some_fields(parts, value[1:], kind.fields)
             case _:
                 assert_never(domain)
@@ -137,6 +136,20 @@ class TypedValues:
         self._report_other_keys(recorded, "Some")
         return self.agrees(some[0], value, inner)
 
+    def _fields(self, recorded: Any, name: str, fields: _Fields) -> Mapping[str, Any] | None:
+        """Return the recorded fields of a record by name, or None if the value is not such a record."""
+        names = [field for field, _ in fields]
+        if not isinstance(recorded, Mapping):
+            parts = _in_order(recorded)
+            return dict(zip(names, parts, strict=True)) if parts is not None and len(parts) == len(names) else None
+        if recorded.keys() <= set(names):
+            return recorded
+        inside = _variant(recorded, name)
+        unwrapped = None if inside is None else self._fields(inside[0], name, fields)
+        if unwrapped is not None:
+            self._report_other_keys(recorded, name)
+        return unwrapped
+
     def _report_other_keys(self, recorded: Any, name: str) -> None:
         """Report the keys that a variant has beside its tag and its payload."""
         if self.report_unread and isinstance(recorded, Mapping) and recorded.keys() > {"tag", "value"}:
@@ -147,8 +160,10 @@ class TypedValues:
         variant = _variant(recorded, name)
         if variant is None:
             return False
-        has_fields = isinstance(recorded, Mapping) and not recorded.keys() <= {"tag", "value", name}
-        if self.report_unread is not None and (has_fields or variant[0] not in (None, "", {}, [], ())):
+        has_fields = isinstance(recorded, Mapping) and any(
+            key not in ("tag", "value") and (key != name or entry not in _EMPTY) for key, entry in recorded.items()
+        )
+        if self.report_unread is not None and (has_fields or variant[0] not in _EMPTY):
             self.report_unread(f"the payload of `{name}`")
         return True
 
@@ -203,7 +218,7 @@ class TypedValues:
             case domains.Tuple(items):
                 return self._all_of(_in_order(recorded), items)
             case domains.Record(name, fields):
-                parts = _fields(recorded, name, fields)
+                parts = self._fields(recorded, name, fields)
                 if parts is None or len(parts) < len(fields):
                     return None
                 return self._all_of([parts[field] for field, _ in fields], [of for _, of in fields])
@@ -292,18 +307,6 @@ def _items(recorded: Any) -> Sequence[Any] | None:
 
 def _pairs(recorded: Any) -> Sequence[Any] | None:
     return tuple(recorded.items()) if isinstance(recorded, Mapping) else _items(recorded)
-
-
-def _fields(recorded: Any, name: str, fields: _Fields) -> Mapping[str, Any] | None:
-    """Return the recorded fields of a record by name, or None if the value is not such a record."""
-    names = [field for field, _ in fields]
-    if isinstance(recorded, Mapping):
-        if recorded.keys() <= set(names):
-            return recorded
-        inside = _variant(recorded, name)
-        return None if inside is None else _fields(inside[0], name, fields)
-    parts = _in_order(recorded)
-    return dict(zip(names, parts, strict=True)) if parts is not None and len(parts) == len(names) else None
 
 
 def _integer(recorded: Any) -> int | None:

@@ -710,3 +710,33 @@ def test_two_names_in_values_are_not_silently_one_process(result: str, is_said: 
 def test_options_of_conformance_are_reported_as_unused_by_a_model(options, tmp_path):
     report = verified(tmp_path, ONCE, WRITES[:1], {}, model="m.dsc", **options)[1]
     assert ("--hidden and --ignore" in report) is bool(options)
+
+
+VARIANTS = """protocol Variants
+record Pair(a: 0..3, b: 0..3)
+process Box:
+    var status: fine | broken = fine
+    var held: 0..3? = none
+    action look(result in {status}):
+        pass
+    action peek(result in {held}):
+        pass
+    action both(result in {Pair(1, 2)}):
+        pass
+"""
+
+
+@pytest.mark.parametrize(
+    ("function", "result", "outcome"),
+    [
+        ("look", {"tag": "fine", "fine": False}, UNKNOWN),
+        ("look", {"tag": "fine", "fine": None}, ACCEPTED),
+        ("peek", {"tag": "None", "None": 2}, UNKNOWN),
+        ("both", {"Pair": {"tag": "Pair", "value": [1, 2], "a": 3}}, UNKNOWN),
+        ("both", {"Pair": {"tag": "Pair", "value": [1, 2]}}, ACCEPTED),
+    ],
+)
+def test_no_part_of_a_variant_is_dropped(function: str, result: Any, outcome: TraceOutcome) -> None:
+    found = check(sequential_trace(("a", function, None, result)), object_name=made(VARIANTS).object({}))
+    assert found.outcome is outcome
+    assert ("the spec lacks" in found.reason) is (outcome is UNKNOWN)
