@@ -92,11 +92,10 @@ def check_versions(
     for index, event in versioned.items():
         if event.key is None and index in send_of:  # A delivery need not repeat the key.
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
-        elif index in invocations:
-            versioned[index] = _completion(event, columns.events[invocations[index]])
     for end, call in invocations.items():
-        if call in versioned and not (marks[0][end] or marks[1][end]):
-            versioned[call] = _completed(versioned[call], columns.events[end])
+        if call in versioned or end in versioned:
+            ends = zip((call, end), _ends(columns.events[call], columns.events[end]), strict=True)
+            versioned |= {index: event for index, event in ends if index in versioned}
     unversioned = np.flatnonzero(is_named_write & ~failed & ~at_either_end(marks[0] | marks[1]))
     incomplete = {frozen(columns.events[index].key) for index in unversioned.tolist()}
     tracker = _Versions(columns, versioned, send_of, invocations, incomplete, gaps=gaps)
@@ -163,7 +162,7 @@ class _Versions:
         self._by_dot: dict[tuple[_Key, Dot], int] = {}
         self._by_vector: dict[tuple[_Key, frozenset[tuple[str, int]]], int] = {}
         self._numbers: dict[tuple[_Key, str], list[tuple[int, int]]] = {}  # each replica's (number, event index)
-        self._unassigned: dict[int, dict[str, int]] = {}  # the new entries of the writes that have several
+        self._new: dict[int, dict[str, int]] = {}  # the new entries of each write without a dot
         self._written: set[_Key] = set()
         self._plainly_written: set[_Key] = set()  # the keys that have a write with neither a dot nor a context
         self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
@@ -192,26 +191,41 @@ class _Versions:
                     self._plainly_written.add(key)
                 base = seen if event.context is None else event.context
                 new = {node: number for node, number in (event.version or {}).items() if number > base.get(node, 0)}
-                replicas = {event.node} & new.keys() or new.keys()  # a client may write on behalf of a replica
-                if len(replicas) == 1:
-                    (node,) = replicas
-                    self._numbers.setdefault((key, node), []).append((new[node], index))
-                else:
-                    self._unassigned[index] = new
+                call = self._invocations.get(index, -1)
+                if kept := dict(self._new.get(call, {}).items() & (event.version or {}).items()):
+                    del self._new[call]  # The two ends of a write account for one entry together.
+                self._new[index] = dict(sorted(kept.items())) | new
         self.learn(event.node, event)
 
     def assign_replicas(self) -> None:
-        """Let a write with several new entries account for one that no other write does. Lower ones choose first."""
+        """Let each write without a dot account for one new entry, by preference that of its node.
+
+        Of several others, it takes one that no other write does. Lower vectors choose first.
+        """
         made = {(*replica, number) for replica, writes in self._numbers.items() for number, _ in writes}
-        for index in sorted(self._unassigned, key=lambda at: sum((self._events[at].version or {}).values())):
+
+        def account(index: int, key: _Key, node: str) -> None:
+            number, call = self._new[index][node], self._invocations.get(index, index)
+            is_called = call in self._is_write and (self._events[call].version or {}).get(node) == number
+            made.add((key, node, number))
+            self._numbers.setdefault((key, node), []).append((number, call if is_called else index))
+            self._by_entry[key, (node, number)] = max(index, self._by_entry.get((key, (node, number)), index))
+
+        unassigned = []
+        for index, new in self._new.items():
+            event = self._events[index]
+            replicas = {event.node} & new.keys() or new.keys()  # a client may write on behalf of a replica
+            if len(replicas) == 1:
+                account(index, frozen(event.key), *replicas)
+            else:
+                unassigned.append(index)
+        for index in sorted(unassigned, key=lambda at: sum((self._events[at].version or {}).values())):
             key = frozen(self._events[index].key)
-            for node, number in [entry for entry in self._unassigned[index].items() if (key, *entry) not in made][:1]:
-                made.add((key, node, number))
-                self._numbers.setdefault((key, node), []).append((number, index))
+            for node, _ in [entry for entry in self._new[index].items() if (key, *entry) not in made][:1]:
+                account(index, key, node)
         for (key, node), writes in self._numbers.items():
             writes.sort()
             self._last_writes[key, node] = list(self._last_of_each_writer(writes))
-            self._by_entry |= {(key, (node, number)): at for number, at in writes if self._events[at].dot is None}
 
     def find_missing_writes(self, in_program_order: Iterable[int]) -> None:
         """With gaps, collect what the trace says about the contexts of the writes that it lacks.
@@ -302,7 +316,7 @@ class _Versions:
                 arriving = []
             if complete and not write and version and any(at_most(version, entry) for entry in stored):
                 # The delivery's own version is kept. It brings nothing that was not sent.
-                arriving = arriving if _is_known(version, [entry for entry, _ in seen]) else []
+                arriving = arriving if self._is_known(key, version, [entry for entry, _ in seen]) else []
             unrecorded = [one.dot for one in stored if one.dot and (key, one.dot) in self._ceilings]
             fault = sibling_fault(
                 replace(event, dot=None, version=None) if _returns_context(event) else event,
@@ -337,6 +351,19 @@ class _Versions:
                 _include(seen, version, event, partial(self._as_written, key))
         self._learn_contexts(event.node, key, () if version is None else (version,), event)
         return None
+
+    def _is_known(self, key: _Key, version: Version, parts: Sequence[Version]) -> bool:
+        """Return whether some versions together include the dot of another or, if it has none, all its writes."""
+
+        def writes() -> Iterator[Dot]:
+            for node, count in _entries(version.vector):
+                yield node, count
+                numbers = self._numbers.get((key, node), [])
+                read = max(part.vector.get(node, 0) for part in parts)
+                start, stop = (bisect_right(numbers, (number, len(self._row))) for number in (read, count))
+                yield from ((node, numbers[at][0]) for at in range(start, stop))
+
+        return all(any(part.knows(write) for part in parts) for write in ([version.dot] if version.dot else writes()))
 
     def _summarises(self, version: Version | None, parts: Sequence[Version], key: _Key) -> bool:
         """Return whether a plain vector is only the merge of several versions, and not that of a write."""
@@ -539,19 +566,25 @@ class _Versions:
             yield tuple(last.values())
 
 
-def _completed(end: Event, other: Event) -> Event:
-    """Give one end of an operation the function, the key and, for a write, the context that only the other records."""
-    event = replace(end, function=end.function or other.function, key=other.key if end.key is None else end.key)
-    return replace(event, context=other.context) if event.context is None and _is_write(event, {}) else event
-
-
-def _completion(end: Event, call: Event) -> Event:
-    """Apply `_completed` to a completion. If both ends of a write record a context, its writer had read both."""
-    event = _completed(end, call)
-    if end.context is None or call.context is None or not _is_write(event, {}):
-        return event
-    greater = {node: number for node, number in call.context.items() if number > end.context.get(node, 0)}
-    return replace(event, context={**end.context, **greater})
+def _ends(call: Event, end: Event) -> tuple[Event, Event]:
+    """Give each end of an operation the function, the key and, for a write, the dot and the context of the other."""
+    call, end = (
+        replace(one, function=one.function or other.function, key=other.key if one.key is None else one.key)
+        for one, other in ((call, end), (end, call))
+    )
+    context = call.context if end.context is None else end.context
+    if call.context is not None and end.context is not None:  # The writer had read both.
+        context = {**end.context, **{node: n for node, n in call.context.items() if n > end.context.get(node, 0)}}
+    version = _version(call)
+    if end.version is not None and call.dot is not None and _is_write(call, {}):
+        end = replace(end, dot=end.dot or call.dot)
+    if _is_write(end, {}):
+        end = replace(end, context=context)
+    if end.version is None and version is not None and (end.dot is None or version.knows(end.dot)):
+        is_returned = call.context is not None and at_most(version, Version(end.context or {}))
+        written = replace(call, context=call.context if is_returned else context, dot=call.dot or end.dot)
+        call = written if _is_write(written, {}) else call
+    return call, end
 
 
 def _adds_context(later: Event, earlier: Event) -> bool:
@@ -567,15 +600,14 @@ def _include(
     as_written: Callable[[Version], Version] = lambda version: version,
 ) -> None:
     """Add a version unless another includes it, and drop those that it supersedes."""
-    if not any(at_most(version, as_written(other)) for other, _ in maximal_versions):
-        written = as_written(version)
-        maximal_versions[:] = [*(pair for pair in maximal_versions if not at_most(pair[0], written)), (version, cause)]
 
+    def covers(upper: Version, lower: Version) -> bool:
+        if upper.dot == lower.dot:
+            return at_most(Version(lower.vector), Version(upper.vector))
+        return is_kept(lower, as_written(upper))
 
-def _is_known(version: Version, parts: Sequence[Version]) -> bool:
-    """Return whether some versions together include the dot of another or, if it has none, all its writes."""
-    writes = [version.dot] if version.dot else version.vector.items()
-    return all(any(part.knows(write) for part in parts) for write in writes if write[1])
+    if not any(covers(other, version) for other, _ in maximal_versions):
+        maximal_versions[:] = [*(pair for pair in maximal_versions if not covers(version, pair[0])), (version, cause)]
 
 
 def _version(event: Event) -> Version | None:
@@ -654,9 +686,11 @@ def _names_a_read(function: str | None) -> bool:
     return (function or "").lstrip(":").casefold() in _READS
 
 
-def unknown_functions(events: Sequence[Event]) -> list[str]:
+def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -> list[str]:
     """Return the names in `f` of versioned events that denote neither a write nor a read. They are taken for reads."""
     marked = (marks_of(events, "version") | marks_of(events, "dot")) & ~kinds_of(events, ("send", "recv"))
+    completions, calls = list(invocations), list(invocations.values())
+    marked[calls] = marked[completions] = marked[calls] | marked[completions]
     names = {name.lstrip(":") for name in set(compress(column_of(events, "function"), marked)) if name}
     return sorted(name for name in names if name.casefold() not in WRITES | _READS)
 

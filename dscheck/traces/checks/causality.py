@@ -215,7 +215,7 @@ def _clock_fault(
             return fault
     if "versions" in counts and isinstance(order := happens_before(trace), NoOrder) and not order.cycle:
         raise TableTooLarge(order.reason)
-    if "versions" in counts and (names := unknown_functions(trace.events)):
+    if "versions" in counts and (names := unknown_functions(trace.events, _invocations(trace))):
         summary.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names
     if "versions" in counts and (keyless := _versions_without_key(trace)):

@@ -111,7 +111,53 @@ GREATER = {"dot": A1, "vv": BOTH, "vv_context": {}}
 LACKS_B = put("c", vv={"a": 1, "c": 1})
 MERGED = {"node": "c", "f": "get", "vv": BOTH}
 CALLED = [*CONCURRENT, put("c", C1, kind="invoke")]
+BOTH_STORED = stores(A1, C1) | {"node": "q"}
+AFTER_A, FOREIGN = {"a": 1, "c": 1}, {"vv": {"a": 1, "b": 1}, "vv_context": {}}
+
+
+def operation(call, end):
+    return [put("c", kind="invoke") | call, put("c", kind="ok") | end]
+
+
 CASES = {
+    "the dot comes first": ([*CONCURRENT, *operation({"dot": C1}, {"vv": AFTER_A}), BOTH_STORED], "rejected"),
+    "the dot comes last": ([*CONCURRENT, *operation({"vv": AFTER_A}, {"dot": C1}), BOTH_STORED], "rejected"),
+    "that write is concurrent": ([*CONCURRENT, *operation({"dot": C1}, {"vv": {"c": 1}}), BOTH_STORED], "accepted"),
+    "the context grows": (
+        [*CONCURRENT, *operation({"dot": C1, "vv_context": {}}, {"vv_context": {"a": 1}}), BOTH_STORED],
+        "rejected",
+    ),
+    "it is returned": (operation({"dot": C1, "vv_context": {}}, {"vv_context": {"c": 1}}), "accepted"),
+    "the vector lacks it": (
+        [*CONCURRENT, *operation({"vv": {"c": 1}}, {"dot": C1, "vv_context": {"a": 1}})],
+        "rejected",
+    ),
+    "each end adds an entry": (operation({"vv": {"c": 1}}, {"vv": AFTER_A}), "rejected"),
+    "both add the same two": (operation(FOREIGN, FOREIGN), "rejected"),
+    "one of them is written": ([put("a", A1), *operation(FOREIGN, FOREIGN)], "accepted"),
+    "the vector grows": ([*CONCURRENT, *operation({"vv": {"c": 1}}, {"vv": AFTER_A}), BOTH_STORED], "rejected"),
+    "only the completion adds an entry": (
+        [*CONCURRENT, stores(A1), *operation({"vv": BOTH}, {"vv": BOTH | {"c": 1}})],
+        "accepted",
+    ),
+    "the key comes last": ([put("c", A1, key="x"), *operation({"dot": A1}, {"key": "x", "dot": C1})], "rejected"),
+    "the function comes last": (
+        [put("a", A1), *operation({"f": None, "dot": B1}, {"f": "get", "dot": B1})],
+        "rejected",
+    ),
+    "a read vector hides a context": (
+        [*PLAIN, MERGED | {"vv": {"b": 1}}, SEND | {"dot": B1}, DELIVERY, stores({"b": 1})],
+        "rejected",
+    ),
+    "a stored dot hides a sent vector": ([*CONCURRENT, stores(A1), *RELAYED, stores({"a": 1})], "rejected"),
+    "a delivery adds an earlier dot": (
+        [put("a", A1), put("a", A2), SEND | {"dot": A2}, DELIVERY | {"vv": {"a": 2}, "siblings": [{"a": 2}]}],
+        "rejected",
+    ),
+    "that number was skipped": (
+        [put("a", A2), SEND | {"dot": A2}, DELIVERY | {"vv": {"a": 2}, "siblings": [{"a": 2}]}],
+        "accepted",
+    ),
     "a write lacks a vector that was read": ([*CONCURRENT, get(vv=BOTH, siblings=[A1]), LACKS_B], "rejected"),
     "or one that was stored": ([put("b", B1), put("c", **GREATER), LACKS_B], "rejected"),
     "or one that was received": ([*CONCURRENT, SEND | GREATER, DELIVERY, LACKS_B], "rejected"),
@@ -167,6 +213,7 @@ def test_a_dot_has_the_context_of_its_write(events, outcome):
     [
         ([put("a", A2, vv={"a": 5})], "`vv` exceeds the dot of 1 write, first at records:2"),
         ([put("a", A1, kind="invoke"), {"node": "a", "kind": "fail"}, stores(A1)], "write 1 of a at records:4"),
+        (operation({"f": "incr"}, {"f": None, "vv": {"c": 1}}), "assumed to write no version"),
         ([put("b", vv=BOTH)], "1 missing write (such as write 1 of a at records:2)"),
     ],
 )
