@@ -73,14 +73,14 @@ def has_falling_times(trace: Trace) -> bool:
 
 
 def in_order_of_time(
-    events: Sequence[Event], builder: EventBuilder, header: TraceHeader, *, has_entries: bool = False
+    events: Sequence[Event], builder: EventBuilder, header: TraceHeader, *, keeps_direction: bool = False
 ) -> tuple[Sequence[Event], EventBuilder, tuple[str, ...]]:
     """Sort or reverse the events if needed, and return them with their builder and notes.
 
     A node that records `seq` keeps it. A log is not reversed if all nodes do, or if it declares an order.
 
     Args:
-        has_entries: events with one line number come from one message, which a reversed log does not reverse.
+        keeps_direction: the reader has already put the oldest line first.
 
     Raises:
         TraceError: the header asks for sorting, and an event has no timestamp.
@@ -94,9 +94,6 @@ def in_order_of_time(
         unsorted = _first_numbered(events, numbered, -1)
         return events, builder, (SORTED, _NOT_SORTED.format(unsorted.node, unsorted.place)) if unsorted else (SORTED,)
     may_reverse = header.order == "per-node" and not (numbered and numbered.issuperset(nodes_in(events)))
-    falling = events
-    if may_reverse and has_entries and not np.diff(lines := packed(events).lines()).all():
-        falling = packed(events).reordered(np.argsort(-lines, kind="stable")[::-1])
-    if may_reverse and newest_first(falling) and _first_numbered(falling, numbered, 1) is None:
-        return *builder.in_order(packed(falling).reordered(np.arange(len(events))[::-1])), (NEWEST_FIRST,)
+    if may_reverse and not keeps_direction and newest_first(events) and _first_numbered(events, numbered, 1) is None:
+        return *builder.in_order(packed(events).reordered(np.arange(len(events))[::-1])), (NEWEST_FIRST,)
     return events, builder, ()

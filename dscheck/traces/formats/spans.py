@@ -269,6 +269,9 @@ def trace_of_spans(
         )
     if is_reordered:
         notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
+    if tie := _first_tie(ordered):
+        order = "ends precede starts, and otherwise follow the file"
+        notes = (*notes, f"Where spans of a node share a timestamp, as at {tie}, it is assumed that {order}.")
     if maps_attributes(mapping):
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
     if repeated:
@@ -411,6 +414,18 @@ def _span_events(
             last = last if time is None else time
             when = (last, 0, -depth - 1) if span.start < last == span.end else (last, 1, depth + 1)
             yield when, {"node": span.node, "action": name, "ts": time, "phase": "event", **known, **more}, span.place
+
+
+def _first_tie(ordered: Iterable[tuple[object, dict[str, Any], Place]]) -> Place | None:
+    """Return where two spans of a node have a message, a lock or a role at one time, so that no clock orders them."""
+    last: dict[str, tuple[int, Place]] = {}
+    for _, moment, place in ordered:
+        if moment["ts"] is not None and (moment.get("msg") or not moment.keys().isdisjoint(("hold", "role", "term"))):
+            time, other = last.get(moment["node"], (None, place))
+            if time == moment["ts"] and other is not place:  # Spans may share a line, but each has its own `Place`.
+                return place
+            last[moment["node"]] = moment["ts"], place
+    return None
 
 
 def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:

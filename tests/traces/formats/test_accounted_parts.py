@@ -232,3 +232,56 @@ def test_cloudwatch_event_with_a_list_of_events(verify):
 def test_repeated_cloudwatch_event_with_other_fields(verify, first, outcome):
     copies = (logged("b", 2, "term=1", eventId="7", **more) for more in (first, {"role": "leader"}))
     assert verify(lines(*ELECTED, *copies)).outcome == outcome
+
+
+@pytest.mark.parametrize("key", ["my-app.lock", "app:lock.name", "app/mutex", "redisLock", "dbMutex.key"])
+def test_lock_with_any_prefix(verify, key):
+    sections = span("a", "hold lock", 10, 30, {key: "x"}) + span("b", "hold lock", 20, 40, {key: "x"})
+    assert verify(CALL + sections, skew=0).outcome == "rejected"
+    assert verify(CALL + sections.replace(key, "my-app.block"), skew=0).outcome == "accepted"
+
+
+@pytest.mark.parametrize("sent", [10, 11])
+def test_spans_of_one_timestamp(verify, sent):
+    put = span("a", "put", sent, sent, {}, spanId="02", kind=4)
+    take = span("b", "take", 12, 13, {}, spanId="03", parentSpanId="02", kind=5)
+    assert ("share a timestamp" in said(verify(span("a", "hold lock", 1, 10) + put + take + HOLDS))) == (sent == 10)
+
+
+def test_logs_beside_spans(verify):
+    logs = {"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "role=leader term=1"}}]}]}]}
+    assert verify(lines(json.loads(EARLIER) | logs) + HOLDS, skew=0).outcome == "unknown"
+
+
+def test_stream_that_was_not_searched_completely(verify):
+    for is_complete, outcome in ((True, "accepted"), (False, "unknown")):
+        streams = [{"logStreamName": "b", "searchedCompletely": is_complete}]
+        assert verify(lines({"events": ELECTED, "searchedLogStreams": streams})).outcome == outcome
+
+
+def journal(terms, written, *, has_cursors=True):
+    """Return entries in which the host `a` has these terms, with the times at which it wrote them."""
+    messages = [("b", 1, 0), *(("a", term, time) for term, time in zip(terms, written, strict=True))]
+    return [
+        {
+            **({"__CURSOR": f"s=ab;i={at + 14:x};b=cd"} if has_cursors else {}),
+            "__REALTIME_TIMESTAMP": str(NOW * 1000 + 10 + at),
+            "_SOURCE_REALTIME_TIMESTAMP": str(NOW * 1000 + time),
+            "_HOSTNAME": host,
+            "MESSAGE": f"role=leader term={term}",
+        }
+        for at, (host, term, time) in enumerate(messages)
+    ]
+
+
+@pytest.mark.parametrize("step", [1, -1])
+@pytest.mark.parametrize("has_cursors", [True, False])
+@pytest.mark.parametrize("written", [(1, 1, 1), (1, 3, 2), (3, 2, 1)])
+@pytest.mark.parametrize(("terms", "outcome"), [((4, 3, 2), "rejected"), ((2, 3, 4), "accepted")])
+def test_journal_shows_its_own_direction(verify, step, has_cursors, written, terms, outcome):
+    assert verify(lines(*journal(terms, written, has_cursors=has_cursors)[::step])).outcome == outcome
+
+
+def test_journal_exports_in_the_wrong_order(verify):
+    entries = journal((4, 2, 3), (1, 2, 3))
+    assert verify(lines(*entries[2:], *entries[:2])).outcome == "unknown"

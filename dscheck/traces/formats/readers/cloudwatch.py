@@ -220,6 +220,8 @@ class _Pages:
         size = sum(len(str(event.get("message")).encode(errors="replace")) + _EVENT_OVERHEAD for event in events)
         if response.get("nextToken") or response.get("NextToken"):
             self._unfinished = line, "has a `nextToken`"
+        elif "'searchedCompletely': False" in str(response.get("searchedLogStreams")):
+            self._unfinished = line, "has a stream that was not searched completely"
         elif "nextForwardToken" in response and (len(events) >= _FULL_PAGE_EVENTS or size >= _FULL_PAGE_BYTES):
             self._unfinished = line, "is a full page of get-log-events"
         else:

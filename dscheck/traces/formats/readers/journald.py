@@ -6,14 +6,21 @@ The `MESSAGE` of each entry is read like a line of a service log.
 
 import re
 from collections.abc import Iterator, Mapping
-from itertools import filterfalse
+from itertools import chain, filterfalse
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.log_envelopes import IS_PART, LoggedLine, date_of_unix_time, message_lines
+from dscheck.traces.formats.line_order import NEWEST_FIRST
+from dscheck.traces.formats.service_logs.log_envelopes import (
+    ASSUMPTIONS,
+    IS_PART,
+    LoggedLine,
+    date_of_unix_time,
+    message_lines,
+)
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
@@ -31,10 +38,12 @@ _EXPORT = lazy_pattern(r"__(?:CURSOR|REALTIME_TIMESTAMP)=")
 _STANDARD_FIELD = lazy_pattern(
     r"_|SYSLOG_|CODE_|CONTAINER_|(?:MESSAGE|MESSAGE_ID|PRIORITY|ERRNO|TID|DOCUMENTATION|(?:USER_)?(?:UNIT|INVOCATION_ID))\Z"
 )
+_CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
 _RECORD_SEPARATOR = "\x1e"
 _SIZE_BYTES = 8
 
 _Entries = Iterator[tuple[int, dict[str, Any]]]
+_Messages = Iterator[tuple[LoggedLine, Mapping[str, str]]]  # each with the fields of its entry
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -43,7 +52,72 @@ def looks_like(head: str, _: str) -> str | None:
 
 
 def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
-    """Yield the lines of the messages, with their writer, time and custom fields."""
+    """Yield the lines of the messages, with their writer, time and custom fields, oldest first.
+
+    The journal's own record of the order decides, since the times at which messages were written may tie or cross.
+    """
+    direction = _Direction()
+    messages = _messages(source, skipped)
+    held = []
+    for message, entry in messages:
+        direction.add(message, entry)
+        held.append((message, entry))
+        if direction.rises:
+            break
+    if direction.is_reversed:
+        for (line, envelope, text), _ in reversed(held):
+            yield from message_lines(line, envelope | {ASSUMPTIONS: (NEWEST_FIRST,)}, text, skipped)
+        return
+    direction = _Direction()
+    for message, entry in chain(held, messages):
+        direction.add(message, entry)
+        yield from message_lines(*message, skipped)
+    if direction.misplaced:
+        skipped.doubt(direction.misplaced, "precedes an earlier line in the journal, as if two exports were joined")
+
+
+class _Direction:
+    """Compares the entries of each writer by their cursors, or else by when the journal received them.
+
+    Attributes:
+        rises: some entry is newer than the previous one of its writer.
+        misplaced: the first line whose cursor is older than the previous one of its writer, or 0.
+    """
+
+    def __init__(self) -> None:
+        self.rises = False
+        self.misplaced = 0
+        self._last: dict[object, tuple[str | None, int, int]] = {}  # the sequence, the number and the time
+        self._time: int | None = None
+        self._steps: set[bool] = set()  # whether the time fell, for each change from one entry to the next
+        self._falling: set[object] = set()
+
+    @property
+    def is_reversed(self) -> bool:
+        """Whether the newest entry is first. One writer whose times fall may rather have had its clock set back."""
+        return not self.rises and (bool(self.misplaced) or self._steps == {True} or len(self._falling) > 1)
+
+    def add(self, message: LoggedLine, entry: Mapping[str, str]) -> None:
+        """Take note of the next entry."""
+        line, envelope, _ = message
+        received = entry.get("__REALTIME_TIMESTAMP", "")
+        time = int(received) if received.isdecimal() and len(received) < 20 else self._time or 0
+        cursor = _CURSOR.match(entry.get("__CURSOR", ""))
+        sequence, number = (cursor[1], int(cursor[2], 16)) if cursor else (None, 0)
+        if self._time is not None and time != self._time:
+            self._steps.add(time < self._time)
+        writer = envelope.get(CONTAINER)
+        last_sequence, last_number, last_time = self._last.get(writer, (None, 0, time))
+        is_numbered = sequence == last_sequence and number != last_number and cursor is not None
+        step = number - last_number if is_numbered else time - last_time
+        self.rises |= step > 0
+        if step < 0:
+            self._falling.add(writer)
+            self.misplaced = self.misplaced or (line if is_numbered else 0)
+        self._last[writer], self._time = (sequence, number, time), time
+
+
+def _messages(source: Source, skipped: SkippedLines) -> _Messages:
     start = source.head.lstrip()
     if start.startswith("{\n"):
         entries = _indented_entries(source)
@@ -74,7 +148,7 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         if omitted:
             envelope[_OMITTED] = omitted
         envelope[IS_PART] = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("_LINE_BREAK") == "line-max"
-        yield from message_lines(line, envelope, "\n".join(filter(None, messages)), skipped)
+        yield (line, envelope, "\n".join(filter(None, messages))), first
 
 
 def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:

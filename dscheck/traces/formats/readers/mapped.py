@@ -151,8 +151,9 @@ class MappedReader:
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
         declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record)
-        is_journal = format_name == JOURNAL
-        events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared, has_entries=is_journal)
+        events, builder, order_notes = in_order_of_time(
+            timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
+        )
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
         header = self.mapping.header(inferred, self._header_record)

@@ -50,6 +50,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     for line, document in zip(starts, documents, strict=True):
         if found := list(spans_of(_inside(document), source.name, lines)):
             spans += found
+            if logs := document.get("resourceLogs") or document.get("resource_logs"):
+                skipped.add_text(line, str(logs))
         else:  # logs or metrics
             skipped.add_text(line, str(document))
     doubt_other_spans(source, documents, spans, lines)
