@@ -87,6 +87,11 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         TraceError: two headers conflict, one omits a node of its continuation, or one names a spec whose fields were
             dropped when another file was read.
     """
+    of_spans = [part for part in parts if part.trace.spans]
+    if 1 < len(of_spans) < len(parts) and not rotated:  # Messages may connect them.
+        parts[:] = [part for part in parts if not part.trace.spans]
+        first = of_spans[0].file
+        parts.insert(0, Part(first, joined(of_spans, why, SkippedLines(first, permitted=doubts.permitted))))
     parts[:] = _under_their_headers(parts) if rotated else parts
     parts[:] = map(Part, [part.file for part in parts], in_common_unit([part.trace for part in parts]))
     header = _header(parts)

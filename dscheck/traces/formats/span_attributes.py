@@ -21,7 +21,8 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 REPEATED = "@repeated"  # the attribute that lists the keys with several values
 
-_LOCK = r"(?:(?:.*[\W_])?(?:lock|mutex)|.*[a-z\d](?:Lock|Mutex))"
+_FLAG = r"(?:.*\.)?(?:has|is|no|uses?|needs)(?:-lock|Lock)\Z"  # Its value is yes or no, rather than a name.
+_LOCK = rf"(?!{_FLAG})(?:(?:.*[\W_])?(?:lock|mutex)|.*[a-z\d](?:Lock|Mutex))"
 _ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
 # Where several attributes give one field, the first expression wins.
 _ATTRIBUTES = (

@@ -66,7 +66,7 @@ _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch
 _NUMBERED = lazy_pattern(r"(?<![^\W_])[0-9a-fA-F-]*\d[0-9a-fA-F-]*(?![^\W_])")  # a number or an id in a name
 _MAX_LISTED = 10
 _MAX_NAMES = 50
-_UNIX_TIME = 10**15  # a lower bound, in microseconds or nanoseconds
+UNIX_TIME = 10**15  # a lower bound, in microseconds or nanoseconds
 # The ways in which a name is read.
 _ACQUIRE = "acquire their lock when they end"
 _RELEASE = "release their lock when they start"
@@ -111,7 +111,7 @@ class SpanStates:
         if any("role" in record.fields for record in records):
             self._read_roles(records)
         self._assumptions |= dict.fromkeys(_loose_parts(records))
-        has_unix_times = any(span.start > _UNIX_TIME for span in spans)
+        has_unix_times = any(span.start > UNIX_TIME for span in spans)
         suspects = spans if self.fields else filter(lists_locks, spans) if any(map(meaning_of, self._unread)) else ()
         parts = (unread_part(span, has_unix_times=has_unix_times) for span in suspects)
         if doubt := next(filter(None, parts), None):

@@ -31,7 +31,7 @@ from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
 from dscheck.traces.formats.span_names import Moment
 from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.span_states import SpanStates
+from dscheck.traces.formats.span_states import UNIX_TIME, SpanStates
 from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
@@ -188,7 +188,8 @@ def identifier(of: Mapping[str, Any], place: Place, *names: str, optional: bool 
         return ""
     if not isinstance(value, str) or not _ID.fullmatch(value):
         raise TraceError(place, f"`{names[0]}` is {str(value)[:60]!r}", "expected a string of hexadecimal digits")
-    return value.lower()
+    # OTLP pads a trace id of 64 bits to 128, but Jaeger does not.
+    return value.lower().removeprefix("0" * 16) if len(value) == 32 else value.lower()
 
 
 def _time(of: Mapping[str, Any], place: Place, *names: str) -> int:
@@ -291,6 +292,8 @@ def trace_of_spans(
             *notes,
             _assumed(unanswered, "sent no reply, since the client has several servers or an end is missing"),
         )
+    if unstarted := [span for span in spans if not span.start and (span.end or 0) > UNIX_TIME]:
+        notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"

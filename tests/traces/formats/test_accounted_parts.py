@@ -285,3 +285,52 @@ def test_journal_shows_its_own_direction(verify, step, has_cursors, written, ter
 def test_journal_exports_in_the_wrong_order(verify):
     entries = journal((4, 2, 3), (1, 2, 3))
     assert verify(lines(*entries[2:], *entries[:2])).outcome == "unknown"
+
+
+@pytest.mark.parametrize(("terms", "outcome"), [((3, 2), "rejected"), ((2, 3), "accepted")])
+def test_messages_are_sorted_in_the_given_zone(verify, terms, outcome):
+    rows = ("T08:00:00Z,node=b", " 10:00:00,node=a", "T09:30:00Z,node=a")
+    text = "".join(f"2025-03-14{row} role=leader term={term}\n" for row, term in zip(rows, (1, *terms), strict=True))
+    assert verify("timestamp,message\n" + text, time_zone="Europe/Berlin").outcome == outcome
+
+
+def test_sorting_of_local_times_is_noted(verify):
+    rows = ("01:59:58,node=b", 1), ("02:59:59,node=a", 3), ("02:00:01,node=a", 2)
+    text = "".join(f"2025-10-26 {row} role=leader term={term}\n" for row, term in rows)
+    assert "no clock was set back" in said(verify("timestamp,message\n" + text, time_zone="Europe/Berlin"))
+
+
+@pytest.mark.parametrize(("node", "outcome"), [("a", "unknown"), ("c", "accepted")])
+def test_one_millisecond_in_two_streams(verify, node, outcome):
+    events = [
+        logged(f"s{term}", time, f"node={name} role=leader term={term}")
+        for term, (time, name) in enumerate([(0, "b"), (1, "a"), (1, node)], 1)
+    ]
+    assert verify(lines(*events)).outcome == outcome
+
+
+def test_span_without_a_start(verify):
+    assert "began in 1970" in said(verify(CALL + span("a", "put", 0, NOW * 10**6, {})))
+    assert "1970" not in said(verify(CALL + span("a", "put", 0, 20, {})))
+
+
+def test_spans_of_several_files_beside_a_log(verify):
+    client = span("a", "ask", 11, 19, {}, spanId="08", kind=3)
+    other = lines(
+        {"node": "y", "kind": "send", "msg": "1", "ts": 1}, {"node": "z", "kind": "recv", "msg": "1", "ts": 2}
+    )
+    for start, outcome in ((2, "rejected"), (12, "accepted")):
+        server = span("b", "do", start, start + 6, {}, spanId="09", parentSpanId="08", kind=2)
+        assert verify(client, other, server, merge=True, skew=0).outcome == outcome
+
+
+def test_flag_that_names_no_lock(verify):
+    assert said(verify(span("a", "hold lock", 2, 5, {"lock.name": "jobs", "hasLock": "yes"}) + HOLDS, skew=0))
+
+
+def test_short_trace_id_in_two_formats(verify):
+    tags = [{"key": "span.kind", "value": "client"}]
+    client = jaeger(section("a", NOW * 1000 + 10, "", tags=tags, traceID="a" * 16))
+    times = NOW * 10**6 + 2000, NOW * 10**6 + 3000
+    server = span("b", "do", *times, {}, traceId=("a" * 16).zfill(32), spanId="09", parentSpanId="1", kind=2)
+    assert verify(client, server, merge=True, skew=0).outcome == "rejected"

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from dscheck.host.interpreter import gc_paused
@@ -48,7 +49,8 @@ def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callabl
 
     def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         has_pattern = options.pattern or mapping_of(options).pattern
-        traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, lines)
+        messages = partial(cloudwatch.lines, defaults=options.times) if lines is cloudwatch.lines else lines
+        traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
         return tuple(replace(trace, notes=(*trace.notes, _COMPLETE_EXPORT)) for trace in traces)
 
     return Reader(name, about, read, looks_like)

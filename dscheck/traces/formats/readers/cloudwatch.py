@@ -25,7 +25,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, resembles_event
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimestampParser, parse_unix_time, unix_unit
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "cloudwatch"
@@ -45,6 +45,8 @@ _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
+_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?["']?[=:] ?["']?([^\s"',}]+)""")
+_SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
 _EVENT_LISTS = ("events", "logEvents", "results")
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
 # the size, hence the margin.
@@ -63,7 +65,7 @@ def looks_like(head: str, _: str) -> str | None:
     return "its records have the fields of CloudWatch log events" if is_json or is_csv else None
 
 
-def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
+def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEFAULTS) -> Iterator[LoggedLine]:
     """Yield the lines of the messages in order of time, with their log stream. A repeated event counts once."""
     is_json = source.head.lstrip().startswith(("{", "["))
     messages: dict[object, LoggedLine] = {}
@@ -78,7 +80,11 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         if first is not envelope and any(first.setdefault(name, value) != value for name, value in envelope.items()):
             skipped.doubt(line, "repeats an event, but with other values")
     ordered = list(messages.values())
-    times = _comparable([envelope[TIME] for _, envelope, _ in ordered], source.name, skipped)
+    dates = [envelope[TIME] for _, envelope, _ in ordered]
+    is_in_utc = all(map(_IN_UTC.fullmatch, dates))
+    times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
+    if not is_in_utc and times != sorted(times):
+        ordered[0][1][ASSUMPTIONS] = (_SORTED,)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
@@ -89,11 +95,9 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         yield from message_lines(*ordered[at], skipped)
 
 
-def _comparable(dates: list[str], file: str, skipped: SkippedLines) -> list[Any]:
+def _comparable(dates: list[str], defaults: TimeDefaults, file: str, skipped: SkippedLines) -> list[Any]:
     """Return values in the order of some dates, whose layout or offset a spreadsheet or a browser may have changed."""
-    if all(map(_IN_UTC.fullmatch, dates)):
-        return dates
-    parser, place = TimestampParser(".", NO_DEFAULTS), Place(file, 0)
+    parser, place = TimestampParser(".", defaults), Place(file, 0)
     parsed = [unix.time if (unix := parse_unix_time(date)) else parser.optional(date, place, None) for date in dates]
     if None not in parsed:
         return parsed
@@ -106,6 +110,7 @@ def _doubt_ties(
 ) -> None:
     """Report two events of one stream and millisecond, unless they are in one stretch of rising timestamps.
 
+    Events of one node in two streams have no known order either.
     If they do not look like events, their envelopes get a note instead, since a mapping may still read them.
 
     Args:
@@ -113,6 +118,7 @@ def _doubt_ties(
     """
     last: dict[object, tuple[int, LoggedLine]] = {}  # by stream and time, with the number of its stretch
     first: dict[object, int] = {}  # the first stretch of each stream and time
+    streams: dict[object, object] = {}  # by node and time
     stretch = 0
     tied = []
     for at, message in enumerate(messages):
@@ -122,11 +128,14 @@ def _doubt_ties(
         if first.setdefault(key, stretch) != stretch:
             tied.append(message)
         if _may_be_event(text, skipped) or not _STATES.isdisjoint(envelope):
-            if key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]:
+            node = envelope.get("node") or ((named := _NODE.search(text)) and named[1])
+            is_split = node and streams.setdefault((str(node), times[at]), key) != key
+            if is_split or (key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]):
                 skipped.doubt(line, "has an event whose order within its millisecond the export does not show")
             last[key] = stretch, message
     for _, envelope, _ in tied:
-        envelope[ASSUMPTIONS] = (f"The order within a millisecond is assumed, first at {Place(file, tied[0][0])}.",)
+        note = f"The order within a millisecond is assumed, first at {Place(file, tied[0][0])}."
+        envelope[ASSUMPTIONS] = (*envelope.get(ASSUMPTIONS, ()), note)
 
 
 def _may_be_event(text: str, skipped: SkippedLines) -> bool:

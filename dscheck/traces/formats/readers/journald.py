@@ -100,7 +100,7 @@ class _Direction:
     def add(self, message: LoggedLine, entry: Mapping[str, str]) -> None:
         """Take note of the next entry."""
         line, envelope, _ = message
-        received = entry.get("__REALTIME_TIMESTAMP", "")
+        received = entry.get("__REALTIME_TIMESTAMP") or entry.get("_SOURCE_REALTIME_TIMESTAMP", "")
         time = int(received) if received.isdecimal() and len(received) < 20 else self._time or 0
         cursor = _CURSOR.match(entry.get("__CURSOR", ""))
         sequence, number = (cursor[1], int(cursor[2], 16)) if cursor else (None, 0)
