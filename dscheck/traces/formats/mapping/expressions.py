@@ -52,6 +52,7 @@ class MappingLine:
         drop_count: the number of records with such a value.
         first_drop: the location of the first.
         drops_null: for a rule, it has found a null, which it treats as absent.
+        retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
         invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
     """
 
@@ -63,6 +64,7 @@ class MappingLine:
     drop_count: int = field(default=0, compare=False)
     first_drop: Place | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
+    retyped: str = field(default="", compare=False)
     invalid_json: str = field(default="", compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:
@@ -132,10 +134,10 @@ def _joined(terms: list[Term]) -> Term:
             value = term(of, node)
             if value.__class__ is str:
                 text += value
-            elif value is NULL or value.__class__ is Dropped:
+            elif value.__class__ is Dropped:
                 return value
-            elif value is ABSENT:
-                return _other_part(terms, of, node)
+            elif value is ABSENT or value is NULL:
+                return value if (part := _other_part(terms, of, node)) is ABSENT else part
             else:
                 text += as_text(value)
         return text
@@ -144,7 +146,7 @@ def _joined(terms: list[Term]) -> Term:
 
 
 def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
-    """Return a logged value that a concatenation drops because another of its parts is absent, or ABSENT."""
+    """Return a logged value that a concatenation drops because another of its parts has none, or ABSENT."""
     for term in terms:
         with suppress(ValueError):  # an invalid date
             is_constant = term({}, node) is not ABSENT

@@ -6,12 +6,13 @@ translate that value. docs/mapping-files.md describes the syntax, and `header_fi
 
 import re
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import field, replace
 from functools import cached_property
 from typing import Any, Literal
 
 from dscheck.record import record
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Place, TraceHeader
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import (
@@ -31,12 +32,14 @@ from dscheck.traces.formats.mapping.expressions import (
 from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
+    Seconds,
     TimeDefaults,
 )
 
 OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _MAX_CACHED = 10_000
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
+_COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -64,7 +67,7 @@ class Rule:
         """The line number in the mapping file."""
         return self.lines[0].number
 
-    @property
+    @cached_property
     def paths(self) -> list[str]:
         """The paths in its source."""
         return paths_in(self.lines[0].text.partition("=")[2])
@@ -74,9 +77,13 @@ class Rule:
         value = self.source(of, node)
         if value is ABSENT:
             return value
-        if value is NULL:
+        if value is NULL and any(line.text.partition("->")[0].strip() == "null" for line in self.lines[1:]):
+            value = None
+        elif value is NULL:
             self.lines[0].drops_null = True
-            return ABSENT
+            if not self.table:
+                return ABSENT
+            value = Dropped("null")
         if value.__class__ is not Dropped:
             self.lines[0].fits = True
             if not self.table:
@@ -93,11 +100,22 @@ class Rule:
             self.lines[0].drop(value, place)
         return ABSENT
 
+    def typed(self, text: str, of: Mapping[str, Any], *, is_untyped: bool) -> Any:
+        """Convert a string to the type of the field. Remember one that loses its quotes or zeros in doing so."""
+        value = typed(self.name, text, written_as_text=is_untyped)
+        line = self.lines[0]
+        if self.name not in _COMPARED_FIELDS or line.retyped or isinstance(value, str | list | tuple | dict):
+            return value
+        # `Spellings` compares the fractions that a record holds in the same way.
+        if text not in map(of.get, self.paths) or (value.__class__ is int and text != str(value)):
+            line.retyped = f"{shortened(text)} is read as {as_text(value)}"
+        return value
+
     def _translated(self, text: str, value: Any) -> Any:
         for at, translated in enumerate(self.table, 1):
             if (result := translated(text, value)) is not ABSENT:
                 self.lines[at].fits = True
-                return result
+                return Seconds(result) if value.__class__ is Seconds and result is not None else result
         return Dropped(text)
 
 
@@ -177,8 +195,14 @@ class FieldMapping:
             return False
         if any(rule.kind is None and not replace(self, keep=(rule,)).keeps(of) for rule in self.keep):
             return False
-        values = [of.get("kind"), *(rule.value(of, "") for rule in self.rules if rule.name == "kind")]
-        return kinds != {str(next(value for value in reversed(values) if value is not ABSENT))}
+        return kinds != {self.text_of("kind", of) or str(of.get("kind"))}
+
+    def text_of(self, name: str, of: Mapping[str, Any]) -> str:
+        """Return the value that the rules give a field of a record, as text; empty if there is none."""
+        values = (rule.value(of, "") for rule in reversed(self.rules) if rule.name == name)
+        with suppress(ValueError):  # `record` reports it
+            return next((str(value) for value in values if value is not ABSENT and value is not None), "")
+        return ""
 
     def _keep_value(self, of: Mapping[str, Any], place: Place | None = None) -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
@@ -232,7 +256,7 @@ class FieldMapping:
                 rule.lines[0].drops_null = True
                 continue
             if value.__class__ is str:
-                value = typed(rule.name, value, written_as_text=of_texts or rule.lines[0].path in pairs)
+                value = rule.typed(value, of, is_untyped=of_texts or rule.lines[0].path in pairs)
             if "." in rule.name:
                 objects.set_entry(rule.name, value)
             elif rule.name in OBJECT_FIELDS:

@@ -33,6 +33,8 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     notes = _unused_line_notes(mapping.file, [rule.lines for rule in rules], names)
     if drops := "; ".join(_describe_drops(rule) for rule in rules if rule.lines[0].dropped):
         notes = (*notes, f"In {mapping.file}, values such as {drops}.")
+    for rule in (rule for rule in mapping.rules if rule.lines[0].retyped):
+        notes = (*notes, f"{mapping.file}:{rule.line}: the string {rule.lines[0].retyped}, and assumed to equal it.")
     # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
     values = [rule for rule in mapping.rules if rule.name == "value"]
     values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]

@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.formats.header_fields import may_be_a_path
 from dscheck.traces.formats.line_order import SORTED, has_falling_times
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled
@@ -59,8 +60,15 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
             yield subject, of_format
         elif name == "sort" and SORTED not in trace.notes:
             yield subject, f"on {trace.name}"
+        elif name == "time_unit" and mapping.unit not in (None, mapping.times.unit) and trace.format in _LOGS:
+            yield subject, "on integers, which have the unit of `header.unit`"
         elif name == "carry" and "node" not in mapping.fields:
             yield subject, "without a rule for `node`"
+    constants = [(f"header.{rule.name}", rule.line) for rule in mapping.header_rules if not may_be_a_path(rule.name)]
+    last = dict(given := [*mapping.settings, *constants])
+    for name, line in given:
+        if line != last[name] and name != "mentions" and options.system is None:
+            yield f"`{name}` ({Place(mapping.file, line)})", f"because line {last[name]} replaces it"
     for rule in (*mapping.keep, *mapping.header_rules):
         if rule.kind is not None:
             yield f"`{rule.kind}.` ({Place(mapping.file, rule.line)})", f"on `{rule.name}`"

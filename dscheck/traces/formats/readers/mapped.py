@@ -34,6 +34,7 @@ from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaim
 from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
+    add_mapped_context,
     message_text,
     normalized,
     uninterpreted_text,
@@ -234,6 +235,8 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
+        maps_context = uses_defaults and self._has_chatter and not mapping.fields.isdisjoint(("call", "f", "kind"))
+        mapped_keys = mapping.source_keys
         translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
@@ -241,6 +244,8 @@ class MappedReader:
                 self._notes += [note for note in logged.pop(ASSUMPTIONS) if note not in self._notes]
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
                 self.skipped.doubt(line, IS_OMITTED)
+            if maps_context:
+                add_mapped_context(logged, mapping.text_of, mapped_keys)
             defaults = self._default_fields(logged) if uses_defaults else {}
             logged[FILE] = file_node
             self._sample.add(logged)

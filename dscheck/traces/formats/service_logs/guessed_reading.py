@@ -11,7 +11,13 @@ from dscheck.traces.formats.header_fields import constant, header_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
-from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in, other_spellings
+from dscheck.traces.formats.service_logs.log_fields import (
+    LEVEL_KEYS,
+    NESTED_FIELDS,
+    Mapped,
+    aliases_in,
+    other_spellings,
+)
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     FILE,
@@ -107,6 +113,7 @@ class GuessedReading:
         # A time that turns out to be invalid gets its own note.
         fields = {*native, "ts"} if "timestamp" in native and not is_operation(native) else native
         read = {*self._sources(logged, fields, node_key).values(), *self._mapped_keys, *self._read_paths}
+        read.update(key for key, value in logged.items() if isinstance(value, Mapped))
         read.update(key for key in NESTED_FIELDS if _is_lifted(logged, key))
         if "role" in native or "term" in native:
             read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one

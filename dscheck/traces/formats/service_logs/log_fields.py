@@ -5,7 +5,7 @@ is usually the text of the line, and `src` a source location. Common aliases of 
 """
 
 import re
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from typing import Any
@@ -112,6 +112,29 @@ def unread_kind(record: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     has_value = not record.keys().isdisjoint(("key", "value", "result", "op"))
     is_like_operation = KIND_SYNONYMS.get(kind.lower()) in OPERATION_KINDS or kind.lower().startswith(_ENDINGS)
     return kind if has_value and is_like_operation else ""
+
+
+class Mapped(str):
+    """A value in a record that was not logged under this key, but that a mapping file gives to the field."""
+
+    __slots__ = ()
+
+
+def add_mapped_context(
+    record: dict[str, Any], text_of: Callable[[str, Mapping[str, Any]], str], mapped_keys: Container[str]
+) -> None:
+    """Add the mapped `call`, `f` and `kind` to a record if its result, times or message id depend on them."""
+    has_id = any(key != "msg" for key in _alias_candidates(tuple(record)).get("msg", ()))
+    has_result = "result" in record and "result" not in mapped_keys
+    if has_result and "call" not in record and (call := text_of("call", record)):
+        record["call"] = Mapped(call)
+    is_timed = "call" in record and (str(record["call"])[:1].isdecimal() or resembles_time(record["call"]))
+    if is_timed and "f" not in record and (name := text_of("f", record)):
+        record["f"] = Mapped(name)
+    if "kind" not in record and (has_id or has_result):
+        kind = text_of("kind", record).lower()
+        if (has_id and kind in _MESSAGE_KINDS) or (has_result and kind == "ok" and "value" not in record):
+            record["kind"] = Mapped(kind)
 
 
 def is_interpreted(key: str) -> bool:
