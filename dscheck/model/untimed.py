@@ -2,7 +2,7 @@
 
 `timed = false` alone would not. There a timer runs until its timeout is handled, whereas with time it can expire and
 wait, so that other steps see it stopped. Such a timer gets a step `expiry` that needs no time to pass. Pauses and
-waiting messages need nothing, since without time any step may be late.
+waiting messages need nothing, since without time any step may be late. Pauses stay only for a run that records them.
 """
 
 from dataclasses import replace
@@ -19,8 +19,8 @@ from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
 
 
-def lower_without_time(checked: CheckedSpec, configuration: Configuration) -> System:
-    """Lower a spec without its durations, delays, pauses and `within` properties.
+def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, keeps_pauses: bool = False) -> System:
+    """Lower a spec without its durations, delays and `within` properties, and without pauses unless it `keeps_pauses`.
 
     Raises:
         SpecError: The spec is invalid under this configuration.
@@ -31,7 +31,8 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration) -> Sy
     only = configuration.only
     if durations.within:
         only = frozenset(checked.properties if only is None else only).difference(durations.within)
-    untimed = replace(configuration, durations=durations.without_bounds(), pause={}, only=only)
+    pause = configuration.pause if keeps_pauses else {}
+    untimed = replace(configuration, durations=durations.without_bounds(), pause=pause, only=only)
     timers_only = replace(durations, delay=None)  # This and the omitted properties could be refused with time.
     timed = lower(checked, replace(configuration, durations=timers_only, only=frozenset(), assumptions=frozenset()))
     expiries = {f"{rule.process}.{rule.about}": rule for rule in timed.rules if rule.kind == "expiry"}
@@ -41,7 +42,7 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration) -> Sy
     system = lower(checked, untimed, for_traces=True, expired=flags)
     unordered = Lowering(checked, untimed).unordered
     for name, rule in expiries.items():
-        may_pause = configuration.may_pause(name.partition(".")[0])
+        may_pause = not keeps_pauses and configuration.may_pause(name.partition(".")[0])
         system = _with_expiry(system, rule, flags[name], unordered, may_pause=may_pause)
     return replace(system, settings=configuration.shown())
 

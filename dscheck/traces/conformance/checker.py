@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.host.interpreter import gc_paused
+from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
 from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
@@ -236,6 +237,8 @@ def _validate_steps(
         actors = {node: matcher.names.actors[node] for node in acting}
         notes += assumed_send_times(trace, grouped, moves, validation.execution, actors, sends_only=problem.sends_only)
         notes += [f"assumed that {text}" for text in system.assumptions]
+        if byzantine := _byzantine_processes(matcher, validation.execution.state):
+            notes.append(f"assumed that {listed_values(byzantine, 3)} {'are' if byzantine[1:] else 'is'} Byzantine")
         is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
         if is_seen and moves.tags.is_fifo and persistent_kinds(system):
             notes.append("assumed that after a persistent message is delivered, a copy may remain in its FIFO channel")
@@ -267,6 +270,14 @@ def _validate_steps(
     reason = "\n".join((finding.reason, *(f"note: {note}" for note in notes)))
     counts = {"events": len(problem.chosen), "steps": len(grouped.steps), **finding.counts}
     return replace(finding, reason=reason, counts=counts)
+
+
+def _byzantine_processes(matcher: StepMatcher, state: State) -> list[str]:
+    return [
+        matcher.system.process_name(variable.indices[0].process, indices[0])
+        for (variable, indices), is_honest in zip(matcher.layout.slots, state, strict=True)
+        if variable.role == "honest" and not is_honest
+    ]
 
 
 def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) -> Iterator[str]:
@@ -367,5 +378,6 @@ def _hidden_rules(
         found |= rules
     seen = {words.get(event.action, event.action) for event in events if event.action is not None}
     seen -= {rule.name for rule in system.rules if rule.kind == "action"}
+    seen |= {"resume"} if "pause" in seen else set()
     found |= {index for index, rule in enumerate(system.rules) if rule.kind in _ALWAYS_HIDDEN - seen}
     return frozenset(found)

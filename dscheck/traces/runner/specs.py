@@ -4,7 +4,7 @@ The settings come from the check that the options or the trace header name, or e
 An initial value in the header overrides a constant of the same name.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -26,6 +26,7 @@ from dscheck.search.stepper import StepperFactory
 from dscheck.source import SourceFile
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.conformance.checker import conforms
+from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.conformance.validation import undecided
 from dscheck.traces.events.event import Trace
@@ -192,16 +193,20 @@ class TraceSpecs:
             """Return a header field, unless the header describes a different spec."""
             return nothing if another else header_value(trace.header, name) or nothing
 
+        words = {**of_spec("words", {}), **options.words}
+        ignored = (*(header_value(trace.header, "ignore") or ()), *options.ignored)
+        if _records_pauses(trace, steps.system, words, ignored):
+            steps = self._steps_of(path, trace, file, keeps_pauses=True)
         finding = conforms(
             trace,
             steps.system,
             make=STEPPER,
             steps=steps,
             nodes={**of_spec("processes", {}), **options.processes},
-            words={**of_spec("words", {}), **options.words},
+            words=words,
             hidden=(*of_spec("hidden", ()), *options.hidden),
             sends_only=options.sends_only or bool(header_value(trace.header, "sends_only")),
-            ignored=(*(header_value(trace.header, "ignore") or ()), *options.ignored),
+            ignored=ignored,
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
         if finding.outcome is TraceOutcome.ACCEPTED and (lost := self._lost_settings(path, trace, file, steps.system)):
@@ -334,11 +339,11 @@ class TraceSpecs:
             self._specs[path] = read_spec(SourceFile.read(Path(path)))
         return self._specs[path]
 
-    def _steps_of(self, path: str, trace: Trace, file: str) -> Steps:
+    def _steps_of(self, path: str, trace: Trace, file: str, *, keeps_pauses: bool = False) -> Steps:
         checked, name, constants = self._settings(path, trace, file)
-        key = (path, name, *sorted(constants.items()))
+        key = (path, name, keeps_pauses, *sorted(constants.items()))
         if key not in self._steps:  # Traces with equal settings share compiled code.
-            self._steps[key] = Steps(self._lowered(checked, name, constants), STEPPER)
+            self._steps[key] = Steps(self._lowered(checked, name, constants, keeps_pauses=keeps_pauses), STEPPER)
         return self._steps[key]
 
     def _overrides_header(self, trace: Trace, file: str) -> bool:
@@ -377,8 +382,19 @@ class TraceSpecs:
         return self._objects[key]
 
     @staticmethod
-    def _lowered(checked: CheckedSpec, name: str | None, constants: Mapping[str, str]) -> System:
-        return lower_without_time(checked, _plan_or_declared(checked, name, constants).configuration)
+    def _lowered(
+        checked: CheckedSpec, name: str | None, constants: Mapping[str, str], *, keeps_pauses: bool = False
+    ) -> System:
+        configuration = _plan_or_declared(checked, name, constants).configuration
+        return lower_without_time(checked, configuration, keeps_pauses=keeps_pauses)
+
+
+def _records_pauses(trace: Trace, system: System, words: Mapping[str, str], ignored: Collection[str]) -> bool:
+    """Whether an event names the fault `pause` of a spec. `system` lacks that fault, but may have such an action."""
+    if not any(name.startswith("faults.pause") for name in system.settings) or rules_named(system, "pause"):
+        return False
+    actions = set(column_of(trace.events, "action"))
+    return any(words.get(action, action) == "pause" for action in actions.difference(ignored))
 
 
 def _configured_spec(trace: Trace, *, as_model: bool) -> str | None:

@@ -1175,6 +1175,7 @@ def test_plain_field_is_compared_with_a_choice_that_is_named_like_a_loop_variabl
         ("choosy pipe", [PUTS[0], recv("m1", w=2)], "not compared: the plain field `w`"),
         ("lossy poll", BOTH_VOTES, "may be unrecorded: loss"),
         ("lying poll", [VOTES[0], WON], "Byzantine messages"),
+        ("lying poll", [*VOTES[:2], recv(None, "Chair", peer="Voter[2]")], "assumed that Voter[2] is Byzantine"),
         ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "not compared: `Q`, which `on Vote` does not read"),
         ("pipe with namesakes", [send("m", args={"v": 1}, v=1)], "`v` is `args.v`, not `vars.v`"),
     ],

@@ -117,6 +117,10 @@ PAUSES = "faults:\n    pause up to 1 of P\n"
         (2, "", ["notice", "mark", "timeout t", "timeout u"], "accepted", "expiry t"),
         (1, "", ["notice"], "rejected", ""),
         (1, PAUSES, ["notice"], "accepted", "P may pause any number of times"),
+        (1, PAUSES, ["pause", "resume", "notice", "timeout t"], "accepted", "unrecorded: expiry t"),
+        (1, PAUSES, ["pause", "mark"], "rejected", ":3: P (mark)"),
+        (1, PAUSES, ["pause", "resume", "pause"], "rejected", ":4: P (pause)"),
+        (1, PAUSES, ["notice", "pause"], "rejected", ":2: P (notice)"),
     ],
 )
 def test_a_timeout_waits_only_as_it_does_with_time(ready, rest, actions, outcome, text, tmp_path):
