@@ -25,6 +25,7 @@ _ENTRY = lazy_pattern(
     re.VERBOSE,
 )
 _ENTRY_IN_NAME = lazy_pattern(r"(?:=>?|->)\d+\W")  # A colon may belong to an address.
+_ENTRY_OR_ADDRESS = lazy_pattern(r":\d+[^\w:.\]]")
 _LIST = lazy_pattern(r"\s*\d{1,19}(?:[,\s]+\d{1,19})*,?\s*")
 _MAX_SHOWN = 10
 _NUMBERED = lazy_pattern(r".*?(\d+)\D*")
@@ -79,10 +80,13 @@ def with_names(
     Raises:
         TraceError: the order cannot be inferred.
     """
+    odd = set(filter(_ENTRY_OR_ADDRESS.search, packed(events).clock_names()))
+    odd = odd and odd.difference(nodes, nodes_in(events))
+    assumed = (f"In vector clocks, `{min(odd)}` is read as one name, and not as several entries.",) if odd else ()
     if among_others and (not nodes or len(nodes) != _entries(events)):
-        return events, ()
+        return events, assumed
     names, notes = names_of_entries([events], nodes, file)
-    return renamed(events, names), notes
+    return renamed(events, names), (*assumed, *notes)
 
 
 def names_of_entries(

@@ -30,7 +30,7 @@ from dscheck.traces.formats.header_fields import (
     resolve_spec_path,
     with_specs,
 )
-from dscheck.traces.formats.line_order import NEWEST_FIRST, has_falling_times
+from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.rotations import (
@@ -103,6 +103,12 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
         doubts.doubt_at(place, problem)
+    if (forwards := against_reversed(traces)) is not None:
+        problem = "is read from its first line, although another file is read in reverse"
+        if rotated:
+            doubts.doubt_at(Place(forwards.name, 0), problem)
+        else:
+            differences += (f"{forwards.name} {problem}.",)
     traces = list(with_continued_messages(list(with_common_node_key(traces)))) if rotated else traces
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
@@ -271,12 +277,12 @@ def _events(
     )
     latest = [np.maximum.accumulate(times_of(trace.events)) for trace in traces] if timed else []
     sizes = [len(trace.events) for trace in traces]
+    numbered = [trace.edges.numbered for trace in traces]
     events = packed(traces.pop(0).events)
     while traces:
         events.absorb(packed(traces.pop(0).events))
-    notes, overlap = (
-        resolve_restarts(events, sizes, several, wrapping, by_time=by_time, rotated=rotated) if several else ((), "")
-    )
+    resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated)
+    notes, overlap = resolve(events, sizes, numbered, several, wrapping) if several else ((), "")
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
     return events, notes, overlap

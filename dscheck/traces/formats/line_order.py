@@ -72,6 +72,16 @@ def has_falling_times(trace: Trace) -> bool:
     return bool(((np.diff(times[order]) < 0) & (np.diff(nodes[order]) == 0)).any())
 
 
+def against_reversed(traces: Sequence[Trace]) -> Trace | None:
+    """Return a file whose lines order the events of a node from first to last, if another is read in reverse."""
+    for trace in traces if any(NEWEST_FIRST in trace.notes for trace in traces) else ():
+        if NEWEST_FIRST not in trace.notes and not header_value(trace.header, "sort"):
+            nodes = packed(trace.events).nodes()[1][~at_nodes(trace.events, trace.edges.numbered)]
+            if len(np.unique(nodes)) < len(nodes):
+                return trace
+    return None
+
+
 def in_order_of_time(
     events: Sequence[Event], builder: EventBuilder, header: TraceHeader, *, keeps_direction: bool = False
 ) -> tuple[Sequence[Event], EventBuilder, tuple[str, ...]]:

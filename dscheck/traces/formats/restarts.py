@@ -16,6 +16,7 @@ _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflo
 def resolve_restarts(
     events: PackedEvents,
     sizes: Sequence[int],
+    numbered: Sequence[Collection[str]],
     nodes: Collection[str],
     wrapping: Collection[str],
     *,
@@ -27,6 +28,7 @@ def resolve_restarts(
     Args:
         events: the concatenated files.
         sizes: the number of events in each file.
+        numbered: for each file, the nodes that record `seq`.
         nodes: those that appear in several files.
         wrapping: those of them whose timestamps may start again in another file, and so do not order the files.
         by_time: the user asked to sort by timestamp.
@@ -39,7 +41,7 @@ def resolve_restarts(
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
     of_operation, invokes = kinds_of(events, OPERATION_KINDS), kinds_of(events, ("invoke",))
     file = np.repeat(np.arange(len(sizes)), sizes)
-    restarted, overlapping, falling, inverted, interrupted = [], [], [], [], []
+    restarted, overlapping, falling, inverted, interrupted, repeating = [], [], [], [], [], []
     clocks_restart = False
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
@@ -56,6 +58,8 @@ def resolve_restarts(
                 inverted.append(name)
             continue
         restarted.append(name)
+        if rotated and _has_duplicates(seq[own[np.array([name in of_file for of_file in numbered])[file[own]]]]):
+            repeating.append(name)
         parts = _in_numbered_order(in_files, seq)
         order = np.concatenate(parts)
         if any((np.diff(seq[part]) < 0).any() for part in parts):
@@ -75,6 +79,8 @@ def resolve_restarts(
         notes = (f"Events of {_shown(restarted)} span several files, and are ordered by timestamp, or else by file.",)
     if falling:
         notes = (f"`seq` of {_shown(falling)} falls within a file, which is assumed to be a restart.", *notes)
+    if repeating:
+        notes += (f"`seq` of {_shown(repeating)} repeats a number, so a restart is assumed.",)
     if inverted:
         notes += (f"`seq` of {_shown(inverted)} is assumed not to restart, so a newer file has earlier events.",)
     if interrupted:

@@ -81,4 +81,5 @@ def joined_edges(traces: Sequence[Trace]) -> FileEdges:
     return FileEdges(
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
+        numbered=frozenset[str]().union(*(trace.edges.numbered for trace in traces)),
     )

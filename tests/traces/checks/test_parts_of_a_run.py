@@ -176,3 +176,100 @@ def test_an_extra_field_does_not_replace_a_checked_one() -> None:
 def test_an_unknown_separator_does_not_hide_an_entry_of_a_clock() -> None:
     assert clock_in_text("{b=1, a=5/c=0}") is None
     assert clock_in_text("{host:80/c=1}") == {"host:80/c": 1}
+
+
+@pytest.mark.parametrize("rotated", [True, False])
+@pytest.mark.parametrize(
+    ("newer", "is_unclear"),
+    [
+        ([{"ts": 5}, {"ts": 5}], True),
+        ([{"ts": 5}, {"ts": 6}], True),
+        ([{}, {}], True),
+        ([{"ts": 6}, {"ts": 5}], False),
+        ([{"ts": 5}], False),
+        ([{"ts": 5, "seq": 2}, {"ts": 5, "seq": 1}], False),
+    ],
+)
+def test_files_that_are_read_in_different_directions(
+    newer: list[dict[str, Any]], is_unclear: bool, rotated: bool
+) -> None:
+    files = {"old": [{"ts": 2}, {"ts": 1}], "new": newer}
+    parts = [Part(name, read([{"node": name} | line for line in lines], name)) for name, lines in files.items()]
+    run = joined(parts, "", SkippedLines("old", permitted=False), rotated=rotated)
+    assert ("new is read from its first line" in " ".join(run.unparsed if rotated else run.notes)) == is_unclear
+
+
+@pytest.mark.parametrize(("older", "newer"), [(1, 1), (1, 2), (None, None), (1, None)])
+def test_numbers_that_restart_in_a_rotation_are_named(older: int | None, newer: int | None) -> None:
+    notes = rotated_notes([{"node": "a", "seq": older}], [{"node": "a", "seq": newer}])
+    assert ("`seq` of a repeats" in notes) == (newer == 1)
+
+
+@pytest.mark.parametrize(
+    ("fields", "words", "is_noted"),
+    [
+        ({"kind": "invoke", "op": "a#1"}, "NODE#NUMBER", True),
+        ({"kind": "invoke", "op": "b#1"}, "NODE#NUMBER", False),
+        ({"kind": "invoke", "op": "a#1", "src": ["converted", 1]}, "NODE#NUMBER", False),
+        ({"other": {"role": "leader"}}, "`other.role`", True),
+        ({"other": {"shard": 1}}, "`other", False),
+        ({"vc": "{a:1, b:5/c:0}"}, "`b:5/c`", True),
+        ({"vc": "{a:1, b:80:5}"}, "one name", False),
+    ],
+)
+def test_a_field_with_another_reading_is_named(fields: dict[str, Any], words: str, is_noted: bool) -> None:
+    assert (words in " ".join(read([{"node": "a"} | fields]).notes)) == is_noted
+
+
+def test_an_id_that_looks_generated_is_named_in_a_long_file() -> None:
+    ids = ["a#1" if number == 2200 else number for number in range(2400)]
+    assert "NODE#NUMBER" in " ".join(read([{"node": "a", "kind": "invoke", "op": op} for op in ids]).notes)
+
+
+@pytest.mark.parametrize(
+    "text", ['[{"node":"a","role"\n:"leader","role":"x"}]', '{"node":"a","other":{"shard":1,"shard":2}}']
+)
+def test_a_field_with_two_values_is_doubted_in_any_layout(text: str) -> None:
+    assert read_source(source_of(text, "t"), "native")[0].unparsed
+
+
+def test_dictionaries_are_read_like_their_json() -> None:
+    vectors = {name: {1: 1} for name in ("vc", "vv", "vv_context")}
+    header = HEADER | {"time_bases": {"1": [10, "UTC"]}, "guessed": True}
+    lines = [header, {"node": 1, "ts": 1, "siblings": [{1: 1}, [1, 1]], "args": {0: 7}, 3: 4} | vectors]
+    (given,), saved = read_records(lines, "t", NO_OPTIONS), read(lines)
+    assert (given.events, given.time_bases, given.is_guessed) == (saved.events, saved.time_bases, True)
+
+
+def test_a_replica_with_a_number_is_found_in_its_own_context() -> None:
+    write = {"node": 1, "f": "put", "key": "x", "dot": [1, 1], "vv_context": {1: 1}}
+    assert dscheck.verify([HEADER | {"gaps": True}, write]).exit_code() == 1
+
+
+def shiviz_text(header: dict[str, Any], sent: object, received: object) -> str:
+    send = json.dumps({"format": header, "kind": "send", "msg": 1, "ts": sent})
+    delivery = json.dumps({"kind": "recv", "msg": 1, "ts": received})
+    pattern = r"(?<host>\w+) (?<clock>\S+) (?<dscheck>.*)\n(?<event>.*)"
+    return f'{pattern}\n\na {{"a":1}} {send}\ns\nb {{"a":1,"b":1}} {delivery}\nr\n'
+
+
+@pytest.mark.parametrize(
+    ("header", "times", "exit_code"),
+    [
+        (HEADER | {"clock": {"unit": "ms", "skew": 0}, "delay": {"min": 100}}, ("1.001", "1.002"), 1),
+        (HEADER | {"clock": {"unit": "ms", "skew": 0}, "delay": {"max": 100}}, ("1.001", "1.002"), 0),
+        (HEADER | {"delay": 0}, (1, 9), 3),
+        ({"format": "dscheck/1", "clock": {"skew": 0}, "delay": {"max": 1}}, (1, 9), 3),
+        ({"clock": {"skew": 0}, "delay": {"max": 1}}, (1, 9), 3),
+    ],
+)
+def test_the_header_in_a_shiviz_log(header: dict[str, Any], times: tuple[object, object], exit_code: int) -> None:
+    assert dscheck.verify(read_source(source_of(shiviz_text(header, *times), "t"))).exit_code() == exit_code
+
+
+def test_the_header_in_a_shiviz_log_keeps_its_unit_in_a_merged_run() -> None:
+    text = shiviz_text(HEADER | {"clock": {"unit": "us"}, "delay": {"max": 500}}, None, None)
+    timed = read([HEADER | {"clock": {"unit": "ms"}}, {"node": "c", "ts": 1}])
+    parts = [Part("s", read_source(source_of(text, "s"))[0]), Part("t", timed)]
+    header = joined(parts, "", SkippedLines("s", permitted=False)).header
+    assert (header.unit, header.delay_max) == ("us", 500)

@@ -11,7 +11,6 @@ from dscheck.spelling import hint
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
-from dscheck.traces.formats.header_fields import GUESSED
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.mapping.log_pattern import compiled
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
@@ -36,7 +35,6 @@ from dscheck.traces.formats.service_logs.system_logs import covers, recognized_m
 from dscheck.traces.formats.skipped_lines import with_doubts_of_source
 from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import maps_attributes
-from dscheck.traces.formats.time_bases import with_declared_time_bases
 
 _COMPLETE_EXPORT = (
     "The export is assumed to be complete, although a limit or a filter leaves no sign. A line without its own "
@@ -177,8 +175,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
             traces = [replace(trace, events=packed(trace.events)) for trace in reader.read(source, options, why)]
         traces = with_doubts_of_source(traces, source, permitted=options.unmatched == "skip")
         traces = [with_unused_settings(trace, options, mapping, source) for trace in traces]
-        traces = [with_declared_time_bases(trace, source.name) for trace in traces]
-        traces = [replace(trace, is_guessed=True) if trace.header.other.get(GUESSED) else trace for trace in traces]
+        traces = [json_lines.with_converted_fields(trace, source.name) for trace in traces]
         if reader.name not in _MAPPED:
             of_spans = reader.name in (otlp.NAME, jaeger.NAME) and maps_attributes(mapping)
             traces = [

@@ -13,7 +13,16 @@ from typing import Any
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import (
+    GROUP_SYNONYMS,
+    REPORTED_LEADER,
+    Event,
+    FileEdges,
+    Place,
+    TimeBase,
+    Trace,
+    TraceHeader,
+)
 from dscheck.traces.events.lossy_values import lossy_example
 from dscheck.traces.events.packed_events import (
     CHECKED_OTHER_FIELDS,
@@ -28,7 +37,14 @@ from dscheck.traces.events.recorded_values import Unserializable
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
-from dscheck.traces.formats.header_fields import HEADER_FIELDS, KINDS, expected, header_duration, header_with_field
+from dscheck.traces.formats.header_fields import (
+    GUESSED,
+    HEADER_FIELDS,
+    KINDS,
+    expected,
+    header_duration,
+    header_with_field,
+)
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
     object_or_none,
@@ -47,7 +63,7 @@ from dscheck.traces.formats.service_logs.log_lines import StackTraces
 from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decode, has_tags, may_have_tags
-from dscheck.traces.formats.time_bases import timing_of
+from dscheck.traces.formats.time_bases import timing_of, with_declared_time_bases
 from dscheck.traces.native.scanner import Column, Dialect
 
 NAME = "native"
@@ -69,9 +85,12 @@ _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _BOUNDS = {"clock": "skew", "delay": "max"}  # the objects of a header, and what a number in their place may mean
 _MAX_DROPPED_FIELDS = 32
 _REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
-_SINGLE_VALUED = frozenset({*FIELDS, *GROUP_SYNONYMS, REPORTED_LEADER, "message", "observes", "step", "step_of"})
+_SINGLE_VALUED = frozenset(
+    {*FIELDS, *GROUP_SYNONYMS, REPORTED_LEADER, "message", "observes", "other", "step", "step_of"}
+)
 _GLUED_RECORD = re.compile(r'[^\s=]\{"')  # as when a record is written before another line is complete
 _WITH_VALUES = ("key", "value", "args", "vars", "vars_before")
+_BY_NAME = frozenset({"vc", "vv", "vv_context", "siblings", "args", "processes", "words"})
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -99,7 +118,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     reader = _NativeReader(source.name, options, why)
     if starts_array_of_objects(source.head):
         for number, record, text in objects_in_array(source.text(), source.name):
-            reader.add_parsed(text, record, number)
+            reader.add_parsed(text.replace("\n", " "), record, number)
     else:
         reader.add_lines(irregular_lines(source.line_blocks(), source.name, Dialect.JSON, reader))
     return reader.finish()
@@ -110,9 +129,30 @@ def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadO
     options = with_mapped_settings(options)
     reader = _NativeReader(name, options, "the records were passed as Python objects", drafts_mapping=False)
     for number, record in enumerate(records, 1):
-        (reader.add_tagged if has_tags(fields := dict(record)) else reader.add)(fields, number)
-    traces = (replace(trace, format="records") for trace in reader.finish())
+        fields = _with_text_keys(dict(record), name, number)
+        for key in _BY_NAME.intersection(fields):
+            fields[key] = _with_text_keys(fields[key], name, number, in_list=key == "siblings")
+        (reader.add_tagged if has_tags(fields) else reader.add)(fields, number)
+    traces = (with_converted_fields(replace(trace, format="records"), name) for trace in reader.finish())
     return tuple(with_unused_settings(trace, options, mapping_of(options)) for trace in traces)
+
+
+def _with_text_keys(value: Any, file: str, line: int, *, in_list: bool = False) -> Any:
+    """Make the keys of a dictionary strings, as JSON does, so that the key 1 names the node 1."""
+    if in_list and isinstance(value, list):
+        return [_with_text_keys(item, file, line) for item in value]
+    if not isinstance(value, dict) or {str}.issuperset(map(type, value)):
+        return value
+    named = {key if isinstance(key, str) else str(key): entry for key, entry in value.items()}
+    if len(named) < len(value):
+        raise TraceError(Place(file, line), f"two keys of {shortened(str(value))} are the same name", "use strings")
+    return named
+
+
+def with_converted_fields(trace: Trace, file: str) -> Trace:
+    """Apply what `dscheck convert` has saved in the header about the original log."""
+    trace = with_declared_time_bases(trace, file)
+    return replace(trace, is_guessed=True) if trace.header.other.get(GUESSED) else trace
 
 
 class _NativeReader:
@@ -206,7 +246,12 @@ class _NativeReader:
         if number <= LEADING_LINES and self._header is None:
             self._sample.add(record)
         self.events.append(self._builder.event(record, place))
-        for name in miscased_fields(tuple(record)) if self._builder.unknown else ():
+        if not self._builder.unknown:
+            return
+        if isinstance(record.get("other"), dict) and "src" not in record:  # Conversion puts such names there.
+            for name in filter(FIELDS.__contains__, record["other"]):
+                self._builder.unknown.setdefault(f"other.{name}", place)
+        for name in miscased_fields(tuple(record)):
             if str(record[name]).lower() != str(record.get(name.lower())).lower():
                 self._skipped.doubt(number, f"has `{name}`, which is not read as `{name.lower()}`")
 
@@ -276,7 +321,8 @@ class _NativeReader:
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
-        trace = replace(trace, declared_nodes=declared.nodes)
+        edges = FileEdges(numbered=frozenset(self._builder.numbered_nodes))
+        trace = replace(trace, declared_nodes=declared.nodes, edges=edges)
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
         self._traces.append(self._skipped.attach_to(with_unread_zeros(trace, self._zeros)))
@@ -326,7 +372,7 @@ def decoded(record: dict[str, Any], place: Place) -> dict[str, Any]:
 
 def header_in(record: dict[str, Any], place: Place) -> TraceHeader | None:
     """Parse a header; return None if the record's `format` field is unrelated to dscheck."""
-    version = record["format"]
+    version = record.get("format")
     if not isinstance(version, str) or not version.startswith(FORMAT_FAMILY):
         return None
     if version != FORMAT:

@@ -16,7 +16,8 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import Event, FileEdges, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
@@ -24,7 +25,7 @@ from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in
+from dscheck.traces.formats.readers.json_lines import FORMAT, RECORD, decoded, header_in, with_unread_zeros, zeros_in
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.sources import Source
@@ -134,6 +135,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
                 timing.events, mapping.header(TraceHeader()).nodes, source.name, among_others=options.among_others
             )
             header = mapping.header(reader.header or replace(header_of(named, "per-node", options), unit=timing.unit))
+            header = replace(header, nodes=header.nodes or nodes_in(named))
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, _FIRST_EVENTS_MISSING)
@@ -141,7 +143,9 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
             )
-            traces.append(reader.skipped.attach_to(trace))
+            edges = FileEdges(numbered=frozenset(reader.builder.numbered_nodes))
+            trace = replace(trace, has_header=reader.header is not None, edges=edges)
+            traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
     for problem in mapping_doubts(mapping):
@@ -214,6 +218,7 @@ class _Execution:
         self.builder = EventBuilder(times=options.times)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
+        self.zeros: dict[str, Place] = {}
         self.unordered: dict[str, Place] = {}
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
@@ -273,6 +278,10 @@ class _Execution:
                 if self.header is not None:
                     self.skipped.doubt(line, "has a second header, which replaces the settings of the first")
                 self.header = header_in(decoded(header_fields, place), place)
+                if self.header is None:
+                    self.skipped.doubt(line, f'has a header that is not read without "format": "{FORMAT}"')
+                else:
+                    self.zeros = zeros_in(header_fields, place)
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
@@ -292,10 +301,9 @@ class _Execution:
         return members
 
     def timing(self, events: Sequence[Event]) -> Timing:
-        """Interpret the timestamps, unless the header of a converted trace already says how."""
-        if self.header is not None:
-            return Timing(events, self.header.unit, {})
-        timing = timing_of(events, self.builder.times, self.mapping.unit)
+        """Interpret the timestamps, in the unit of the header if there is one."""
+        unit = self.mapping.unit or (None if self.header is None else self.header.unit)
+        timing = timing_of(events, self.builder.times, unit)
         return replace(timing, bases={node: base for node, base in timing.bases.items() if base != TimeBase()})
 
     def notes(self) -> tuple[str, ...]:
