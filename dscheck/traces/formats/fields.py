@@ -430,7 +430,7 @@ class EventBuilder:
 def _keep(other: dict[str, Any], name: str, value: Any) -> None:
     if name == "other" and isinstance(value, dict):
         other.update({key: entry for key, entry in value.items() if other.get(key) is None})
-    else:
+    elif value is not None or name not in other:
         other[name] = value
 
 

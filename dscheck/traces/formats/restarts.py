@@ -53,12 +53,15 @@ def resolve_restarts(
         lacks_id = invokes[calls] & (events.codes("op")[calls] <= 0)
         if rotated and (lacks_id[:-1] & lacks_id[1:] & (np.diff(file[calls]) != 0)).any():
             interrupted.append(name)
-        if not _has_duplicates(seq[own]):
+        is_recorded = np.array([name in of_file for of_file in numbered])[file[own]]
+        # Timestamps say more about the order of files than default numbers do.
+        is_mixed = is_recorded.any() and not is_recorded.all() and timed[own].all()
+        if not (is_mixed or _has_duplicates(seq[own])):
             if rotated and _falls_between_files(own, seq, file):
                 inverted.append(name)
             continue
         restarted.append(name)
-        if rotated and _has_duplicates(seq[own[np.array([name in of_file for of_file in numbered])[file[own]]]]):
+        if rotated and _has_duplicates(seq[own[is_recorded]]):
             repeating.append(name)
         parts = _in_numbered_order(in_files, seq)
         order = np.concatenate(parts)

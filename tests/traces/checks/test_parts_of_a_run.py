@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import make_dataclass
+from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -273,3 +274,31 @@ def test_the_header_in_a_shiviz_log_keeps_its_unit_in_a_merged_run() -> None:
     parts = [Part("s", read_source(source_of(text, "s"))[0]), Part("t", timed)]
     header = joined(parts, "", SkippedLines("s", permitted=False)).header
     assert (header.unit, header.delay_max) == ("us", 500)
+
+
+@pytest.mark.parametrize("rotated", [True, False])
+def test_default_numbers_do_not_put_a_later_file_first(rotated: bool) -> None:
+    older, newer = [{"node": "a", "seq": 2, "ts": 1}], [{"node": "a", "ts": 2}]
+    parts = [Part("old", read(older, "old")), Part("new", read(newer, "new"))]
+    events = joined(parts, "", SkippedLines("old", permitted=False), rotated=rotated).events
+    assert [event.time for event in sorted(events, key=lambda event: event.seq)] == [1, 2]
+
+
+def test_a_null_does_not_replace_an_extra_field() -> None:
+    (event,) = read([{"node": "a", "other": {"reported_leader": "c"}, "reported_leader": None}]).events
+    assert event.other["reported_leader"] == "c"
+
+
+@pytest.mark.parametrize(
+    ("fields", "times", "exit_code"),
+    [({"clock": {"unit": "ms", "skew": 0}, "delay": {"min": 100}}, ("1.001", "1.002"), 2), ({"delay": 0}, (1, 9), 3)],
+)
+def test_the_header_in_an_itf_trace(
+    fields: dict[str, Any], times: tuple[object, object], exit_code: int, tmp_path: Path
+) -> None:
+    ends = zip("ab", ("send", "recv"), times, strict=True)
+    events = [{"node": node, "kind": kind, "msg": 1, "ts": time} for node, kind, time in ends]
+    states = [{"#meta": {"dscheck": events}}]
+    path = tmp_path / "t.itf.json"
+    path.write_text(json.dumps({"#meta": {"format": "ITF", "dscheck": HEADER | fields}, "vars": [], "states": states}))
+    assert dscheck.verify(path).exit_code() == exit_code

@@ -14,10 +14,10 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.fields import EventBuilder
-from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in
+from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in, with_unread_zeros, zeros_in
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import LARGEST_PLAIN, decode
@@ -123,14 +123,16 @@ def _as_recorded(written: dict[str, Any], states: list[tuple[int, dict[str, Any]
     header = header_in(decoded(written, first), first)
     if header is None:
         raise TraceError(first, f"`{RECORD}` in `{META}` is not a trace header")
-    builder = EventBuilder(header.nodes)
+    builder = EventBuilder(header.nodes, header.unit)
     events = []
     for line, state in states:
         records = _meta(state).get(RECORD, [])
         if not isinstance(records, list) or not all(isinstance(record, dict) for record in records):
             raise TraceError(Place(file, line), f"`{RECORD}` in `{META}` must be an array of events")
         events += [builder.event(decoded(record, Place(file, line)), Place(file, line)) for record in records]
-    return Trace(file, NAME, why, header, tuple(events), (_EMBEDDED, *builder.pairing.notes()))
+    notes, edges = (_EMBEDDED, *builder.pairing.notes()), FileEdges(numbered=frozenset(builder.numbered_nodes))
+    trace = Trace(file, NAME, why, header, tuple(events), notes, has_header=True, edges=edges)
+    return with_unread_zeros(trace, zeros_in(written, first))
 
 
 def _with_nulls(state: dict[str, Any]) -> dict[str, Any]:
