@@ -125,6 +125,11 @@ def has_guessed_types(header: TraceHeader) -> bool:
     return bool(header.other.get(GUESSED_TYPES))
 
 
+def is_from_guessed_log(header: TraceHeader) -> bool:
+    """Whether `dscheck convert` wrote the trace from a log whose fields were recognized by their names."""
+    return bool(header.other.get(GUESSED))
+
+
 def has_settings(header: TraceHeader) -> bool:
     """Whether the header records the settings of a spec, as that of a generated run does."""
     return "settings" in header.other

@@ -56,7 +56,8 @@ def resolve_restarts(
         is_recorded = np.array([name in of_file for of_file in numbered])[file[own]]
         # Timestamps say more about the order of files than default numbers do.
         is_mixed = is_recorded.any() and not is_recorded.all() and timed[own].all()
-        if not (is_mixed or _has_duplicates(seq[own])):
+        is_refuted = is_mixed and _falls_between_files(own[np.argsort(seq[own])], times, file)
+        if not (is_refuted or _has_duplicates(seq[own])):
             if rotated and _falls_between_files(own, seq, file):
                 inverted.append(name)
             continue

@@ -302,3 +302,10 @@ def test_the_header_in_an_itf_trace(
     path = tmp_path / "t.itf.json"
     path.write_text(json.dumps({"#meta": {"format": "ITF", "dscheck": HEADER | fields}, "vars": [], "states": states}))
     assert dscheck.verify(path).exit_code() == exit_code
+
+
+def test_numbers_order_files_whose_timestamps_are_equal() -> None:
+    files = {"new": {"seq": 2}, "old": {}}
+    parts = [Part(name, read([{"node": "a", "ts": 1} | fields], name)) for name, fields in files.items()]
+    events = joined(parts, "", SkippedLines("new", permitted=False)).events
+    assert {event.place.file: event.seq for event in events} == {"old": 1, "new": 2}

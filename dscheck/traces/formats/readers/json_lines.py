@@ -38,12 +38,12 @@ from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
 from dscheck.traces.formats.header_fields import (
-    GUESSED,
     HEADER_FIELDS,
     KINDS,
     expected,
     header_duration,
     header_with_field,
+    is_from_guessed_log,
 )
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
@@ -152,7 +152,7 @@ def _with_text_keys(value: Any, file: str, line: int, *, in_list: bool = False) 
 def with_converted_fields(trace: Trace, file: str) -> Trace:
     """Apply what `dscheck convert` has saved in the header about the original log."""
     trace = with_declared_time_bases(trace, file)
-    return replace(trace, is_guessed=True) if trace.header.other.get(GUESSED) else trace
+    return replace(trace, is_guessed=True) if is_from_guessed_log(trace.header) else trace
 
 
 class _NativeReader:
