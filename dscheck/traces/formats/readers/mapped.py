@@ -44,7 +44,7 @@ from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, Te
 from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale, with_whole_dates
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
-from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events
+from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
 from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
 from dscheck.traces.formats.skipped_lines import (
     SkippedLines,
@@ -264,6 +264,9 @@ class MappedReader:
                 continue
             native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
             entry = Entry(place, logged, native)
+            whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
+            if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
+                self.skipped.doubt(line, problem)
             if not self._has_chatter:
                 if not uses_defaults:
                     self._reading.add(logged, native, self._node_key)

@@ -27,6 +27,8 @@ _JOINED_START = lazy_pattern(
     r'\}(?:, ?)?\{"|(?<=[\w).}])(?<!\braft)(?<!\\n)'
     r"(?:\d{4}[-/]\d\d[-/]\d\d[ T]|(?P<header>[IWEF]\d{4} |:X \d\d \w{3} \d{4} ))\d\d:"
 )
+_LONG_ID = lazy_pattern(r"\b[0-9a-f]{40}\b")
+_SHORT_ID_LENGTH = 12
 _MAX_TIMES = 8  # that are examined in one line
 
 
@@ -59,6 +61,12 @@ def joins_two_events(mapping: FieldMapping, line: str) -> bool:
         return True
     breaks = (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES))
     return any(has_role(mapping, line[: at.start()]) and has_role(mapping, line[at.start() :]) for at in breaks)
+
+
+def whole_id(node: str, line: str) -> str | None:
+    """Return the id in a line that a mapping has shortened to the name of a node, as for Sentinel."""
+    ids = _LONG_ID.findall(line) if len(node) == _SHORT_ID_LENGTH else ()
+    return next((one for one in ids if one.startswith(node)), None)
 
 
 def has_role(mapping: FieldMapping, text: str) -> bool:

@@ -5,6 +5,7 @@ import pytest
 import dscheck
 from tests.support.log_reading import one
 from tests.traces.formats.mapping.test_accounting import as_log
+from tests.traces.formats.mapping.test_named_mappings import as_files, verify
 
 CELLS = 'pattern = (?<node>\\w) (?<a>\\S+) (?<b>\\S+)\nf = "write"\n'
 
@@ -89,3 +90,13 @@ def test_a_partly_mapped_operation_keeps_its_result(keys, mapping):
 def test_a_status_called_result_does_not_become_the_value(rest, mapping, value):
     log = f"node=a type=invoke f=read\nnode=a type=ok f=read {rest}\n"
     assert one(log, mapping=f"kind = type\n{mapping}").events[1].value == value
+
+
+@pytest.mark.parametrize(("second", "outcome"), [(1, "accepted"), (2, "unknown")])
+def test_sentinels_whose_ids_begin_alike_are_not_one_node(second, outcome, tmp_path):
+    def log(at, number, epoch):
+        texts = (f"Sentinel ID is {number:040x}", f"+new-epoch {epoch}", "+elected-leader master m 1.1.1.1 1")
+        return [f"1:X 25 Dec 2026 22:41:5{at}.795 # {text}" for text in texts]
+
+    files = as_files({"a": log(0, 1, 1), "b": log(1, second, 1), "c": log(2, 16**39, 2)})
+    assert verify(files, tmp_path, merge=True).outcome == outcome
