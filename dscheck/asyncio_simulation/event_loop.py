@@ -190,6 +190,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         if not self._early_timers:
             self._reach_due_timers()
         self.table.addressees.clear()
+        self.table.bursts.clear()
         self._unannounced = 0
         self._unannounced_timers.clear()
         self._stale_deadline = math.inf

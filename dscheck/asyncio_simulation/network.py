@@ -39,6 +39,7 @@ class Host:
         has_read_monotonic: whether its code has read its monotonic clock. The event loop's own reads do not count.
         cut_until: the time at which its partition heals.
         ports: its bound sockets, by socket type and port.
+        closed_ends: the latest closed end of a connection on each port, by socket type and port.
     """
 
     name: str
@@ -51,6 +52,7 @@ class Host:
     cut_until: float = 0.0
     disk: dict[Any, Any] = field(default_factory=dict)
     ports: dict[tuple[int, int], Any] = field(default_factory=dict)
+    closed_ends: dict[tuple[int, int], Any] = field(default_factory=dict)
 
 
 @mutable

@@ -27,6 +27,7 @@ _SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers 
 _DATAGRAM_BUFFER_BYTES, _DATAGRAM_OVERHEAD_BYTES = 212_992, 1024  # the default of Linux, and its least cost
 _EPHEMERAL_PORTS = range(32_768, 61_000)
 _DEFAULT_BACKLOG, _MAX_BACKLOG = 128, 4096  # those of Python and of Linux
+_TIME_WAIT = "TIME_WAIT, in which a closed connection keeps its port"
 _SYN_RETRIES = 6  # Linux waits 1 s for the first, and twice as long for each further one.
 _NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
 _NO_SIGNAL = getattr(socket, "MSG_NOSIGNAL", 0)
@@ -34,6 +35,7 @@ _HARMLESS_FLAGS = _NO_WAIT | _NO_SIGNAL
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_BYTES = 4 if sys.platform == "win32" else 8
 PROTOCOLS: dict[int, int] = {socket.SOCK_STREAM: socket.IPPROTO_TCP, socket.SOCK_DGRAM: socket.IPPROTO_UDP}
+_NO_DELAY = (socket.IPPROTO_TCP, socket.TCP_NODELAY)
 _RECEIVE_BUFFER = (socket.SOL_SOCKET, socket.SO_RCVBUF)
 _SEND_BUFFER = (socket.SOL_SOCKET, socket.SO_SNDBUF)
 _REUSE_ADDRESS = (socket.SOL_SOCKET, socket.SO_REUSEADDR)
@@ -88,8 +90,8 @@ class SocketTable:
         blocked_signals: the signal mask of its loop's thread.
         undecoded: whether a stream was closed in the middle of a message.
         free_descriptors: a heap of those of closed sockets.
-        addressees: the ends of connections, and the types and ports, to which it has sent on its own host in this step,
-            each with the buffer space that its datagrams take.
+        addressees: the ends of connections, and the types and ports, to which it has sent on its own host in this step.
+        bursts: the buffer space that its datagrams of this step take, by the host and port of their destination.
         early_timers: as in `Schedule`.
     """
 
@@ -104,7 +106,8 @@ class SocketTable:
         self.blocked_signals: set[int] = set()
         self.undecoded = False
         self.free_descriptors: list[int] = []
-        self.addressees: Counter[Socket | tuple[int, int]] = Counter()
+        self.addressees: set[Socket | tuple[int, int]] = set()
+        self.bursts: Counter[tuple[str, int]] = Counter()
 
     def require_current(self, what: str) -> None:
         """Refuse a live node's use of an object of this incarnation if that has ended. It would have no effect."""
@@ -281,6 +284,8 @@ class Socket:
         for other in self._table.sockets.values() if address[1] else ():  # Connections outlive their listener.
             if (other.type, other._port) == (self.type, port) and not self._can_share_port(ip, other):
                 raise os_error(errno.EADDRINUSE)
+        if (closed := self._host.closed_ends.get((self.type, address[1]))) and not self._can_share_port(ip, closed):
+            note_corner(_TIME_WAIT)
         self._port = port
         self._ip = ip
         self._host.ports[self.type, port] = self
@@ -327,7 +332,7 @@ class Socket:
         return len(data)
 
     def close(self) -> None:
-        del self._table.addressees[self]  # Only unread data changes how a connection closes, and its arrival is noted.
+        self._table.addressees.discard(self)  # Only unread data changes how it closes, and its arrival is noted.
         self.note_missed_packets()
         self._table.undecoded |= bool(self.unframed)
         self.release()
@@ -347,11 +352,9 @@ class Socket:
         if self in addressees or (port in addressees and self._host.ports.get(port) is self):
             note_corner("a packet to the sender's own host, which really arrives within the call")
 
-    def _address(self, target: Host, addressee: "Socket | tuple[int, int]", cost: int = 0) -> None:
+    def _address(self, target: Host, addressee: "Socket | tuple[int, int]") -> None:
         if target is self._host:
-            self._table.addressees[addressee] += cost
-            if self._table.addressees[addressee] > _DATAGRAM_BUFFER_BYTES:  # Nothing can read during a step.
-                self._note_full_buffer(target)
+            self._table.addressees.add(addressee)
 
     def _note_full_buffer(self, target: Host) -> None:
         self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
@@ -479,7 +482,10 @@ class DatagramSocket(Socket):
         if self._table.alive:
             self._table.log.traffic.add("udp")
             messages = self._table.log.message_sent(self._host, target, data)
-            self._address(target, (self.type, address[1]), _buffer_cost(data))
+            self._address(target, (self.type, address[1]))
+            self._table.bursts[target.name, address[1]] += _buffer_cost(data)
+            if self._table.bursts[target.name, address[1]] > _DATAGRAM_BUFFER_BYTES:  # A reader may not keep up.
+                self._note_full_buffer(target)
             self._network.send("udp", self._host, target, deliver, data=data, messages=messages)
         return len(data)
 
@@ -518,6 +524,7 @@ class StreamSocket(Socket):
         self._write_closed = False
         self._was_reset = False
         self._has_peer_ended = False
+        self._has_written = False
 
     @property
     def readable(self) -> bool:
@@ -575,6 +582,8 @@ class StreamSocket(Socket):
         if self.getblocking():
             escape("a blocking socket")
         target, (self._ip, _), self._remote = self._route(address)
+        if (closed := self._host.closed_ends.get((self.type, self._port))) and closed._remote == self._remote:
+            note_corner(_TIME_WAIT)
         self._connecting = True
         self._table.log.traffic.add("connect")
         self._address(target, (self.type, address[1]))
@@ -606,6 +615,9 @@ class StreamSocket(Socket):
             capacity = min(_SMALL_BUFFER_BYTES, self._options.get(_SEND_BUFFER, _SMALL_BUFFER_BYTES))
             if self._peer._add_unread(len(data), capacity):
                 self._table.log.caveats.add(f"a full send buffer, although {self._host.name} wrote enough to fill one")
+            if self._has_written and not self._options.get(_NO_DELAY):
+                note_corner("Nagle's algorithm, which holds a write back on a socket without TCP_NODELAY")
+            self._has_written = True
             self.unframed += data
             self._table.log.traffic.add("tcp")
             messages = self._table.log.stream_written(self._host, target, self.unframed)
@@ -662,6 +674,8 @@ class StreamSocket(Socket):
             self._send_reset()
         else:
             self._send_end()
+        if self._peer is not None and not self._was_reset:
+            self._host.closed_ends[self.type, self._port] = self
 
     def reset(self) -> None:
         """Reset both ends of the connection, as a firewall does. The segments in flight are lost."""
@@ -700,6 +714,8 @@ class StreamSocket(Socket):
             return
         if self._released and listener is not None:
             self._table.log.caveats.add(f"a connection that reaches {target.name} although it was closed while opening")
+        if listener is not None and listener._connecting and listener._remote == (self._ip, self._port):
+            self._table.log.caveats.add(f"a simultaneous open, which can connect {target.name} without a listener")
         self._mark_ready()
         self._connecting = False
         if is_refused or has_timed_out:

@@ -14,6 +14,7 @@ from random import Random
 
 import pytest
 
+import dscheck
 from dscheck.host.assumption_log import collecting
 from tests.support.asyncio_systems import explore_node
 
@@ -297,3 +298,81 @@ def test_a_noted_coroutine_method_is_still_one():
         assert iscoroutinefunction(asyncio.get_running_loop().sock_connect)
 
     explore_node(main, samples=0)
+
+
+async def is_refused(awaitable):
+    try:
+        _, writer = await awaitable
+    except OSError:
+        return True
+    writer.close()
+    return False
+
+
+async def connection_to_itself():
+    with socket.socket() as sock:
+        sock.bind(("127.0.0.1", 0))
+        address = sock.getsockname()
+    return not await is_refused(asyncio.open_connection(*address, local_addr=address))
+
+
+async def port_of_a_closed_connection():
+    async with unread_byte() as (near, _, _):
+        near.close()
+        await asyncio.sleep(0.002)
+        peer, own = near.get_extra_info("peername"), near.get_extra_info("sockname")
+        return await is_refused(asyncio.open_connection(*peer, local_addr=own))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("program", "words"), [(connection_to_itself, "a simultaneous open"), (port_of_a_closed_connection, "TIME_WAIT")]
+)
+def test_a_pass_names_a_state_of_tcp_that_it_lacks(program, words):
+    async def main(node):
+        assert not await program()
+
+    assert asyncio.run(program())
+    assert words in str(explore_node(main, bound=0, samples=0))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("reuses", [False, True])
+def test_a_pass_says_if_time_wait_could_stop_a_new_listener(reuses):
+    async def main(node):
+        for _ in range(2):
+            async with await asyncio.start_server(lambda _, end: end.close(), node.ip, 80, reuse_address=reuses):
+                reader, writer = await asyncio.open_connection(node.ip, 80)
+                await reader.read()
+                writer.close()
+
+    assert ("TIME_WAIT" in str(explore_node(main, bound=0, samples=0))) is not reuses
+
+
+@pytest.mark.second_tier
+def test_a_pass_says_that_a_burst_could_fill_the_buffer_of_another_node():
+    async def main(node):
+        loop = asyncio.get_running_loop()
+        end, _ = await loop.create_datagram_endpoint(asyncio.DatagramProtocol, local_addr=(node.ip, 53))
+        for _ in range(20 * (node.name == "a")):
+            end.sendto(bytes(8000), ("b", 53))
+
+    def scenario(world):
+        for name in "ba":
+            world.node(name, main)
+
+    assert "a full receive buffer of b" in str(dscheck.assert_explored(scenario, bound=0, samples=0))
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("protocol", [0, socket.IPPROTO_TCP])  # asyncio sets TCP_NODELAY only with the second.
+def test_a_pass_says_if_a_write_could_wait_for_an_acknowledgement(protocol):
+    async def main(node):
+        sock = socket.socket(proto=protocol)
+        sock.bind((node.ip, 80))
+        await asyncio.start_server(lambda _, end: (end.write(b"1"), end.write(b"2"), end.close()), sock=sock)
+        reader, writer = await asyncio.open_connection(node.ip, 80)
+        with closing(writer):
+            await reader.read()
+
+    assert ("Nagle" in str(explore_node(main, bound=0, samples=0))) == (protocol == 0)
