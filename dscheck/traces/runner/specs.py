@@ -303,6 +303,9 @@ class TraceSpecs:
         elif any(any(column_of(events, field)) for field in ("variables", "before")):
             unused.append("recorded variables")
         notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
+        from_init = (initial.keys() & self._read(path).constants) - {*constants, *self._options.constants}
+        if names := [f"`{name}`" for name in sorted(from_init)]:
+            notes.append(f"The header's `init` is taken for constants of the model: {listed(names, _MAX_LISTED)}.")
         if _is_another(path, owner := _configured_spec(trace, as_model=True), file):
             applied = {
                 "check": _shares_check(path, trace, file) and not self._options.spec_check,

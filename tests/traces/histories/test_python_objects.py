@@ -4,6 +4,7 @@ import random
 import sys
 import threading
 from collections import Counter, OrderedDict, deque
+from functools import cache
 from importlib import invalidate_caches
 from types import SimpleNamespace
 
@@ -682,3 +683,10 @@ def test_a_method_imports_the_same_neighbour_as_its_file_in_every_check(tmp_path
     call = {"node": "a", "f": "is_empty"}
     events = [{**call, "kind": "invoke"}, {**call, "kind": "ok", "value": True}]
     assert [dscheck.verify(events, model=f"{tmp_path}/cell.py:Cell").outcome for _ in range(3)] == ["accepted"] * 3
+
+
+@pytest.mark.parametrize("other", [staticmethod(bool), classmethod(bool), cache(lambda self: False)])
+def test_a_name_of_a_method_that_is_no_operation_does_not_silently_select_another(other):
+    model = type("Box", (), {"is_empty": lambda self: True, "isEmpty": other})
+    finding = finding_of(sequential_trace(("a", "isEmpty", None, True)), model)
+    assert "`isEmpty` is taken for `is_empty`, not for `isEmpty`." in finding.reason

@@ -740,3 +740,19 @@ def test_no_part_of_a_variant_is_dropped(function: str, result: Any, outcome: Tr
     found = check(sequential_trace(("a", function, None, result)), object_name=made(VARIANTS).object({}))
     assert found.outcome is outcome
     assert ("the spec lacks" in found.reason) is (outcome is UNKNOWN)
+
+
+@pytest.mark.parametrize(
+    ("header", "options", "is_said"),
+    [
+        ({}, {}, True),
+        ({"spec": "other.dsc"}, {"checks": "linearizability"}, True),
+        ({}, {"initial": {"value": 0}}, True),
+        ({}, {"constants": {"N": 3}}, False),
+        ({"set": {"N": 2}}, {}, False),
+    ],
+)
+def test_a_constant_that_the_header_gives_as_an_initial_value_is_named(header, options, is_said, tmp_path):
+    text = ONCE.replace("value < limit", "value < N")
+    code, report = verified(tmp_path, text, WRITES[:2], {"init": {"N": 3}, **header}, model="m.dsc", **options)
+    assert (code, "`init` is taken for constants of the model: `N`" in report) == (0, is_said), report

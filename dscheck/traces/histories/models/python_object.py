@@ -156,8 +156,11 @@ class PythonObject(ObjectType):
     def _caveats(self, operations: Sequence[Operation]) -> Iterator[str]:
         if sys.flags.optimize:
             yield "Python runs with -O, so the `assert` statements of imported code are skipped."
+        # A static or cached method is no operation, but a history may still mean it.
+        public = (name for name in dir(self._model) if not name.startswith("_"))
+        methods = [name for name in public if inspect.isroutine(inspect.getattr_static(self._model, name))]
         for name in dict.fromkeys(operation.function for operation in operations):
-            if doubt := doubtful_name(name, self._named[name.lower()].name, self._methods):
+            if doubt := doubtful_name(name, self._named[name.lower()].name, methods):
                 yield doubt
         yield from binding_caveats(self._named, operations, is_keyed=self._is_keyed)
 
