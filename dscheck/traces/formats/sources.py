@@ -27,8 +27,9 @@ _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 _GZIP = b"\x1f\x8b"
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
 _COMPRESSED = (_GZIP + b"\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
-_NARROW_FIELD = re.compile(rb'(?:node|role|hold|kind|action)(?:=|":)')
+_NARROW_FIELD = re.compile(rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)')
 _BYTE_ORDER_MARK = "\ufeff"
+_SWAPPED_MARK = "\ufffe"
 # grep follows each colour with K, which erases the line, and `tput sgr0` also resets the character set.
 _COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
 _WIDE = {  # longest first, because a UTF-32 mark starts with a UTF-16 mark
@@ -216,6 +217,8 @@ def _blocks_of_file(path: str) -> Iterator[bytes]:
 
 
 def _blocks_of_standard_input() -> Iterator[bytes]:
+    if sys.stdin is None:
+        raise TraceError(Place(STANDARD_INPUT, 0), "cannot be read: standard input is closed")
     # `os.read` returns the data available so far, so a pipe is processed as it fills.
     while block := os.read(sys.stdin.fileno(), _BLOCK):
         yield block
@@ -285,10 +288,12 @@ def _as_utf_8(name: str, blocks: Iterator[bytes]) -> Iterator[bytes]:
     decoder = codecs.getincrementaldecoder(encoding)()
     try:
         for block in chain(blocks, (b"",)):
-            if _NARROW_FIELD.search(block):
-                message = f"the text begins as {encoding}, and continues as UTF-8"
+            text = "" if (is_narrow := _NARROW_FIELD.search(block)) else decoder.decode(block, final=not block)
+            if is_narrow or _SWAPPED_MARK in text:
+                rest = "as UTF-8" if is_narrow else "with another byte order"
+                message = f"the text begins as {encoding}, and continues {rest}"
                 raise TraceError(Place(name, 0), message, "pass its parts as separate files")
-            if text := decoder.decode(block, final=not block):
+            if text:
                 yield text.encode("utf-8")
     except UnicodeDecodeError as error:
         raise TraceError(Place(name, 0), f"the text is damaged: it begins as {encoding}, and {error.reason}") from None

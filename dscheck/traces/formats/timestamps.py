@@ -62,6 +62,7 @@ _LEAP_YEAR = 1972
 _EPOCH = datetime(1970, 1, 1)
 _AFTER_LEAP_DAY = (datetime(_LEAP_YEAR, 3, 2) - _EPOCH).days * DAY
 _NOON = 12
+_MOSCOW_CHANGES = range(2011, 2015)  # the years in which MSK was UTC+4, at least in part
 _LAST_YEAR = 2261  # 64 bits of nanoseconds end in the next
 
 
@@ -179,6 +180,8 @@ def _start_of_minute(
     name = written_zone or default_zone
     if written_zone and default_zone and may_abbreviate(written_zone, default_zone, local):
         name = default_zone
+    if name in ("MSK", "(MSK)") and local.year in _MOSCOW_CHANGES:
+        name = "Europe/Moscow"
     zone = zone_named(name) if name else None
     # The offset of a region depends on the day, and has two values in the hour in which summer time ends.
     is_dated = day is not None and local.year != _LEAP_YEAR
@@ -213,12 +216,15 @@ _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadshe
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
 # The parts of a date that have a second reading. Each group is named after a key of `_USUAL_READINGS`.
 _OPEN_PART = lazy_pattern(
-    r"(?P<hour>24:(?:(?<=[^\d:]24:)|(?<=\d{4}:24:))|T24)|\A[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z"
+    r"(?P<hour>24:(?:(?<=[^\d:]24:)|(?<=\d{4}:24:))|T24)|\A(?=[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z)"
+    r"|:(?=[\d.,]++ ?(?:[AP]M )?\(?(?P<abbreviation>BST|CDT|PST)(?! [+-]))"
     r"|(?:[A-Z]{3}(?! [+-])|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?|[+-]\d+)\Z"
 )
 _USUAL_READINGS = {
     "hour": "is assumed to be on the next day",  # Java's `kk` and JavaScript's Intl write 24 for 0
     "year": "is assumed to end with its year",  # and not with a process id
+    # Bangladesh, Cuba and the Philippines use these too.
+    "abbreviation": "is assumed to have the usual offset of its abbreviation, unless --time-zone uses that name",
     "zone": "is assumed to be in the first of its zones",
     "order": "is assumed to order day and month like the dates before it",
 }
@@ -431,7 +437,7 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
-        if part := _OPEN_PART.search(text):
+        for part in _OPEN_PART.finditer(text):
             self._first_open.setdefault(str(part.lastgroup), text)
         return found
 

@@ -310,7 +310,8 @@ class MappedReader:
             self.skipped.doubt(place.line, f"may be an event, but its `kind` is {shortened(kind)}")
         # A JSON record that only has a node is an event without details, as in the native format.
         is_mapped_json = "node" in self.mapping.fields and not isinstance(logged, TextRecord)
-        if is_event or is_mapped_json or ("node" in native and not text):
+        is_observation = self.skipped.has_spec and native.get("other", {}).get("observes") in (True, "true", "quiet")
+        if is_event or is_mapped_json or is_observation or ("node" in native and not text):
             return True
         self.skipped.add(place.line)
         return False

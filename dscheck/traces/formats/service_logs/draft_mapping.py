@@ -6,7 +6,7 @@ The draft is a heuristic proposal for the user to review. It never takes part in
 
 import json
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
@@ -52,14 +52,16 @@ _IMPLIED_ROLES = {
 _ROLE_CHANGE = rf"(?i)(?:{ROLE_WORDS}) (?:to|-+>|=>) ({ROLE_WORDS})\b"
 _ROLE_IN_CAPITALS = r"\b(LEADING|FOLLOWING|LOOKING)\b"
 _TERM_WORDS = ("term", "epoch", "view", "ballot", "generation", "gen", "round")
-_TERMS_IN_TEXT = (*(rf"(?i)\b{word}[ :=#]*(\d+)" for word in _TERM_WORDS), rf"(?i)(?:{ROLE_WORDS}) (?:of|in|for) (\d+)")
+_BEFORE_TERM = (*(rf"(?i)\b{word}[ :=#]*" for word in _TERM_WORDS), rf"(?i)(?:{ROLE_WORDS}) (?:of|in|for) ")
+_NUMBER = r"(?!0x)(\d+(?:[,.]\d+)*)"  # A draft that meets `1,200` fails, rather than read 1.
 _NODES_IN_TEXT = (
-    r"(?i)\b(?:node|server|member|replica|myid)[ =:#]+(\w*\d\w*|[a-z])\b",
-    r"(?i)\b((?:n|s|c|node|server|member|replica|client|worker)[-_]?\d+)\b",
-    r"([\w.-]+):? (?:became|becomes|is|acquired|released)\b",
+    r"(?i)\b(?:node|server|member|replica|myid)[ =:#]+((?=[\w.-]*\d|[a-z]\b)\w+(?:[.-]\w+)*(?::\d+)?)",
+    r"(?i)(?<![\w-])((?:\w+-)*(?:n|s|c|node|server|member|replica|client|worker)[-_]?\d+(?:-\w+)*)\b",
+    r"([\w.-]+(?::\d+)?):? (?:became|becomes|is|acquired|released)\b",
 )
-_ACQUIRED = r"(?i)(?<!not )(?<![a-z])(?:acquired|acquires|granted|locked)\b|^(?:acquire|lock)$"
-_RELEASED = r"(?i)(?<!not )(?<!be )(?<![a-z])(?:released|releases|unlocked)\b|^(?:release|unlock)$"
+_NOT_NEGATED = r"(?i)(?<!not |n't |yet )(?<!never )(?<!be )(?<![a-z])"
+_ACQUIRED = rf"{_NOT_NEGATED}(?:acquired|acquires|granted|locked)\b|^(?:acquire|lock)$"
+_RELEASED = rf"{_NOT_NEGATED}(?:released|releases|unlocked)\b|^(?:release|unlock)$"
 _LOCK_NAME = r"""["']?([^\s=,()]+?)["']?[.;:!]*(?![^\s,])"""
 _LOCKS_IN_TEXT = (
     rf"(?i)(?:acquire|release)[ds] (?:the )?lock:? (?:on )?(?!(?:at|in|after|with|for)\b){_LOCK_NAME}",
@@ -230,6 +232,17 @@ class _Draft:
         if text := next((text for text in texts if len(set(re.findall(pattern, text))) > 1), None):
             self._warnings.append(f"# check: `{field}` has several readings in {shortened(text)}")
 
+    def _warn_of_cut_names(self, matches: Iterable[re.Match[str]]) -> None:
+        """Quote the first two words of which an expression takes the same part for the node."""
+        words: dict[str, str] = {}
+        for match in matches:
+            before, after = match.string[: match.start(1)], match.string[match.end(1) :]
+            word = (before.rpartition(" ")[2] + match[1] + after.partition(" ")[0]).strip(".,;:()[]")
+            if (first := words.setdefault(match[1], word)) != word:
+                both = f"{shortened(first)} and {shortened(word)}"
+                self._warnings.append(f"# check: {both} are both the node {shortened(match[1])}")
+                return
+
     def _add_roles(self) -> None:
         keys = [path for path in self._holding(is_role) if not path.startswith("@") and not _NOT_OWN.search(path)]
         keys = _own_first([*self._named("newrole", "role"), *keys])
@@ -259,9 +272,9 @@ class _Draft:
         keys = [path for word in _TERM_WORDS for path in self._holding(is_term) if path.lower().endswith(word)]
         keys = _own_first(sorted(keys, key=lambda path: (-sum(path in event for event in self._events), len(path))))
         if not keys or not all(keys[0] in event for event in self._events):
-            for pattern in _TERMS_IN_TEXT:
-                if self._extract("term", self._texts, {pattern: r"\1"}):
-                    self._warn_of_second_match("term", pattern)
+            for start in _BEFORE_TERM:
+                if self._extract("term", self._texts, {start + _NUMBER: r"\1", rf"{start}0x(\w+)": r"hex(\1)"}):
+                    self._warn_of_second_match("term", start + _NUMBER)
                     break
         self._add_alternatives("term", keys, self._events)
         if "term" not in self._rules:
@@ -317,6 +330,7 @@ class _Draft:
                 if all(matches) and (key != FILE or len({match[1] for match in matches if match}) > 1):
                     self._add("node", [path], rf"/{pattern}/ -> \1")
                     self._warn_of_second_match("node", pattern)
+                    self._warn_of_cut_names(filter(None, matches))
                     return
         # Among several files, a logger name that is no series of node names is a component, which every node has.
         varying = [

@@ -13,7 +13,8 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a value, and so differs from an empty one
 _WORD = lazy_pattern(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
 _QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
-_PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])([A-Za-z_@][\w.@/-]*+)=(?:({_QUOTED})|({_WORD.pattern}))")
+_KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?:[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
+_PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY})=(?:({_QUOTED})|({_WORD.pattern}))")
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain.
 _BRACKET = lazy_pattern(r"""[()\[\]{}]|(?<=[=(\[{,: ])(?:"(?:[^"\\]|\\.){0,2000}+"|'(?:[^'\\]|\\.){0,2000}+')""")

@@ -52,6 +52,7 @@ _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
 _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
 _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
+_YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
 
@@ -281,8 +282,10 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             (entries if "." in key else native)[key] = value
     if entries:
         add_entries(native, entries)
-    if isinstance(other.get("other"), dict):
-        other.update(other.pop("other"))
+    if isinstance(nested := other.get("other"), dict):
+        other = nested | other
+        if all(other[key] == value for key, value in nested.items()):  # Otherwise it is listed as unused.
+            del other["other"]
     if not ZONE_KEYS.isdisjoint(map(normalized, other)):
         _move_zone_to_timestamp(native, other)
     native["other"] = other
@@ -293,10 +296,12 @@ def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> No
     """Complete a date without a zone from a field such as `tz=CEST`."""
     field = "ts" if "ts" in native else "timestamp"
     key = min(name for name in other if normalized(name) in ZONE_KEYS)
-    completed = f"{native.get(field)} {other[key]}"
+    date = str(native.get(field))
+    completed = f"{date[:-5]} {other[key]}{date[-5:]}" if _YEAR_LAST.search(date) else f"{date} {other[key]}"
     with suppress(ValueError):  # an invalid date is reported when it is parsed again
-        alone = parse_date(str(native.get(field)))
-        if alone and alone.scale.startswith(LOCAL) and parse_date(completed):
+        # The order of day and month in `03/04/2025` depends on other lines, so only the time is parsed here.
+        alone, whole = (parse_date(text) or parse_date(text.partition(" ")[2]) for text in (date, completed))
+        if alone and alone.scale.startswith(LOCAL) and whole:
             native[field] = completed
             del other[key]
 

@@ -1,0 +1,131 @@
+"""Names, zones, observations and encodings are read whole, or the result says how they were read."""
+
+import json
+import sys
+
+import pytest
+
+import dscheck
+
+SPEC = """protocol Counter
+process Node[2]:
+    var count: 0..5 = 0
+    action inc when count < 5:
+        count += 1
+"""
+
+
+@pytest.fixture
+def verified(tmp_path):
+    def verify(content, **options):
+        path = tmp_path / "app.log"
+        path.write_bytes(content if isinstance(content, bytes) else "".join(f"{line}\n" for line in content).encode())
+        return dscheck.verify(path, **options)
+
+    return verify
+
+
+@pytest.fixture
+def drafted(verified):
+    def draft(*messages):
+        lines = [f"2025-03-14 10:00:0{second}Z INFO {message}" for second, message in enumerate(messages)]
+        mapping = verified(lines).errors[0].help.partition("\n")[2]
+        return mapping, mapping and verified(lines, mapping=mapping).outcome
+
+    return draft
+
+
+@pytest.mark.parametrize(
+    "names",
+    [
+        ("server db1-east", "server db1-west", "server db2-west"),
+        ("node n1.east", "node n1.west", "node n2.west"),
+        ("node a-1", "node a-2", "node b-1"),
+        ("node n1:7000", "node n1:7001", "node n2:7000"),
+        ("node 10.0.0.1", "node 10.0.0.2", "node 10.0.0.3"),
+        ("east-n1", "west-n1", "west-n2"),
+        ("raft: host alpha:7000", "raft: host beta:7000", "raft: host beta:7001"),
+    ],
+)
+def test_a_draft_reads_whole_names(drafted, names):
+    roles = ("leader", "leader", "follower")
+    _, outcome = drafted(*(f"{name} became {role} at term 1" for name, role in zip(names, roles, strict=True)))
+    assert outcome == "rejected"
+
+
+def test_a_draft_warns_of_two_words_that_it_takes_for_one_node(drafted):
+    mapping, _ = drafted(*(f"raft: {name} became leader at term 1" for name in ("east/n1", "west/n1", "west/n2")))
+    assert "# check: 'east/n1' and 'west/n1' are both the node 'n1'" in mapping
+
+
+@pytest.mark.parametrize(("terms", "outcome"), [(("0x9", "0xa"), "accepted"), (("1,200", "1,100"), "")])
+def test_a_draft_reads_whole_terms_or_is_withdrawn(drafted, terms, outcome):
+    first, second = terms
+    lines = (f"node n1 became leader at term {first}", f"node n2 became leader at term {second}")
+    assert drafted(*lines)[1] == outcome
+
+
+@pytest.mark.parametrize("negation", ["never", "hasn't", "has not yet"])
+def test_a_draft_does_not_take_a_negation_for_a_release(drafted, negation):
+    steps = ("1 acquired", f"1 {negation} released", "2 acquired", "2 released", "1 released")
+    assert drafted(*(f"worker-{step} lock jobs" for step in steps))[1] != "accepted"
+
+
+def sections(form, *times):
+    steps = (("a", "true"), ("a", "false"), ("b", "true"), ("b", "false"))
+    return [f"{form.format(*time)} node={n} lock=j hold={hold}" for time, (n, hold) in zip(times, steps, strict=True)]
+
+
+@pytest.mark.parametrize("form", ["03/14/2025 {} tz={}", "03/04/2025 {} tz={}", "Fri Mar 14 {} 2025 tz={}"])
+def test_a_field_gives_the_zone_of_any_date(verified, form):
+    times = (("10:00:01", "UTC"), ("10:00:05", "UTC"), ("12:00:02", "EET"), ("12:00:03", "EET"))
+    assert verified(sections(form, *times)).outcome == "rejected"
+
+
+def test_moscow_had_another_offset_in_2013(verified):
+    times = (("10:00:01", "UTC"), ("10:00:05", "UTC"), ("14:00:02", "MSK"), ("14:00:03", "MSK"))
+    assert verified(sections("2013-03-14 {} {}", *times)).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("zone", "is_noted"), [("PST", True), ("BST", True), ("-0800 PST", False), ("CET", False)])
+def test_a_note_names_an_abbreviation_with_a_rare_second_meaning(verified, zone, is_noted):
+    times = (("10:00:01", "UTC"), ("10:00:05", "UTC"), ("18:00:02", zone), ("18:00:03", zone))
+    result = verified(sections("2025-03-14 {} {}", *times)).traces[0]
+    assert result.outcome == "accepted"
+    assert any("usual offset" in note for note in result.notes) == is_noted
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "node=network observes=true vars.Node[0].count={}",
+        "node=a observes=true count={}",
+        '{{"msg": "a b", "node": "a", "observes": true, "count": {}}}',
+    ],
+)
+@pytest.mark.parametrize("count", [1, 4])
+def test_an_observation_is_compared(verified, tmp_path, line, count):
+    (spec := tmp_path / "counter.dsc").write_text(SPEC)
+    result = verified(["node=a action=inc", line.format(count)], spec=spec).traces[0]
+    assert (result.outcome == "accepted") == (count == 1)
+    assert not result.skipped
+
+
+def test_an_object_called_other_replaces_no_field(verified, tmp_path):
+    (spec := tmp_path / "counter.dsc").write_text(SPEC)
+    record = {"msg": "a b", "node": "a", "action": "inc", "count": 2, "other": {"count": 1}}
+    assert verified([json.dumps(record)], spec=spec).outcome != "accepted"
+
+
+@pytest.mark.parametrize(
+    "rest",
+    [b"n2 | state=leader term=1 \n", b"n1 | lc=1\n", "\ufeffn2 | state=leader term=1\n".encode("utf-16-be")],
+)
+def test_a_second_encoding_is_an_error(verified, rest):
+    start = "\ufeffn1 | state=leader term=1 lc=2\nn2 | state=follower term=1 lc=1\n".encode("utf-16-le")
+    assert "continues" in verified(start + rest).errors[0].message
+
+
+def test_closed_standard_input_is_an_error_of_the_input(monkeypatch):
+    monkeypatch.setattr(sys, "stdin", None)
+    assert dscheck.verify("-").errors[0].message == "cannot be read: standard input is closed"
