@@ -44,6 +44,8 @@ def drafted(verified):
         ("node n1:7000", "node n1:7001", "node n2:7000"),
         ("node 10.0.0.1", "node 10.0.0.2", "node 10.0.0.3"),
         ("east-n1", "west-n1", "west-n2"),
+        ("raft: rabbit@a", "raft: hare@a", "raft: rabbit@b"),
+        ("node fe80::1", "node fe80::2", "node fe81::2"),
         ("raft: host alpha:7000", "raft: host beta:7000", "raft: host beta:7001"),
     ],
 )
@@ -58,7 +60,9 @@ def test_a_draft_warns_of_two_words_that_it_takes_for_one_node(drafted):
     assert "# check: 'east/n1' and 'west/n1' are both the node 'n1'" in mapping
 
 
-@pytest.mark.parametrize(("terms", "outcome"), [(("0x9", "0xa"), "accepted"), (("1,200", "1,100"), "")])
+@pytest.mark.parametrize(
+    ("terms", "outcome"), [(("0x9", "0xa"), "accepted"), (("1,200", "1,100"), ""), (("1b", "2a"), "")]
+)
 def test_a_draft_reads_whole_terms_or_is_withdrawn(drafted, terms, outcome):
     first, second = terms
     lines = (f"node n1 became leader at term {first}", f"node n2 became leader at term {second}")
