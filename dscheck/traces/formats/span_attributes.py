@@ -39,11 +39,18 @@ _ATTRIBUTES = (
 )
 _LOCK_SUFFIX = lazy_pattern(r"[._](?:name|resource|key|path|id)\Z")
 
+_RESEMBLES_STATE = lazy_pattern(r"(?i)(?<![^a-z][bc])(?<!^[bc])lock|mutex|leader")  # but not `block` or `clock`
+
 
 @lru_cache(maxsize=4096)
 def meaning_of(key: str) -> tuple[int, str, str] | None:
     """Return the priority of an attribute, its field and its key."""
     return next(((rank, field, key) for rank, (field, names) in enumerate(_ATTRIBUTES) if names.fullmatch(key)), None)
+
+
+def may_record_state(key: str) -> bool:
+    """Whether an attribute has a known name, or one that resembles it, such as `redlock.key`."""
+    return bool(meaning_of(key) or _RESEMBLES_STATE.search(key))
 
 
 def attribute_value(field: str, key: str, value: Any) -> Any:

@@ -19,6 +19,7 @@ from dscheck.traces.formats.span_attributes import (
     end_of,
     lists_locks,
     may_lead,
+    may_record_state,
     meaning_of,
     role_attributes,
     unread_part,
@@ -96,7 +97,7 @@ class SpanStates:
         self._without_role = ""
         self._mapped = frozenset[str]().union(*{span.mapped_keys for span in spans}) - STATE_FIELDS
         of_resources = set[str]().union(*{span.resource_keys for span in spans})
-        self._resource_keys = sorted(key for key in of_resources if meaning_of(key) or key in self._mapped)
+        self._resource_keys = sorted(key for key in of_resources if may_record_state(key) or key in self._mapped)
         self._span_count = len(spans)
         self._role_keys = {key for span in spans for part in attribute_sets(span) for key in role_attributes(part)}
         if any("role" in span.mapped_fields for span in spans):
@@ -131,7 +132,7 @@ class SpanStates:
             for reading, names in self._readings.items():
                 notes.append(f"It is assumed that these {reading}: {listed(map(repr, names.values()), _MAX_NAMES)}.")
         else:
-            named = dict.fromkeys((*self._sources, *filter(meaning_of, self._unread), *self._resource_keys))
+            named = dict.fromkeys((*self._sources, *filter(may_record_state, self._unread), *self._resource_keys))
             suspects = [*(f"`{key}`" for key in named), *(["those that the SDK dropped"] if self._is_truncated else ())]
             if suspects:
                 notes.append(

@@ -334,3 +334,55 @@ def test_short_trace_id_in_two_formats(verify):
     times = NOW * 10**6 + 2000, NOW * 10**6 + 3000
     server = span("b", "do", *times, {}, traceId=("a" * 16).zfill(32), spanId="09", parentSpanId="1", kind=2)
     assert verify(client, server, merge=True, skew=0).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("key", "is_named"), [("redlock.key", True), ("Lock.Name", True), ("block.id", False)])
+def test_attribute_that_resembles_a_lock(verify, key, is_named):
+    text = CALL + span("a", "hold lock", 20, 50, {key: "x"}) + span("b", "hold lock", 30, 40, {key: "x"})
+    assert (f"record no lock or role: `{key}`" in said(verify(text, skew=0))) == is_named
+
+
+def journal_of_units(key, *rows):
+    return lines(
+        *(
+            {
+                "__CURSOR": f"s=ab;i={number}",
+                "__REALTIME_TIMESTAMP": str(NOW * 1000 + min(number, 3)),
+                "_SYSTEMD_UNIT": f"{unit}.service",
+                "MESSAGE": f"{key}={node} role={role} term={term}",
+            }
+            for number, unit, node, role, term in rows
+        )
+    )
+
+
+def test_cursors_out_of_order_across_units(verify):
+    first = (1, "x", "b", "follower", 1), (2, "x", "a", "follower", 1), (4, "x", "a", "follower", 2)
+    assert verify(journal_of_units("node", *first, (3, "y", "a", "leader", 3))).outcome == "unknown"
+    assert "share no node" in said(verify(journal_of_units("node", *first, (3, "y", "c", "leader", 3))))
+    assert "share no node" in said(verify(journal_of_units("myid", *first, (3, "y", "a", "leader", 3))))
+    assert "share no node" not in said(verify(journal_of_units("node", *first, (5, "y", "a", "leader", 3))))
+
+
+def test_query_followed_by_another_export(verify):
+    rows = [
+        {"@timestamp": f"2025-03-14 10:00:00.00{time}", "@logStream": "a", "@message": f"role=leader term={term}"}
+        for time, term in ((2, 2), (2, 3), (1, 1))
+    ]
+    assert verify(json.dumps(rows) + lines(logged("b", 5, "role=follower term=1"))).outcome == "unknown"
+
+
+def test_streams_that_each_list_the_newest_event_first(verify):
+    rows = ("a", 3, 4), ("a", 2, 2), ("a", 2, 3), ("a", 1, 1), ("b", 6, 6), ("b", 5, 5)
+    events = (logged(stream, time, f"role=leader term={term}") for stream, time, term in rows)
+    assert verify(lines(*events)).outcome == "unknown"
+
+
+def test_repeated_header_is_no_event(verify):
+    assert verify("node,role\na,leader\nnode,role\na,follower\n").outcome == "unknown"
+    assert "2 events of 2 nodes" in said(verify("node,role,term\na,leader,1\nnode,role,term\nb,leader,2\n"))
+
+
+def test_reversed_journals_of_two_units(verify):
+    rows = (2, "x", "a", "follower", 2), (1, "x", "a", "follower", 1), (4, "y", "b", "leader", 4), (3, "y", "b", "x", 3)
+    assert "share no node" in said(verify(journal_of_units("node", *rows)))

@@ -9,6 +9,7 @@ import csv
 import io
 import json
 import re
+from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
@@ -21,6 +22,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     date_of_unix_time,
     message_lines,
+    named_node,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, resembles_event
@@ -45,7 +47,6 @@ _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
-_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?["']?[=:] ?["']?([^\s"',}]+)""")
 _SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
 _EVENT_LISTS = ("events", "logEvents", "results")
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
@@ -70,8 +71,9 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     is_json = source.head.lstrip().startswith(("{", "["))
     messages: dict[object, LoggedLine] = {}
     is_query = False
+    origins = set()
     for line, event in _json_events(source, skipped) if is_json else _csv_events(source):
-        is_query = "@timestamp" in event
+        origins.add(is_query := "@timestamp" in event)
         own_id = event.get("eventId") or (event.get("id") if "logStream" in event else None)
         identity = event.get("@ptr") or (None if is_query else own_id)  # A query may extract the service's own ids.
         message = _, envelope, text = _message(event, Place(source.name, line))
@@ -89,10 +91,25 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
         times.reverse()
-    is_unordered = not falls and (times != sorted(times) or len(set(times)) == 1) if is_query else falls
+    if is_query:
+        is_unordered = not falls and (times != sorted(times) or len(set(times)) == 1)
+    else:
+        is_unordered = falls or _streams_fall(ordered, times)
+    is_unordered |= len(origins) > 1  # A query and another export may run in opposite directions.
     _doubt_ties(ordered, times, source.name, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
         yield from message_lines(*ordered[at], skipped)
+
+
+def _streams_fall(messages: list[LoggedLine], times: list[Any]) -> bool:
+    """Return whether the times of a stream fall more often than they rise, so that its newest event may be first."""
+    last: dict[object, Any] = {}
+    balance: Counter[object] = Counter()
+    for (_, envelope, _), time in zip(messages, times, strict=True):
+        previous = last.get(stream := envelope.get(CONTAINER), time)
+        balance[stream] += (time < previous) - (time > previous)
+        last[stream] = time
+    return max(balance.values(), default=0) > 1  # A single fall is rather the start of another batch.
 
 
 def _comparable(dates: list[str], defaults: TimeDefaults, file: str, skipped: SkippedLines) -> list[Any]:
@@ -128,8 +145,8 @@ def _doubt_ties(
         if first.setdefault(key, stretch) != stretch:
             tied.append(message)
         if _may_be_event(text, skipped) or not _STATES.isdisjoint(envelope):
-            node = envelope.get("node") or ((named := _NODE.search(text)) and named[1])
-            is_split = node and streams.setdefault((str(node), times[at]), key) != key
+            node = named_node(message)
+            is_split = node and streams.setdefault((node, times[at]), key) != key
             if is_split or (key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]):
                 skipped.doubt(line, "has an event whose order within its millisecond the export does not show")
             last[key] = stretch, message

@@ -317,7 +317,11 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
         is_header = _is_header(cells, table, titles, own, node)
-        if is_header and fields_of(cells) != table.fields:
+        if is_header and [cell.lower() for cell in cells] == [name.lower() for name in table.names]:
+            notes.setdefault("again", f"{Place(source.name, start)} repeats the header; the run is assumed to go on.")
+            skipped.add(start)
+            continue
+        if is_header:
             source.doubt(start, "names the columns again, in another way")
         elif is_header is None and "header" not in notes:
             notes["header"] = f"It is assumed that {Place(source.name, start)} is a row, although it names a column."

@@ -20,6 +20,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     date_of_unix_time,
     message_lines,
+    named_node,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
@@ -39,6 +40,7 @@ _STANDARD_FIELD = lazy_pattern(
     r"_|SYSLOG_|CODE_|CONTAINER_|(?:MESSAGE|MESSAGE_ID|PRIORITY|ERRNO|TID|DOCUMENTATION|(?:USER_)?(?:UNIT|INVOCATION_ID))\Z"
 )
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
+_JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
 _RECORD_SEPARATOR = "\x1e"
 _SIZE_BYTES = 8
 
@@ -65,28 +67,34 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         if direction.rises:
             break
     if direction.is_reversed:
+        notes = (NEWEST_FIRST, _JOINED) if False in direction.cursor_falls else (NEWEST_FIRST,)
         for (line, envelope, text), _ in reversed(held):
-            yield from message_lines(line, envelope | {ASSUMPTIONS: (NEWEST_FIRST,)}, text, skipped)
+            yield from message_lines(line, envelope | {ASSUMPTIONS: notes}, text, skipped)
         return
     direction = _Direction()
     for message, entry in chain(held, messages):
         direction.add(message, entry)
+        if True in direction.cursor_falls:
+            message[1][ASSUMPTIONS] = (_JOINED,)
         yield from message_lines(*message, skipped)
     if direction.misplaced:
         skipped.doubt(direction.misplaced, "precedes an earlier line in the journal, as if two exports were joined")
 
 
 class _Direction:
-    """Compares the entries of each writer by their cursors, or else by when the journal received them.
+    """Compares the entries of each writer or node by their cursors, or else by when the journal received them.
 
     Attributes:
         rises: some entry is newer than the previous one of its writer.
-        misplaced: the first line whose cursor is older than the previous one of its writer, or 0.
+        misplaced: the first line whose cursor is older than the previous one of its writer or node, or 0.
+        cursor_falls: whether the cursor fell, for each change from one entry of a sequence to the next.
     """
 
     def __init__(self) -> None:
         self.rises = False
         self.misplaced = 0
+        self.cursor_falls: set[bool] = set()
+        self._numbers: dict[object, int] = {}  # the last of each sequence, and of each node in it
         self._last: dict[object, tuple[str | None, int, int]] = {}  # the sequence, the number and the time
         self._time: int | None = None
         self._steps: set[bool] = set()  # whether the time fell, for each change from one entry to the next
@@ -106,6 +114,12 @@ class _Direction:
         sequence, number = (cursor[1], int(cursor[2], 16)) if cursor else (None, 0)
         if self._time is not None and time != self._time:
             self._steps.add(time < self._time)
+        if cursor and (step := self._advance(sequence, number)):
+            self.cursor_falls.add(step < 0)
+        if cursor and (node := named_node(message)):
+            step = self._advance((sequence, node), number)
+            self.rises |= step > 0
+            self.misplaced = self.misplaced or (line if step < 0 else 0)
         writer = envelope.get(CONTAINER)
         last_sequence, last_number, last_time = self._last.get(writer, (None, 0, time))
         is_numbered = sequence == last_sequence and number != last_number and cursor is not None
@@ -115,6 +129,11 @@ class _Direction:
             self._falling.add(writer)
             self.misplaced = self.misplaced or (line if is_numbered else 0)
         self._last[writer], self._time = (sequence, number, time), time
+
+    def _advance(self, key: object, number: int) -> int:
+        step = number - self._numbers.get(key, number)
+        self._numbers[key] = number
+        return step
 
 
 def _messages(source: Source, skipped: SkippedLines) -> _Messages:

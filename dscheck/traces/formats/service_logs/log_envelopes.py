@@ -22,6 +22,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
@@ -43,6 +44,7 @@ NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but th
 _ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
+_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?["']?[=:] ?["']?([^\s"',}]+)""")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
@@ -100,6 +102,12 @@ def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 def has_own_fields(envelope: dict[str, Any]) -> bool:
     """Return whether an envelope has custom fields, which may be an event whatever the message is."""
     return any(not key.startswith("@") for key in envelope)
+
+
+def named_node(message: LoggedLine) -> str:
+    """Return the node that a collected message names plainly, or an empty string."""
+    _, envelope, text = message
+    return str(envelope.get("node") or (named[1] if (named := _NODE.search(text)) else ""))
 
 
 def _is_own_preamble(line: str, word: str) -> bool:
