@@ -22,6 +22,7 @@ from dscheck.traces.events.event import EventKind, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import conflicting_keys
+from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
@@ -241,9 +242,10 @@ def trace_of_spans(
     if not spans:
         raise no_event(file, "no span was found")
     mapping = mapping_of(options)
+    competing: dict[str, Place] = {}
     if mapping.rules and maps_attributes(mapping):
         paths = mapping.source_paths
-        spans = [_with_mapped_attributes(span, mapping, paths) for span in spans]
+        spans = [_with_mapped_attributes(span, mapping, paths, competing) for span in spans]
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
     states = SpanStates(spans)
@@ -275,6 +277,7 @@ def trace_of_spans(
         notes = (*notes, f"Where spans of a node share a timestamp, as at {tie}, it is assumed that {order}.")
     if maps_attributes(mapping):
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
+        notes = (*notes, *(f"{note}, first at {place}." for note, place in competing.items()))
     if repeated:
         was = (
             "1 span was delivered twice and counts"
@@ -318,18 +321,36 @@ def maps_attributes(mapping: FieldMapping) -> bool:
     return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and not mapping.keep
 
 
-def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[str]) -> Span:
-    """Add the fields that a mapping computes from the name and the attributes of a span, and of its events."""
+def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[str], notes: dict[str, Place]) -> Span:
+    """Add the fields that a mapping computes from the name and the attributes of a span, and of its events.
 
-    def mapped(name: str, attributes: Mapping[str, Any], by: FieldMapping) -> dict[str, Any]:
-        return {**attributes, **by.record({"name": name, **attributes}, span.place, of_texts=False, defaults={})}
+    Args:
+        notes: receives each attribute that competes with a rule, as a sentence with its first location.
+    """
 
+    def mapped(name: str, attributes: Mapping[str, Any], by: FieldMapping, shared: Mapping[str, Any]) -> dict[str, Any]:
+        logged = {"name": name, **attributes}
+        fields = by.record(logged, span.place, of_texts=False, defaults={})
+        for rule in by.rules:
+            if rule.name in attributes and rule.name not in fields:
+                reading = f"`{rule.name}` is read where this rule gives no value"
+            elif "name" in attributes and "name" in rule.paths:
+                reading = "`name` is read instead of the name of the span or event"
+            else:
+                continue
+            notes.setdefault(f"{by.file}:{rule.line}: the attribute {reading}", span.place)
+        for field in ("lock", "group"):  # A constant is only a default, which must not hide the value of the span.
+            rules = (rule for rule in by.rules if rule.name == field and rule.paths)
+            if field in shared and field in fields and all(rule.value(logged, "") is ABSENT for rule in rules):
+                fields[field] = shared[field]
+        return {**attributes, **fields}
+
+    own = mapped(span.name, span.attributes, mapping, {})
     of_events = mapping
     if span.events and [rule.value({}, "") for rule in mapping.rules if rule.name == "hold"] == [True]:
         # `hold = true` makes the span a critical section. It must not make each of its events an acquire.
         of_events = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.name != "hold"))
-    events = tuple((time, name, mapped(name, attributes, of_events)) for time, name, attributes in span.events)
-    own = mapped(span.name, span.attributes, mapping)
+    events = tuple((time, name, mapped(name, attributes, of_events, own)) for time, name, attributes in span.events)
     return replace(span, attributes=own, events=events, mapped_keys=paths, mapped_fields=mapping.fields)
 
 

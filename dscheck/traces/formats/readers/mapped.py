@@ -41,7 +41,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     unread_kind,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
-from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale, with_whole_dates
+from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale, with_own_times, with_whole_dates
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
@@ -136,6 +136,7 @@ class MappedReader:
         entries = self._with_nodes(self._translated(records))
         if self.mapping.detect is not None:
             if "term" not in self.mapping.fields:  # Leaders are compared by their times.
+                entries = with_own_times(entries, self._notes)
                 entries = with_whole_dates(entries, options.times, self._notes)
             entries = with_one_scale(entries, options.times, self._notes)
         events = self._events(entries)

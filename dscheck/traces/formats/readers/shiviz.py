@@ -288,8 +288,8 @@ class _Execution:
         if self.mapping.keep and not self.mapping.keeps({**groups, "clock": clock}):
             self.skipped.doubt(line, "is checked although `keep` excludes it, because the clocks count every event")
         if self.mapping.rules:
-            known: dict[str, Any] = {name: record[name] for name in ("node", "kind") if name in record}
-            record.update(self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults=known))
+            needed = {name: record[name] for name in ("node", "vc", "action")}
+            record = needed | self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults=record)
         if written is None and (problem := self.spellings.record_problem(groups, record, place)):
             self.skipped.doubt(line, problem)
         return self.builder.event(record, place)
@@ -303,7 +303,7 @@ class _Execution:
     def timing(self, events: Sequence[Event]) -> Timing:
         """Interpret the timestamps, in the unit of the header if there is one."""
         unit = self.mapping.unit or (None if self.header is None else self.header.unit)
-        timing = timing_of(events, self.builder.times, unit)
+        timing = timing_of(events, self.builder.times, unit, errors_in_ns=self.mapping.has_errors_in_ns)
         return replace(timing, bases={node: base for node, base in timing.bases.items() if base != TimeBase()})
 
     def notes(self) -> tuple[str, ...]:

@@ -72,7 +72,8 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
         skipped.has_colours = True
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
-    return number, _without_delay(envelope | prefix, text), text
+    envelope = envelope | prefix
+    return number, without_delay(envelope, leading_time(text)) if TIME in envelope else envelope, text
 
 
 def _has_prefix_like(container: str, text: str) -> bool:
@@ -128,13 +129,13 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         yield _unwrapped(number, {key: value for key, value in envelope.items() if key not in _ONCE}, line, skipped)
 
 
-def _without_delay(envelope: dict[str, Any], text: str) -> dict[str, Any]:
+def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
     lacks.
     """
-    if not isinstance(envelope.get(TIME), str) or (written := leading_time(text)) is None:
+    if not isinstance(envelope.get(TIME), str) or not written:
         return envelope
     with suppress(ValueError, OverflowError):  # an invalid date
         if (

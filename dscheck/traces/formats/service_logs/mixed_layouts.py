@@ -11,7 +11,9 @@ from itertools import chain
 
 from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
-from dscheck.traces.formats.service_logs.log_lines import LEVEL, leading_time
+from dscheck.traces.formats.service_logs.key_values import DamagedLine
+from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, without_delay
+from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line
 from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -19,12 +21,27 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 _KLOG = lazy_pattern(r"[IWEF](\d{4})?(\d\d)(\d\d) (\d\d:[\d:.,]+)(Z?)")
 _OFFSET = lazy_pattern(r"(?<=\d) ?[+-]\d\d:?\d\d\Z")
 _FRACTION = lazy_pattern(r"\d[.,]\d")
+_STRUCTURED = lazy_pattern(r"\s*(?:\{|[\w.]+=)")
+_TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
 _NOTE = (
     "A log has times in two layouts. Those without a year are assumed to be in that of the others, and those without a "
     "zone in {}."
 )
 _NO_YEARS = "Without --year, years are not read, as klog omits them. The logs are assumed to span under six months."
 _MAX_SUFFIX = 50  # characters after the seconds of a date
+
+
+def with_own_times(entries: Iterator[Entry], notes: list[str]) -> Iterator[Entry]:
+    """Correct the time of collection by the timestamp of a line of JSON or logfmt. A nested one is data."""
+    for entry in entries:
+        collected, line = entry.logged.get(TIME), str(entry.logged.get(LINE, ""))
+        if collected and entry.native.get("ts") == collected and _STRUCTURED.match(line):
+            with suppress(DamagedLine):
+                own = next(filter(None, map(parse_line(line).get, _TIME_KEYS)), "")
+                corrected = without_delay({TIME: collected}, str(own))
+                entry.native["ts"] = corrected[TIME]
+                notes += [note for note in corrected.get(ASSUMPTIONS, ()) if note not in notes]
+        yield entry
 
 
 def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:
