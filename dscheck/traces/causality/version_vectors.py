@@ -9,11 +9,25 @@ from bisect import bisect_right
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import compress
+from itertools import pairwise
 from typing import NamedTuple
 
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING, DUPLICATE, NOT_CLOSED
+from dscheck.traces.causality.version_records import (
+    VERSION_FIELDS,
+    Unused,
+    context_of_dot,
+    disagreements,
+    is_write,
+    joined_ends,
+    names_a_read,
+    names_a_write,
+    nonzero,
+    read_before,
+    returns_context,
+    version_of,
+)
 from dscheck.traces.causality.versions import (
     HeldVersions,
     Version,
@@ -30,15 +44,11 @@ from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Fault
 from dscheck.wording import counted
 
-WRITES = frozenset(
-    {"write", "w", "put", "set", "store", "append", "add", "insert", "upsert", "cas", "update", "delete", "remove"}
-)
-_READS = frozenset({"read", "get", "r", "load"})
 UNRECORDED = "unrecorded writes"
 
 _Key = Hashable
@@ -64,7 +74,7 @@ def check_versions(
 
     The error has the kind `UNRECORDED` if it is only that writes which a version includes may not be recorded.
 
-    A versioned event other than a delivery is a write if its function is in `WRITES`. Without a function, it is a
+    A versioned event other than a delivery is a write if its function names one. Without a function, it is a
     write if it introduces a dot or increases its node's own entry. All other events read, send or store a
     version.
 
@@ -74,7 +84,7 @@ def check_versions(
         invocations: maps the index of a completion to that of its invocation. A write that fails did not happen.
         gaps: writes and merges may be missing, so a version may include an unrecorded write.
     """
-    marks = [marks_of(columns.events, field) for field in ("version", "dot", "context", "siblings")]
+    marks = [marks_of(columns.events, field) for field in VERSION_FIELDS]
     marked = marks[0] | marks[1] | marks[2] | marks[3]
     completions, calls = list(invocations), list(invocations.values())
 
@@ -83,7 +93,7 @@ def check_versions(
         both[calls] = both[completions] = chosen[calls] | chosen[completions]
         return both
 
-    is_named_write = at_either_end(columns.events.map_rows(lambda row: _names_a_write(row.function), bool))
+    is_named_write = at_either_end(columns.events.map_rows(lambda row: names_a_write(row.function), bool))
     failed = at_either_end(kinds_of(columns.events, ("fail",)))
     marked &= ~(failed & (is_named_write | ~at_either_end(marks_of(columns.events, "function"))))
     versioned = {index: columns.events[index] for index in columns.index[marked[columns.index]].tolist()}
@@ -92,13 +102,16 @@ def check_versions(
     for index, event in versioned.items():
         if event.key is None and index in send_of:  # A delivery need not repeat the key.
             versioned[index] = replace(event, key=columns.events[send_of[index]].key)
+    unused: dict[tuple[Unused, str], list[Event]] = {}
     for end, call in invocations.items():
         if call in versioned or end in versioned:
-            ends = zip((call, end), _ends(columns.events[call], columns.events[end]), strict=True)
+            for field in disagreements(columns.events[call], columns.events[end]):
+                unused.setdefault((Unused.ENDS_DIFFER, field), []).append(columns.events[end])
+            ends = zip((call, end), joined_ends(columns.events[call], columns.events[end]), strict=True)
             versioned |= {index: event for index, event in ends if index in versioned}
     unversioned = np.flatnonzero(is_named_write & ~failed & ~at_either_end(marks[0] | marks[1]))
     incomplete = {frozen(columns.events[index].key) for index in unversioned.tolist()}
-    tracker = _Versions(columns, versioned, send_of, invocations, incomplete, gaps=gaps)
+    tracker = _Versions(columns, versioned, send_of, invocations, incomplete, unused, gaps=gaps)
     involved = [index for index in columns.index.tolist() if index in versioned or send_of.get(index) in versioned]
     for index in involved:
         if send_of.get(index) in versioned:
@@ -133,12 +146,14 @@ class _Versions:
         send_of: Mapping[int, int],
         invocations: Mapping[int, int],
         incomplete: set[_Key],
+        unused: dict[tuple[Unused, str], list[Event]],
         *,
         gaps: bool,
     ) -> None:
         self.count = 0
         self.unrecorded: Fault | None = None
         self._incomplete = incomplete  # the keys that have a write without a version
+        self._unused = unused  # the events whose field, for some reason, no rule covers
         self._events = versioned
         self._send_of = send_of
         self._operations = {  # the node and the two sequence numbers of those that have versions at both ends
@@ -147,6 +162,7 @@ class _Versions:
             if end in versioned and call in versioned
         }
         self._invocations = invocations
+        self._completions = {call: end for end, call in invocations.items()}
         self._gaps = gaps
         self._replicas = {
             node for event in versioned.values() for node in (*(event.version or ()), *(event.dot or ())[:1])
@@ -178,7 +194,11 @@ class _Versions:
         """Index an event if it is a write. Call this for all events, in program order, before checking any."""
         key = frozen(event.key)
         seen = self._greatest.setdefault((event.node, key), {})
-        if _is_write(event, seen):
+        call = self._invocations.get(index, -1)
+        is_repeated = (
+            call in self._is_write and event.version is not None and event.version == self._events[call].version
+        )
+        if is_write(event, {} if is_repeated else seen):
             self._is_write.add(index)
             self._written.add(key)
             if event.dot is not None:
@@ -191,7 +211,6 @@ class _Versions:
                     self._plainly_written.add(key)
                 base = seen if event.context is None else event.context
                 new = {node: number for node, number in (event.version or {}).items() if number > base.get(node, 0)}
-                call = self._invocations.get(index, -1)
                 if kept := dict(self._new.get(call, {}).items() & (event.version or {}).items()):
                     del self._new[call]  # The two ends of a write account for one entry together.
                 self._new[index] = dict(sorted(kept.items())) | new
@@ -221,10 +240,15 @@ class _Versions:
                 unassigned.append(index)
         for index in sorted(unassigned, key=lambda at: sum((self._events[at].version or {}).values())):
             key = frozen(self._events[index].key)
-            for node, _ in [entry for entry in self._new[index].items() if (key, *entry) not in made][:1]:
-                account(index, key, node)
+            if free := [node for node, number in self._new[index].items() if (key, node, number) not in made]:
+                account(index, key, free[0])
+            else:
+                self._note(Unused.NO_OWN_ENTRY, "vv", self._events[index])
         for (key, node), writes in self._numbers.items():
             writes.sort()
+            for (number, one), (following, other) in pairwise(writes):
+                if number == following and one != other and self._other_end(one) != other:
+                    self._note(Unused.NO_OWN_ENTRY, "vv", self._events[one if self._events[other].dot else other])
             self._last_writes[key, node] = list(self._last_of_each_writer(writes))
 
     def find_missing_writes(self, in_program_order: Iterable[int]) -> None:
@@ -236,7 +260,7 @@ class _Versions:
         if not self._gaps:
             return
         for index, event in self._events.items():
-            if event.kind in ("send", "recv") and event.dot is not None and _context_of_dot(event) is not None:
+            if event.kind in ("send", "recv") and event.dot is not None and context_of_dot(event) is not None:
                 self._by_dot.setdefault((frozen(event.key), event.dot), index)
         for index in filter(self._events.__contains__, in_program_order):
             event = self._events[index]
@@ -276,6 +300,47 @@ class _Versions:
             count, place = len(self._unexplained), self._unexplained[0].place
             clause = f"the new siblings of {counted(count, 'event')}, first at {place}, are not checked"
             yield "unexplained_siblings", count, f"{clause}, because the write or the send records no version"
+        operations: dict[tuple[str, _Key, str], Event] = {}
+        for event in (self._events[index] for index in sorted(self._is_write)):
+            first = (
+                event if event.op is None else operations.setdefault((event.node, frozen(event.key), event.op), event)
+            )
+            if first is not event and not (first.kind in OPERATION_KINDS and event.kind in OPERATION_KINDS):
+                self._note(Unused.SAME_OP, "op", event)
+        for (why, field), events in self._unused.items():
+            clause = f"`{field}` of {counted(len(events), 'event')}, first at {events[0].place}, {why.value}"
+            yield f"{field}_{why.name.lower()}", len(events), clause
+
+    def _note(self, why: Unused, field: str, event: Event) -> None:
+        self._unused.setdefault((why, field), []).append(event)
+
+    def _other_end(self, index: int) -> int:
+        """Return the index of the other end of an operation, or -1."""
+        return self._invocations.get(index, self._completions.get(index, -1))
+
+    def _note_arrival(self, index: int, event: Event, version: Version, sent: HeldVersions | None) -> None:
+        """Note the own version of a delivery if its send and what its node had seen do not explain it."""
+        key, field = frozen(event.key), "dot" if event.dot else "vv"
+        if sent is None and index in self._send_of:
+            self._note(Unused.NOT_SENT, field, event)
+        elif sent is not None and event.siblings is None and not self._gaps:
+            seen = (*self._seen.get((event.node, key), ()), *self._contexts.get((event.node, key), ()))
+            known = [*(entry for entry, _ in seen), Version(sent.event.version or {})]
+            if not self._is_known(key, version, known):
+                self._note(Unused.NOT_RECEIVED, field, event)
+
+    def _note_remainder(self, index: int, event: Event, key: _Key) -> None:
+        """Note the fields of a checked event that say more than its version and its siblings."""
+        if index not in self._is_write and event.kind != "recv" and names_a_write(event.function):
+            if self._other_end(index) not in self._is_write:
+                self._note(Unused.NO_VERSION, "vv_context" if event.siblings is None else "siblings", event)
+        elif event.version is not None and event.context is not None:
+            vector, context = Version(event.version), Version(event.context)
+            if event.dot is not None:
+                if not self._is_known(key, vector, [entry for entry, _ in self._seen[event.node, key]]):
+                    self._note(Unused.BEYOND_CONTEXT, "vv", event)
+            elif not (at_most(vector, context) or (at_most(context, vector) and not returns_context(event))):
+                self._note(Unused.OTHER_CONTEXT, "vv_context", event)
 
     def learn(self, node: str, event: Event) -> None:
         """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
@@ -303,13 +368,15 @@ class _Versions:
             for entry in (*sent.versions, Version(sent.event.version or {})):
                 if not is_kept(entry, version):
                     return _not_above(NOT_CLOSED, event, version, sent.event, entry)
+        if event.kind == "recv" and version is not None:
+            self._note_arrival(index, event, version, sent)
         seen = self._seen.setdefault((event.node, key), [])
         if event.context is not None and not write:
             _include(self._contexts.setdefault((event.node, key), []), Version(event.context), event)
         if event.siblings is not None:
             stored = tuple(self._sibling(entry, key) for entry in event.siblings)
             had = [HeldVersions(cause, (entry,)) for entry, cause in seen]
-            vectors = (_entries(one.vector) for one in stored if self._merges and one.dot is None)
+            vectors = (nonzero(one.vector) for one in stored if self._merges and one.dot is None)
             had += filter(None, (self._merges.get((event.node, key, vector)) for vector in vectors))
             complete = not self._gaps and (write or sent is not None or self._invocations.get(index) in self._is_write)
             if not write and (event.kind != "recv" or sent is not None) and self._summarises(version, stored, key):
@@ -318,16 +385,20 @@ class _Versions:
                 # The delivery's own version is kept. It brings nothing that was not sent.
                 arriving = arriving if self._is_known(key, version, [entry for entry, _ in seen]) else []
             unrecorded = [one.dot for one in stored if one.dot and (key, one.dot) in self._ceilings]
+            writes = self._other_end(index) in self._is_write or (
+                event.kind != "recv" and names_a_write(event.function)
+            )
             fault = sibling_fault(
-                replace(event, dot=None, version=None) if _returns_context(event) else event,
+                event,
                 stored,
                 [*had, *arriving],
+                returned=self._returned(index, event, writes=writes),
                 complete=complete,
                 may_be_superseded=partial(self._may_have_read, key, unrecorded, before),
             )
             if fault is not None:
                 return fault
-            if not (complete or self._gaps) and (event.kind == "recv" or _names_a_write(event.function)):
+            if not (complete or self._gaps) and (event.kind == "recv" or writes):
                 known = [one for held in (*had, *arriving) for one in held.versions]
                 if not all(any(at_most(one, other) for other in known) for one in stored):
                     self._unexplained.append(event)
@@ -344,32 +415,43 @@ class _Versions:
                         return _not_above(BACKWARDS, event, version, held.event, entry)
             kept = () if plain or held is None else held.versions
             self._held[event.node, key] = HeldVersions(event, maximal([*kept, version]))
-            parts = [self._as_written(key, entry) for entry, _ in seen] if _names_a_read(event.function) else []
+            parts = [self._as_written(key, entry) for entry, _ in seen] if names_a_read(event.function) else []
             if self._summarises(version, parts, key):
-                self._merges[event.node, key, _entries(version.vector)] = HeldVersions(event, (version,))
+                self._merges[event.node, key, nonzero(version.vector)] = HeldVersions(event, (version,))
             else:
                 _include(seen, version, event, partial(self._as_written, key))
         self._learn_contexts(event.node, key, () if version is None else (version,), event)
+        self._note_remainder(index, event, key)
         return None
 
+    def _returned(self, index: int, event: Event, *, writes: bool) -> Mapping[str, int] | None:
+        """Return the context of an event if it is the one for a client. After a write, that includes the write."""
+        if event.context is None or returns_context(event):
+            return event.context
+        call = self._events.get(self._invocations.get(index, -1))
+        written = call and version_of(call)
+        is_returned = not writes or (written is not None and at_most(written, Version(event.context)))
+        return event.context if is_returned and version_of(event) is None else None
+
     def _is_known(self, key: _Key, version: Version, parts: Sequence[Version]) -> bool:
-        """Return whether some versions together include the dot of another or, if it has none, all its writes."""
+        """Return whether some versions together include all writes of another, with those of its context."""
 
         def writes() -> Iterator[Dot]:
-            for node, count in _entries(version.vector):
+            yield from filter(None, [version.dot])
+            for node, count in nonzero(version.vector):
                 yield node, count
                 numbers = self._numbers.get((key, node), [])
                 read = max(part.vector.get(node, 0) for part in parts)
                 start, stop = (bisect_right(numbers, (number, len(self._row))) for number in (read, count))
                 yield from ((node, numbers[at][0]) for at in range(start, stop))
 
-        return all(any(part.knows(write) for part in parts) for write in ([version.dot] if version.dot else writes()))
+        return all(any(part.knows(write) for part in parts) for write in writes())
 
     def _summarises(self, version: Version | None, parts: Sequence[Version], key: _Key) -> bool:
         """Return whether a plain vector is only the merge of several versions, and not that of a write."""
         if version is None or version.dot is not None or len(parts) < 2 or not is_merge_of(version.vector, parts):
             return False
-        written = (self._sibling(entry, key) for entry in _entries(version.vector))
+        written = (self._sibling(entry, key) for entry in nonzero(version.vector))
         return not any(at_most(version, one) for one in (*parts, *written))
 
     def receive(self, index: int, node: str) -> None:
@@ -395,7 +477,7 @@ class _Versions:
         if dot is None:
             return None
         subject = placed(event)
-        if event.context is not None and not _returns_context(event) and dot[1] <= event.context.get(dot[0], 0):
+        if event.context is not None and not returns_context(event) and dot[1] <= event.context.get(dot[0], 0):
             reason = (
                 f"{subject} is {format_dot(dot)}{_of(event)}, but its context {entries(event.context)} has that write "
                 "already: it would have been read before it was written"
@@ -406,12 +488,12 @@ class _Versions:
         if first != index and write and not self._one_operation(event, other):
             reason = f"{subject} and {placed(other)} are both {format_dot(dot)}{_of(event)}"
             return Fault(DUPLICATE, reason, (witness(event, format_dot(dot)), witness(other, format_dot(dot))))
-        if first != index and event.context is not None and not write and not _returns_context(event):
+        if first != index and event.context is not None and not write and not returns_context(event):
             had = self._sibling(dot, key)
             # A plain vector does not show which earlier writes of its own replica the writer had read.
             own = {} if other.dot == dot else {dot[0]: 0}
-            is_recorded = other.context is not None and _entries(other.context) == _entries(event.context)
-            if not is_recorded and _entries({**had.vector, **own}) != _entries({**event.context, **own}):
+            is_recorded = other.context is not None and nonzero(other.context) == nonzero(event.context)
+            if not is_recorded and nonzero({**had.vector, **own}) != nonzero({**event.context, **own}):
                 now = entries(event.context)
                 was = entries(had.vector)
                 where = "at its write" if first in self._is_write else "in a message"
@@ -441,7 +523,7 @@ class _Versions:
                     f"{had}, and a write must dominate that"
                 )
                 return Fault(BACKWARDS, reason, (witness(event, f"{now}, had read {had}"),))
-            first = self._by_vector.setdefault((key, _entries(version.vector)), index)
+            first = self._by_vector.setdefault((key, nonzero(version.vector)), index)
             for entry in version.vector.items():  # The other write may record that version with a dot.
                 dotted = self._by_dot.get((key, entry), -1)
                 if dotted in self._is_write and at_most(version, self._sibling(entry, key)):
@@ -467,7 +549,7 @@ class _Versions:
         write = self._write_of(stored, key)
         if write is None:
             return Version({}, stored)
-        context = _read_before(self._events[write], stored)
+        context = read_before(self._events[write], stored)
         node, number = stored
         return Version(context if context.get(node, 0) < number else {**context, node: number - 1}, stored)
 
@@ -482,8 +564,8 @@ class _Versions:
 
     def _resolved(self, event: Event, key: _Key) -> Version | None:
         """Return the version of an event. A dot without a context also has that of its write."""
-        version = _version(event)
-        if version is None or event.dot is None or _context_of_dot(event) is not None:
+        version = version_of(event)
+        if version is None or event.dot is None or context_of_dot(event) is not None:
             return version
         read = self._sibling(event.dot, key).vector
         return Version(
@@ -566,30 +648,9 @@ class _Versions:
             yield tuple(last.values())
 
 
-def _ends(call: Event, end: Event) -> tuple[Event, Event]:
-    """Give each end of an operation the function, the key and, for a write, the dot and the context of the other."""
-    call, end = (
-        replace(one, function=one.function or other.function, key=other.key if one.key is None else one.key)
-        for one, other in ((call, end), (end, call))
-    )
-    context = call.context if end.context is None else end.context
-    if call.context is not None and end.context is not None:  # The writer had read both.
-        context = {**end.context, **{node: n for node, n in call.context.items() if n > end.context.get(node, 0)}}
-    version = _version(call)
-    if end.version is not None and call.dot is not None and _is_write(call, {}):
-        end = replace(end, dot=end.dot or call.dot)
-    if _is_write(end, {}):
-        end = replace(end, context=context)
-    if end.version is None and version is not None and (end.dot is None or version.knows(end.dot)):
-        is_returned = call.context is not None and at_most(version, Version(end.context or {}))
-        written = replace(call, context=call.context if is_returned else context, dot=call.dot or end.dot)
-        call = written if _is_write(written, {}) else call
-    return call, end
-
-
 def _adds_context(later: Event, earlier: Event) -> bool:
     """Whether the later of two events of one write defines its context. `vv_context` takes precedence over `vv`."""
-    had, has = (Version(_read_before(event, event.dot) if event.dot else {}) for event in (earlier, later))
+    had, has = (Version(read_before(event, event.dot) if event.dot else {}) for event in (earlier, later))
     return (later.context is not None or earlier.context is None) and supersedes(has, had)
 
 
@@ -610,32 +671,6 @@ def _include(
         maximal_versions[:] = [*(pair for pair in maximal_versions if not covers(version, pair[0])), (version, cause)]
 
 
-def _version(event: Event) -> Version | None:
-    """Return the version that an event writes, reads, sends or stores."""
-    if event.dot is None:
-        return None if event.version is None else Version(event.version)
-    return Version(_read_before(event, event.dot), event.dot)
-
-
-def _read_before(event: Event, dot: Dot) -> Mapping[str, int]:
-    """Return the context that an event records for a dot, or else the rest of its vector."""
-    if event.dot is not None and (context := _context_of_dot(event)) is not None:
-        return context
-    node, number = dot
-    vector = event.version or {}
-    return {**vector, node: number - 1} if vector.get(node, 0) == number else vector
-
-
-def _context_of_dot(event: Event) -> Mapping[str, int] | None:
-    return None if _returns_context(event) else event.context
-
-
-def _returns_context(event: Event) -> bool:
-    """Whether a read has a context that includes its dot. That is the one for the client, not that of the write."""
-    is_included = event.dot is not None and event.context is not None and Version(event.context).knows(event.dot)
-    return is_included and _names_a_read(event.function)
-
-
 def _all_entries(event: Event) -> Iterator[Dot]:
     """Yield the replica and the number of each entry in any version of an event."""
     for entry in (event.version, event.context, event.dot, *(event.siblings or ())):
@@ -650,49 +685,18 @@ def _named_writes(event: Event) -> dict[str, int]:
     return named
 
 
-def _is_write(event: Event, seen: Mapping[str, int]) -> bool:
-    if event.kind == "recv" or (event.version is None and event.dot is None):
-        return False
-    if event.function is not None:
-        return _names_a_write(event.function)
-    if event.dot is not None:
-        return event.kind != "send" or (event.dot[0] == event.node and event.dot[1] > seen.get(event.node, 0))
-    return (event.version or {}).get(event.node, 0) > seen.get(event.node, 0)
-
-
 def _context_fault(event: Event) -> Fault | None:
     """Check that the vector of a write includes its dot and its context."""
     if event.version is None or event.dot is None:
         return None
     whole = Version(event.version)
-    version = _version(event)
+    version = version_of(event)
     if version is None or (whole.knows(event.dot) and at_most(Version(version.vector), whole)):
         return None
     now = entries(event.version)
     had = str(version)
     reason = f"{placed(event)}: its version{_of(event)} is {now}, but it is {had}"
     return Fault(BACKWARDS, reason, (witness(event, now),))
-
-
-def _entries(version: Mapping[str, int]) -> frozenset[tuple[str, int]]:
-    return frozenset((node, count) for node, count in version.items() if count)
-
-
-def _names_a_write(function: str | None) -> bool:
-    return (function or "").lstrip(":").casefold() in WRITES
-
-
-def _names_a_read(function: str | None) -> bool:
-    return (function or "").lstrip(":").casefold() in _READS
-
-
-def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -> list[str]:
-    """Return the names in `f` of versioned events that denote neither a write nor a read. They are taken for reads."""
-    marked = (marks_of(events, "version") | marks_of(events, "dot")) & ~kinds_of(events, ("send", "recv"))
-    completions, calls = list(invocations), list(invocations.values())
-    marked[calls] = marked[completions] = marked[calls] | marked[completions]
-    names = {name.lstrip(":") for name in set(compress(column_of(events, "function"), marked)) if name}
-    return sorted(name for name in names if name.casefold() not in WRITES | _READS)
 
 
 def _of(event: Event) -> str:

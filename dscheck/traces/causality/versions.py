@@ -109,6 +109,7 @@ def sibling_fault(
     stored: Sequence[Version],
     got: Sequence[HeldVersions],
     *,
+    returned: Mapping[str, int] | None,
     complete: bool,
     may_be_superseded: Callable[[Version], bool],
 ) -> Fault | None:
@@ -117,6 +118,7 @@ def sibling_fault(
     Args:
         stored: the siblings, which must be distinct and pairwise concurrent.
         got: the versions that the node held, writes or receives. Each must be stored or superseded.
+        returned: the context that a client gets with the siblings, which must include them.
         complete: it may store no other versions than these.
         may_be_superseded: whether a sibling whose context is not recorded can have read a version.
     """
@@ -157,10 +159,10 @@ def sibling_fault(
                 if candidate.event is not event
             ]
             return Fault(UNKNOWN_SIBLING, reason, (witness(event, f"stores {version}"), *before))
-    if event.context is not None and event.dot is None and event.version is None:
+    if returned is not None:
+        context = Version(returned)
         for version in stored:
-            if not at_most(version, Version(event.context)):
-                context = Version(event.context)
+            if not at_most(version, context):
                 reason = (
                     f"{subject} stores{of}: {_shown(stored)}; but its context {context} does not include "
                     f"{version}: a write with that context would not supersede it"

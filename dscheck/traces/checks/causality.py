@@ -38,7 +38,8 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fau
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
-from dscheck.traces.causality.version_vectors import UNRECORDED, VersionResult, check_versions, unknown_functions
+from dscheck.traces.causality.version_records import VERSION_FIELDS, unknown_functions
+from dscheck.traces.causality.version_vectors import UNRECORDED, VersionResult, check_versions
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
@@ -56,8 +57,7 @@ _AMBIGUOUS = "ambiguous send"
 _DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault that make the result unknown
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
-_VERSION_FIELDS = ("version", "dot", "context", "siblings")
-_CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *_VERSION_FIELDS)
+_CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)
 _payload = attrgetter("key", "version", "dot", "context", "siblings")
 _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
@@ -233,7 +233,7 @@ def _clock_fault(
 
 def _versions_without_key(trace: Trace) -> int:
     """Count the versions that take no key from a send or from their operation, if others have one."""
-    versioned = np.logical_or.reduce([marks_of(trace.events, name) for name in _VERSION_FIELDS])
+    versioned = np.logical_or.reduce([marks_of(trace.events, name) for name in VERSION_FIELDS])
     has_key = marks_of(trace.events, "key")
     if not (versioned & has_key).any() or not (versioned & ~has_key).any():
         return 0
@@ -280,7 +280,7 @@ def _copy_shown_by(trace: Trace, delivery: int) -> int:
 
 
 def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
-    if not any(marks_of(trace.events, name).any() for name in _VERSION_FIELDS):
+    if not any(marks_of(trace.events, name).any() for name in VERSION_FIELDS):
         return VersionResult(None, 0)
     columns, matching = columns_of(trace), matching_of(trace)
     copies, alike = {}, {}

@@ -1,0 +1,137 @@
+"""What the version fields of an event, or of the two ends of an operation, record.
+
+A write is one dot, one vector and one context, each at either end. A delivery is what its send records. A field
+that says anything else is not covered by the rules, and an acceptance names it with one of the reasons in `Unused`.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from enum import Enum
+from itertools import compress
+
+from dscheck.traces.causality.versions import Version, at_most
+from dscheck.traces.events.arrays import np
+from dscheck.traces.events.event import Dot, Event
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
+from dscheck.traces.events.recorded_values import frozen
+
+VERSION_FIELDS = ("version", "dot", "context", "siblings")
+WRITES = frozenset(
+    {"write", "w", "put", "set", "store", "append", "add", "insert", "upsert", "cas", "update", "delete", "remove"}
+)
+_READS = frozenset({"read", "get", "r", "load"})
+
+
+class Unused(Enum):
+    """Why the rules do not cover a field. Each value completes a clause that begins with the field."""
+
+    ENDS_DIFFER = "differs between the two ends of an operation, and both are assumed to be right"
+    NO_VERSION = "belongs to a write without `dot` or `vv`, so what it wrote is not checked"
+    SAME_OP = "is shared by writes, which are assumed to be one"
+    NO_OWN_ENTRY = "has no new entry that only this write accounts for, and is assumed to be a new version"
+    NOT_SENT = "is not compared with the send, which records no version of that key"
+    NOT_RECEIVED = "includes a write that the node had neither seen nor received, and is assumed to be right"
+    BEYOND_CONTEXT = "includes more than the dot, its context and what the node holds, which siblings need not keep"
+    OTHER_CONTEXT = "does not fit the `vv` beside it, and is not compared with it"
+
+
+def disagreements(call: Event, end: Event) -> Iterator[str]:
+    """Yield the fields in which the ends of an operation, as recorded, do not describe one read or write."""
+    if call.key is not None and end.key is not None and frozen(call.key) != frozen(end.key):
+        yield "key"
+    if call.function and end.function and names_a_write(call.function) != names_a_write(end.function):
+        yield "f"
+    if not any(is_write(one, {}) for one in joined_ends(call, end)):
+        return
+    if call.dot and end.dot and call.dot != end.dot:
+        yield "dot"
+    vectors = [Version(one.version) for one in (call, end) if one.version is not None]
+    dot = call.dot or end.dot
+    if len({nonzero(one.vector) for one in vectors}) > 1 or (dot and not all(one.knows(dot) for one in vectors)):
+        yield "vv"
+    if call.context is not None and end.context is not None and nonzero(call.context) != nonzero(end.context):
+        yield "vv_context"
+
+
+def joined_ends(call: Event, end: Event) -> tuple[Event, Event]:
+    """Give each end of an operation the function, the key and, for a write, the dot and the context of the other."""
+    call, end = (
+        replace(one, function=one.function or other.function, key=other.key if one.key is None else one.key)
+        for one, other in ((call, end), (end, call))
+    )
+    context = call.context if end.context is None else end.context
+    if call.context is not None and end.context is not None:  # The writer had read both.
+        context = {**end.context, **{node: n for node, n in call.context.items() if n > end.context.get(node, 0)}}
+    version = version_of(call)
+    if end.version is not None and call.dot is not None and is_write(call, {}):
+        end = replace(end, dot=end.dot or call.dot)
+    if is_write(end, {}):
+        end = replace(end, context=context)
+    is_same = end.version is None or nonzero(end.version) == nonzero(call.version or {})
+    if is_same and version is not None and (end.dot is None or version.knows(end.dot)):
+        is_returned = call.context is not None and at_most(version, Version(end.context or {}))
+        written = replace(call, context=call.context if is_returned else context, dot=call.dot or end.dot)
+        call = written if is_write(written, {}) else call
+    return call, end
+
+
+def version_of(event: Event) -> Version | None:
+    """Return the version that an event writes, reads, sends or stores."""
+    if event.dot is None:
+        return None if event.version is None else Version(event.version)
+    return Version(read_before(event, event.dot), event.dot)
+
+
+def read_before(event: Event, dot: Dot) -> Mapping[str, int]:
+    """Return the context that an event records for a dot, or else the rest of its vector."""
+    if event.dot is not None and (context := context_of_dot(event)) is not None:
+        return context
+    node, number = dot
+    vector = event.version or {}
+    return {**vector, node: number - 1} if vector.get(node, 0) == number else vector
+
+
+def context_of_dot(event: Event) -> Mapping[str, int] | None:
+    """Return the context of an event, unless a read returns it to its client."""
+    return None if returns_context(event) else event.context
+
+
+def returns_context(event: Event) -> bool:
+    """Whether the context of a read is the one for the client. One that lacks the dot is that of its write."""
+    is_included = event.context is not None and (event.dot is None or Version(event.context).knows(event.dot))
+    return is_included and names_a_read(event.function)
+
+
+def is_write(event: Event, seen: Mapping[str, int]) -> bool:
+    """Return whether an event writes a version, given the largest entries that its node has seen."""
+    if event.kind == "recv" or (event.version is None and event.dot is None):
+        return False
+    if event.function is not None:
+        return names_a_write(event.function)
+    if event.dot is not None:
+        return event.kind != "send" or (event.dot[0] == event.node and event.dot[1] > seen.get(event.node, 0))
+    return (event.version or {}).get(event.node, 0) > seen.get(event.node, 0)
+
+
+def nonzero(version: Mapping[str, int]) -> frozenset[tuple[str, int]]:
+    """Return the entries of a vector that count a write."""
+    return frozenset((node, count) for node, count in version.items() if count)
+
+
+def names_a_write(function: str | None) -> bool:
+    """Return whether `f` denotes a write."""
+    return (function or "").lstrip(":").casefold() in WRITES
+
+
+def names_a_read(function: str | None) -> bool:
+    """Return whether `f` denotes a read."""
+    return (function or "").lstrip(":").casefold() in _READS
+
+
+def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -> list[str]:
+    """Return the names in `f` of versioned events that denote neither a write nor a read. They are taken for reads."""
+    marked = np.logical_or.reduce([marks_of(events, name) for name in VERSION_FIELDS]) & ~kinds_of(events, ("recv",))
+    completions, calls = list(invocations), list(invocations.values())
+    marked[calls] = marked[completions] = marked[calls] | marked[completions]
+    names = {name.lstrip(":") for name in set(compress(column_of(events, "function"), marked)) if name}
+    return sorted(name for name in names if name.casefold() not in WRITES | _READS)

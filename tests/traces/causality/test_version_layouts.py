@@ -1,0 +1,109 @@
+"""However the version fields are laid out, a broken rule is rejected, and a field that no rule covers is named."""
+
+import random
+
+import pytest
+
+from tests.support.version_oracle import broken_rule, mutate, random_trace
+from tests.traces.causality.test_missing_writes import (
+    A1,
+    B1,
+    BOTH,
+    C1,
+    CONCURRENT,
+    DELIVERY,
+    MERGED,
+    SEND,
+    operation,
+    put,
+    result_of,
+    stores,
+)
+
+
+@pytest.mark.parametrize("seeds", [range(3), pytest.param(range(3, 200), marks=pytest.mark.slow)])
+def test_a_trace_that_breaks_a_rule_gets_no_plain_acceptance(seeds):
+    for seed in seeds:
+        rng = random.Random(seed)
+        events = random_trace(rng)
+        (finding,) = result_of(events, gaps=False).findings
+        assert (broken_rule(events), finding.outcome, finding.data) == (None, "accepted", {}), seed
+        for _ in range(10):
+            changed = [dict(event) for event in events]
+            mutate(changed, rng)
+            if rule := broken_rule(changed):
+                (finding,) = result_of(changed, gaps=False).findings
+                assert finding.outcome != "accepted" or finding.data, (seed, rule)
+
+
+NO_F = {"f": None}
+RULED = {
+    "a delivery adds a write by the vector of its dot": (
+        [*CONCURRENT, SEND | {"dot": A1}, DELIVERY | {"dot": A1, "vv": BOTH, "siblings": [BOTH]}],
+        "rejected",
+    ),
+    "a completion without f repeats the vector": (
+        [*CONCURRENT, *operation(NO_F | {"vv": {"c": 1}}, NO_F | {"vv": {"c": 1}, "vv_context": {"a": 1}})],
+        "rejected",
+    ),
+    "the context at one end overrides the vector at both": (
+        [
+            *CONCURRENT,
+            stores(A1),
+            *operation({"dot": C1, "vv": {"a": 1, "c": 1}}, {"vv": {"a": 1, "c": 1}, "vv_context": {}}),
+            stores(C1),
+        ],
+        "rejected",
+    ),
+    "a read with a vector returns too little": (
+        [*CONCURRENT, MERGED | {"vv_context": {"a": 1}, "siblings": [A1, B1]}],
+        "rejected",
+    ),
+    "a completion repeats the context": (operation({"dot": C1}, {"vv_context": {}, "siblings": [C1]}), "accepted"),
+    "it returns one that lacks a sibling": (
+        [
+            *CONCURRENT,
+            stores(A1),
+            *operation({"dot": C1, "vv_context": {}}, {"vv_context": {"c": 1}, "siblings": [A1, C1]}),
+        ],
+        "rejected",
+    ),
+}
+NAMED = {
+    "`dot` of 1 event, first at records:5, differs": operation({"dot": C1}, {"dot": ("c", 2)}),
+    "`vv` of 1 event, first at records:5, differs": operation({"vv": {}}, {"dot": C1}),
+    "`vv_context` of 1 event, first at records:5, differs": operation(
+        {"dot": C1, "vv_context": {}}, {"vv_context": {"c": 1}}
+    ),
+    "`key` of 1 event, first at records:5, differs": operation({"key": "x", "dot": C1}, {"key": "y"}),
+    "`f` of 1 event, first at records:5, differs": operation({}, {"f": "get", "dot": A1}),
+    "`siblings` of 1 event, first at records:4, belongs to a write without": [put("c", siblings=[])],
+    "`op` of 1 event, first at records:5, is shared": [put("c", C1, op="1"), put("c", C1, op="1")],
+    "`vv` of 1 event, first at records:4, has no new entry": [put("c", vv=BOTH)],
+    "`vv` of 1 event, first at records:4, has no new entry that": [put("p", vv=BOTH, vv_context={"b": 1})],
+    "`vv` of 1 event, first at records:5, is not compared with the send": [SEND, DELIVERY | {"vv": {"a": 1}}],
+    "`dot` of 1 event, first at records:5, includes a write that the node had neither": [
+        SEND | {"dot": A1},
+        DELIVERY | {"dot": B1},
+        put("c", C1, siblings=[A1, B1, C1]),
+    ],
+    "`vv` of 1 event, first at records:4, includes more": [
+        put("c", C1, vv={"a": 1, "c": 1}, vv_context={}, siblings=[C1])
+    ],
+    "`vv_context` of 1 event, first at records:4, does not fit": [MERGED | {"vv_context": {}}],
+    "the new siblings of 1 event": operation(NO_F | {"siblings": [A1]}, NO_F | {"dot": C1}),
+    "assumed to write no version: incr": [stores(A1) | {"f": "incr"}],
+    "assumed to write no version: push": [SEND | {"f": "push", "dot": A1}],
+}
+
+
+@pytest.mark.parametrize(("events", "outcome"), RULED.values(), ids=RULED)
+def test_a_rule_holds_in_every_layout(events, outcome):
+    assert result_of(events, gaps=False).outcome == outcome
+
+
+@pytest.mark.parametrize(("expected", "events"), NAMED.items(), ids=NAMED)
+def test_an_acceptance_names_a_field_that_no_rule_covers(expected, events):
+    result = result_of([*CONCURRENT, *events], gaps=False)
+    assert result.outcome == "accepted"
+    assert expected in " ".join(result.assumptions)
