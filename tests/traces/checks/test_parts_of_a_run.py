@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import dscheck
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.header_fields import KINDS
@@ -19,6 +20,7 @@ from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import time_bases_of
+from dscheck.traces.formats.writers import shiviz
 
 HEADER = {"format": "dscheck-trace/1"}
 # For each field, a value and the words by which a note names it.
@@ -309,3 +311,73 @@ def test_numbers_order_files_whose_timestamps_are_equal() -> None:
     parts = [Part(name, read([{"node": "a", "ts": 1} | fields], name)) for name, fields in files.items()]
     events = joined(parts, "", SkippedLines("new", permitted=False)).events
     assert {event.place.file: event.seq for event in events} == {"old": 1, "new": 2}
+
+
+def embedded(form: str, header: dict[str, Any], events: list[dict[str, Any]]) -> str:
+    """Return a trace in a format that holds native records."""
+    if form == "native":
+        return "".join(json.dumps(line) + "\n" for line in (header, *events))
+    if form == "itf":
+        states = [{"#meta": {"dscheck": [event]}} for event in events]
+        return json.dumps({"#meta": {"format": "ITF", "dscheck": header}, "vars": [], "states": states})
+    records = [{"vc": None, "seq": None} | event for event in (events[0] | {"format": header}, *events[1:])]
+    lines = (f'{record["node"]} {{"{record["node"]}":1}} {json.dumps(record)}\ne\n' for record in records)
+    return r"(?<host>\w+) (?<clock>\S+) (?<dscheck>.*)\n(?<event>.*)" + "\n\n" + "".join(lines)
+
+
+def leaders(*fields: dict[str, Any]) -> list[dict[str, Any]]:
+    return [{"node": "a", "role": "leader", "term": term} | more for term, more in enumerate(fields, 1)]
+
+
+def message(send: dict[str, Any], delivery: dict[str, Any]) -> list[dict[str, Any]]:
+    return [{"node": "a", "kind": "send", "msg": 1} | send, {"node": "b", "kind": "recv", "msg": 1} | delivery]
+
+
+def sections(*times: str) -> list[dict[str, Any]]:
+    ends = zip("aabb", (True, False, True, False), times, strict=True)
+    return [{"node": node, "lock": "L", "hold": hold, "ts": f"2024-01-01 {time}"} for node, hold, time in ends]
+
+
+SKEW = {"clock": {"skew": 0}}
+TWO_ZONES = sections("10:00:01", "10:00:05", "12:00:02Z", "12:00:04Z")
+
+
+@pytest.mark.parametrize("form", ["native", "itf", "shiviz"])
+@pytest.mark.parametrize(
+    ("header", "events", "options", "exit_code", "words"),
+    [
+        ({"sort": "time"}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 9}), {}, 1, "sorted"),
+        ({}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 1}), {}, 1, "reverse"),
+        ({}, leaders({}, {"node": "b", "Term": 1}), {}, 3, "`Term`"),
+        ({}, leaders({}, {"node": "b", "other": {"term": 1}}), {}, 0, "`other.term`"),
+        ({}, leaders({}, {"node": "b", "value": {"#unserializable": "x"}}), {}, 0, "only as text"),
+        (SKEW, TWO_ZONES, {}, 3, "zone"),
+        (SKEW, TWO_ZONES, {"time_zone": "-02:00"}, 1, "overlap"),
+        (SKEW | {"delay": {"max": "5ms"}}, message({"ts": 1}, {"ts": 900}), {"time_unit": "ms"}, 1, "clock-bounds"),
+        ({"nodes": ["b", "a"]}, message({"vc": [1, 0]}, {"vc": [1, 1]}), {}, 1, "b, a"),
+    ],
+)
+def test_embedded_records_are_read_like_a_native_file(
+    form: str,
+    header: dict[str, Any],
+    events: list[dict[str, Any]],
+    options: dict[str, Any],
+    exit_code: int,
+    words: str,
+    tmp_path: Path,
+) -> None:
+    path = tmp_path / "t"
+    path.write_text(embedded(form, HEADER | header, events))
+    report = dscheck.verify(path, **options)
+    assert report.exit_code() == exit_code
+    assert words in " ".join(str(report).split())
+
+
+def test_a_header_among_the_fields_of_a_shiviz_event_is_not_dropped() -> None:
+    text = embedded("shiviz", HEADER, message({}, HEADER | {"delivery": ["fifo"]}))
+    assert dscheck.verify(read_source(source_of(text, "t"))).exit_code() == 3
+
+
+def test_conversion_to_shiviz_does_not_drop_an_empty_execution() -> None:
+    with pytest.raises(TraceError, match="without events"):
+        list(shiviz.write([read([HEADER, {"node": "a", "vc": {"a": 1}}]), read([HEADER])]))

@@ -14,10 +14,9 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, FileEdges, Place, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.recorded_values import Map
-from dscheck.traces.formats.fields import EventBuilder
-from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in, with_unread_zeros, zeros_in
+from dscheck.traces.formats.readers.json_lines import RECORD, header_in, read_parsed
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import LARGEST_PLAIN, decode
@@ -71,7 +70,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             Place(source.name, 1), f"`loop` is {loop!r:.40}, not the number of one of {len(states)} states"
         )
     if isinstance(written := _meta(top).get(RECORD), dict):
-        return (_as_recorded(written, states, source.name, why),)
+        traces = read_parsed(_embedded_records(written, states, source.name), source.name, options, why)
+        return tuple(replace(trace, format=NAME, notes=(_EMBEDDED, *trace.notes)) for trace in traces)
     if _meta(top).pop(OPTIONS, None) is True:
         states = [(line, _with_nulls(state)) for line, state in states]
     events: list[Event] = []
@@ -117,22 +117,18 @@ def _meta(of: dict[str, Any]) -> dict[str, Any]:
     return meta if isinstance(meta, dict) else {}
 
 
-def _as_recorded(written: dict[str, Any], states: list[tuple[int, dict[str, Any]]], file: str, why: str) -> Trace:
-    """Restore the trace that `dscheck convert` embedded in the metadata."""
-    first = Place(file, 1)
-    header = header_in(decoded(written, first), first)
-    if header is None:
-        raise TraceError(first, f"`{RECORD}` in `{META}` is not a trace header")
-    builder = EventBuilder(header.nodes, header.unit)
-    events = []
+def _embedded_records(
+    header: dict[str, Any], states: list[tuple[int, dict[str, Any]]], file: str
+) -> Iterator[tuple[int, dict[str, Any]]]:
+    """Yield the native records that `dscheck convert` embedded in the metadata, with their lines."""
+    if header_in(header, Place(file, 1)) is None:
+        raise TraceError(Place(file, 1), f"`{RECORD}` in `{META}` is not a trace header")
+    yield 1, header
     for line, state in states:
         records = _meta(state).get(RECORD, [])
         if not isinstance(records, list) or not all(isinstance(record, dict) for record in records):
             raise TraceError(Place(file, line), f"`{RECORD}` in `{META}` must be an array of events")
-        events += [builder.event(decoded(record, Place(file, line)), Place(file, line)) for record in records]
-    notes, edges = (_EMBEDDED, *builder.pairing.notes()), FileEdges(numbered=frozenset(builder.numbered_nodes))
-    trace = Trace(file, NAME, why, header, tuple(events), notes, has_header=True, edges=edges)
-    return with_unread_zeros(trace, zeros_in(written, first))
+        yield from ((line, record) for record in records)
 
 
 def _with_nulls(state: dict[str, Any]) -> dict[str, Any]:

@@ -127,14 +127,22 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
 def read_records(records: Iterable[Mapping[str, Any]], name: str, options: ReadOptions) -> tuple[Trace, ...]:
     """Read the executions in native records that are in memory. The position of a record is its line number."""
     options = with_mapped_settings(options)
-    reader = _NativeReader(name, options, "the records were passed as Python objects", drafts_mapping=False)
-    for number, record in enumerate(records, 1):
+    read = read_parsed(enumerate(records, 1), name, options, "the records were passed as Python objects")
+    traces = (with_converted_fields(replace(trace, format="records"), name) for trace in read)
+    return tuple(with_unused_settings(trace, options, mapping_of(options)) for trace in traces)
+
+
+def read_parsed(
+    records: Iterable[tuple[int, Mapping[str, Any]]], name: str, options: ReadOptions, why: str
+) -> tuple[Trace, ...]:
+    """Read the executions in native records that are already parsed. Each comes with its line number."""
+    reader = _NativeReader(name, options, why, drafts_mapping=False)
+    for number, record in records:
         fields = _with_text_keys(dict(record), name, number)
         for key in _BY_NAME.intersection(fields):
             fields[key] = _with_text_keys(fields[key], name, number, in_list=key == "siblings")
         (reader.add_tagged if has_tags(fields) else reader.add)(fields, number)
-    traces = (with_converted_fields(replace(trace, format="records"), name) for trace in reader.finish())
-    return tuple(with_unused_settings(trace, options, mapping_of(options)) for trace in traces)
+    return reader.finish()
 
 
 def _with_text_keys(value: Any, file: str, line: int, *, in_list: bool = False) -> Any:
@@ -212,12 +220,8 @@ class _NativeReader:
     def add_tagged(self, record: dict[str, Any], number: int, *, may_be_lossy: bool = True) -> None:
         """Add an event or a header whose values may have tags."""
         self.add(decoded(record, Place(self._file, number)), number)
-        if self._value_notes or not may_be_lossy:
-            return
-        if example := lossy_example([record], lambda part: isinstance(part, Unserializable)):
-            self._value_notes = (
-                f"Values saved only as text, like {example} at line {number}, are assumed equal if their texts are.",
-            )
+        if may_be_lossy and not self._value_notes:
+            self._value_notes = lossy_notes(record, number)
 
     def _skip_damaged(self, number: int, line: str) -> None:
         try:
@@ -230,10 +234,7 @@ class _NativeReader:
     def add(self, record: dict[str, Any], number: int) -> None:
         """Add an event or a header."""
         place = Place(self._file, number)
-        if "format" in record and (header := header_in(record, place)) is not None:
-            clock = record.get("clock") or {}
-            if self._options.times.unit is not None and clock.get("unit") is None:
-                header = _header({**record, "clock": {**clock, "unit": self._options.times.unit}}, place)
+        if "format" in record and (header := header_in(record, place, self._options.times.unit)) is not None:
             self._finish_execution()
             self._start_execution(header)
             self._zeros = zeros_in(record, place)
@@ -246,14 +247,8 @@ class _NativeReader:
         if number <= LEADING_LINES and self._header is None:
             self._sample.add(record)
         self.events.append(self._builder.event(record, place))
-        if not self._builder.unknown:
-            return
-        if isinstance(record.get("other"), dict) and "src" not in record:  # Conversion puts such names there.
-            for name in filter(FIELDS.__contains__, record["other"]):
-                self._builder.unknown.setdefault(f"other.{name}", place)
-        for name in miscased_fields(tuple(record)):
-            if str(record[name]).lower() != str(record.get(name.lower())).lower():
-                self._skipped.doubt(number, f"has `{name}`, which is not read as `{name.lower()}`")
+        if self._builder.unknown:
+            watch_for_unread_fields(record, place, self._builder, self._skipped)
 
     def scanned_fields(self) -> Mapping[str, Column]:
         """Return the fields that have columns, and the unknown fields that are already noted and will not be read."""
@@ -329,6 +324,23 @@ class _NativeReader:
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
 
 
+def watch_for_unread_fields(record: dict[str, Any], place: Place, builder: EventBuilder, skipped: SkippedLines) -> None:
+    """Report the native fields of an event that are not read, because they are inside `other` or in another case."""
+    if isinstance(record.get("other"), dict) and "src" not in record:  # Conversion puts such names there.
+        for name in filter(FIELDS.__contains__, record["other"]):
+            builder.unknown.setdefault(f"other.{name}", place)
+    for name in miscased_fields(tuple(record)):
+        if str(record[name]).lower() != str(record.get(name.lower())).lower():
+            skipped.doubt(place.line, f"has `{name}`, which is not read as `{name.lower()}`")
+
+
+def lossy_notes(record: dict[str, Any], line: int) -> tuple[str, ...]:
+    """Return a note if a decoded record holds a value that was saved only as text."""
+    if example := lossy_example([record], lambda part: isinstance(part, Unserializable)):
+        return (f"Values saved only as text, like {example} at line {line}, are assumed equal if their texts are.",)
+    return ()
+
+
 def _ends_in_record(line: str) -> bool:
     """Whether a whole event or header directly follows other text."""
     glued = _GLUED_RECORD.search(line)
@@ -370,13 +382,19 @@ def decoded(record: dict[str, Any], place: Place) -> dict[str, Any]:
     return record
 
 
-def header_in(record: dict[str, Any], place: Place) -> TraceHeader | None:
-    """Parse a header; return None if the record's `format` field is unrelated to dscheck."""
+def header_in(record: dict[str, Any], place: Place, unit: str | None = None) -> TraceHeader | None:
+    """Parse a header; return None if the record's `format` field is unrelated to dscheck.
+
+    Args:
+        unit: the user's unit of time, which applies if the header names none.
+    """
     version = record.get("format")
     if not isinstance(version, str) or not version.startswith(FORMAT_FAMILY):
         return None
     if version != FORMAT:
         raise TraceError(place, f"the format is {shortened(version)}; this dscheck reads {FORMAT}")
+    if unit is not None and isinstance(clock := record.get("clock") or {}, dict) and clock.get("unit") is None:
+        record = {**record, "clock": {**clock, "unit": unit}}
     return _header(record, place)
 
 

@@ -16,16 +16,27 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Event, FileEdges, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import Event, FileEdges, OrderKind, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
+from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.readers.json_lines import FORMAT, RECORD, decoded, header_in, with_unread_zeros, zeros_in
+from dscheck.traces.formats.readers.json_lines import (
+    FORMAT,
+    FORMAT_FAMILY,
+    RECORD,
+    decoded,
+    header_in,
+    lossy_notes,
+    watch_for_unread_fields,
+    with_unread_zeros,
+    zeros_in,
+)
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.sources import Source
@@ -131,20 +142,20 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         else:
             name = f"{source.name} ({title})" if title else source.name
             timing = reader.timing(events)
-            named, assumed = with_names(
-                timing.events, mapping.header(TraceHeader()).nodes, source.name, among_others=options.among_others
-            )
+            ordered, order_notes = reader.in_order(timing.events, options.order)
+            declared = mapping.header(reader.header or TraceHeader()).nodes
+            named, assumed = with_names(ordered, declared, source.name, among_others=options.among_others)
             header = mapping.header(reader.header or replace(header_of(named, "per-node", options), unit=timing.unit))
-            header = replace(header, nodes=header.nodes or nodes_in(named))
+            header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, _FIRST_EVENTS_MISSING)
-            notes = (*reader.notes(), *timing.notes, *assumed)
+            notes = (*reader.notes(), *timing.notes, *order_notes, *assumed)
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
             )
             edges = FileEdges(numbered=frozenset(reader.builder.numbered_nodes))
-            trace = replace(trace, has_header=reader.header is not None, edges=edges)
+            trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
             traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
@@ -223,6 +234,7 @@ class _Execution:
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
         self._last_text = ""
+        self._value_notes: tuple[str, ...] = ()
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:
         start = 0
@@ -277,11 +289,16 @@ class _Execution:
             if isinstance(header_fields := whole.pop("format", None), dict):  # events have no field of this name
                 if self.header is not None:
                     self.skipped.doubt(line, "has a second header, which replaces the settings of the first")
-                self.header = header_in(decoded(header_fields, place), place)
+                self.header = header_in(decoded(header_fields, place), place, self.builder.times.defaults.unit)
                 if self.header is None:
                     self.skipped.doubt(line, f'has a header that is not read without "format": "{FORMAT}"')
                 else:
                     self.zeros = zeros_in(header_fields, place)
+            elif str(header_fields).startswith(FORMAT_FAMILY):
+                self.skipped.doubt(line, "has a header that is not read, because it is not an object under `format`")
+            if not self._value_notes and "unserializable" in written:
+                self._value_notes = lossy_notes(whole, line)
+            watch_for_unread_fields(whole, place, self.builder, self.skipped)
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
@@ -306,8 +323,17 @@ class _Execution:
         timing = timing_of(events, self.builder.times, unit, errors_in_ns=self.mapping.has_errors_in_ns)
         return replace(timing, bases={node: base for node, base in timing.bases.items() if base != TimeBase()})
 
+    def in_order(self, events: Sequence[Event], order: OrderKind | None) -> tuple[Sequence[Event], tuple[str, ...]]:
+        """Order the events under an embedded header like those of a native file. Return them with notes."""
+        if self.header is None:
+            return events, ()
+        header = replace(self.header, order=order or self.header.order)
+        events, builder, notes = in_order_of_time(events, self.builder, header)
+        self.builder.pairing = builder.pairing
+        return events, notes
+
     def notes(self) -> tuple[str, ...]:
-        notes = []
+        notes = list(self._value_notes)
         if self.unordered:
             (host, place), *_ = self.unordered.items()
             notes.append(

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Event, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.formats.readers.json_lines import RECORD
 from dscheck.traces.formats.writers.json_lines import event_record, header_record
 
@@ -28,13 +28,15 @@ def write(traces: Sequence[Trace], clocks: Callable[[Trace], Trace] = lambda tra
         clocks: adds vector clocks to a trace that lacks them.
 
     Raises:
-        TraceError: an event still has no vector clock.
+        TraceError: an event still has no vector clock, or one of several executions has no event.
     """
     whole = all(_is_shown(trace) for trace in traces)
     yield (_PATTERN if whole else _WITH_RECORD) + "\n"
     yield (_DELIMITER if len(traces) > 1 else "") + "\n"
     for number, trace in enumerate(traces, 1):
         if len(traces) > 1:
+            if not trace.events:  # A reader would not see it.
+                raise TraceError(Place(trace.name, 0), "ShiViz cannot hold an execution without events", "remove it")
             yield f"=== {_one_line(trace.name) or number} ===\n"
         for position, (event, drawn) in enumerate(zip(trace.events, clocks(trace).events, strict=True)):
             rest = "" if whole else "\t" + json.dumps(_rest(event, drawn, None if position else trace.header))
