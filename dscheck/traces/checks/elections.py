@@ -10,6 +10,7 @@ from dscheck.traces.events.event import GROUP_NAMES, GROUP_SYNONYMS, REPORTED_LE
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.role_names import ARROW, is_leader
 from dscheck.traces.formats.mapping.expressions import as_text
+from dscheck.traces.formats.tagged_values import encode
 
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
 
@@ -162,7 +163,10 @@ def group_labels(event: Event) -> Iterator[tuple[str, str]]:
 
 
 def _as_name(value: object) -> str:
-    return as_text(int(value) if isinstance(value, float) and value.is_integer() else value)
+    try:
+        return as_text(int(value) if isinstance(value, float) and value.is_integer() else value)
+    except TypeError:  # A variable may hold a set, or any Python object.
+        return as_text(encode(value))
 
 
 def elections_in(statuses: Sequence[Status], roles: Roles, *, by_group: bool) -> list[Election]:

@@ -126,8 +126,10 @@ def misspelled_key_findings(trace: Trace) -> tuple[TraceFinding, ...]:
 
 def _unknown_keys(trace: Trace) -> Iterator[str]:
     # The header of an ITF trace keeps that format's own metadata, unless it is restored from a converted trace.
-    if itf.NAME not in trace.format or itf.FIRST not in trace.header.other:
-        yield from (str(key) for key in trace.header.other if key not in _SETTINGS and key not in _DESCRIPTIVE)
+    has_metadata = itf.NAME in trace.format and itf.FIRST in trace.header.other
+    if not has_metadata or trace.files:  # Another file may add a header of its own.
+        known = {*_SETTINGS, *_DESCRIPTIVE, *(itf.HEADER_KEYS if has_metadata else ())}
+        yield from (str(key) for key in trace.header.other if key not in known)
 
 
 def _correction(key: str) -> str:

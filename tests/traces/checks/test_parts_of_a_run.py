@@ -381,3 +381,19 @@ def test_a_header_among_the_fields_of_a_shiviz_event_is_not_dropped() -> None:
 def test_conversion_to_shiviz_does_not_drop_an_empty_execution() -> None:
     with pytest.raises(TraceError, match="without events"):
         list(shiviz.write([read([HEADER, {"node": "a", "vc": {"a": 1}}]), read([HEADER])]))
+
+
+def test_a_merged_itf_run_does_not_hide_a_misspelled_header_key(tmp_path: Path) -> None:
+    path = tmp_path / "t.itf.json"
+    path.write_text(json.dumps({"#meta": {"format": "ITF"}, "vars": ["x"], "states": [{"x": 1}, {"x": 2}]}))
+    for key, exit_code in (("deliverey", 3), ("delivery", 0)):
+        native = read([HEADER | {key: ["fifo"]}, *message({}, {})])
+        assert dscheck.verify([path, native], merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize("groups", [({1, 9}, {9, 1}), (b"x", b"x")])
+def test_a_recorded_group_need_not_be_json(groups: tuple[object, object]) -> None:
+    recorder = dscheck.TraceRecorder()
+    for node, group in zip("ab", groups, strict=True):
+        recorder.event(node, role="leader", term=1, group=group)
+    assert dscheck.verify(recorder).exit_code() == 1

@@ -31,6 +31,7 @@ OPTIONS = "options"  # in `#meta`: dscheck encoded nulls as `Option` variants
 _META = re.compile(r'\s*\{\s*"#meta"\s*:\s*\{[^}]*"format"\s*:\s*"ITF"')
 _KEYS = re.compile(r'\s*\{(?=(?s:.*)"vars"\s*:\s*\[)(?=(?s:.*)"states"\s*:\s*\[)')
 _AT_TOP = frozenset({META, "vars", "params", "states", "loop"})
+HEADER_KEYS = _AT_TOP | {FIRST, TAGGED}
 _EMBEDDED = f"The events are those that `dscheck convert` stored in `{META}`; the variables of the states are not read."
 
 
