@@ -187,7 +187,7 @@ def broken_rule(events):
         sent = versions(records[sends[one["msg"]]]) if one.get("kind") == "recv" else []
         own = [one[name] for name in ("dot", "vv") if name in one]
         held[node] += [*sent, *own[: bool(one["writes"])]]
-        known[node] += [*sent, *([] if sent else own)]
+        known[node] += [*sent, records[sends[one["msg"]]].get("vv", {})] if sent else own
         if (
             sent
             and one.keys() & {"vv", "dot", "siblings"} == {"vv"}

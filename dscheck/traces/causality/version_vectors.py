@@ -429,7 +429,7 @@ class _Versions:
         if event.context is None or returns_context(event):
             return event.context
         call = self._events.get(self._invocations.get(index, -1))
-        written = call and version_of(call)
+        written = None if call is None else version_of(call)
         is_returned = not writes or (written is not None and at_most(written, Version(event.context)))
         return event.context if is_returned and version_of(event) is None else None
 
