@@ -1,6 +1,7 @@
 """`anyio.to_thread.run_sync` as an executor job. Starlette and FastAPI call plain `def` endpoints through it."""
 
 import asyncio
+import sys
 from collections.abc import Callable, Iterator
 from contextvars import copy_context
 from importlib import import_module
@@ -43,6 +44,8 @@ async def _run_as_job(
     async with limiter or backend.current_default_thread_limiter():
         with module.CancelScope(shield=not abandon_on_cancel) as scope:
             context = copy_context()
+            if (sniffio := sys.modules.get("sniffio")) is not None:
+                context.run(sniffio.current_async_library_cvar.set, None)
             visible_scope = scope if abandon_on_cancel else scope._parent_scope or scope
 
             def job() -> Any:

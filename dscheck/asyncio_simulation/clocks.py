@@ -1,22 +1,19 @@
 """The standard library's ways to read a clock. Each one is simulated, or else the result says that it is not."""
 
-import gc
 import os
 import sys
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import suppress
 from datetime import UTC, tzinfo
 from functools import partial
 from importlib import import_module
-from types import BuiltinFunctionType
 from typing import TYPE_CHECKING, Any
 
 from dscheck.asyncio_simulation.cluster import Cluster
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, is_user_code, report_unknown
 from dscheck.asyncio_simulation.jobs import sleep
-from dscheck.host.patching import diverted, replaced
 
 if TYPE_CHECKING:
     from datetime import date, datetime
@@ -110,56 +107,7 @@ def _read_file_time(member: Any, status: os.stat_result) -> Any:
     return member.__get__(status)
 
 
-@contextmanager
-def simulated_datetimes() -> Iterator[None]:
-    """Redirect `datetime.now` and its relatives, including the bound methods that the program already holds."""
-    with ExitStack() as undo:
-        for method in _bound_constructors.find():
-            simulated = partial(_call_bound, _CONSTRUCTORS[method.__name__], method.__self__)
-            undo.enter_context(diverted(method, partial(Redirected, simulated)))
-        for owner, name in ((datetime, "now"), (datetime, "utcnow"), (date, "today")):
-            replacement: Any = classmethod(Redirected(_CONSTRUCTORS[name], vars(owner)[name]))
-            undo.enter_context(replaced(owner, name, replacement))
-        yield
-
-
-def _call_bound(constructor: Callable[..., Any], kind: object, run: Cluster, /, *args: Any, **kwargs: Any) -> Any:
-    return constructor(run, kind, *args, **kwargs)
-
-
-@contextmanager
-def unfrozen() -> Iterator[None]:
-    """Let a search of the heap see the objects that `gc.freeze` hides."""
-    with ExitStack() as undo:
-        if gc.get_freeze_count():
-            gc.collect()
-            gc.unfreeze()
-            undo.callback(gc.freeze)
-        yield
-
-
-class _BoundConstructors:
-    """Finds objects such as the one in `default_factory=datetime.now`. Every evaluation of that creates a new one."""
-
-    def __init__(self) -> None:
-        self._frozen: list[Any] = []
-        self._marker: object = None  # A constructor from the last search, which the next `gc.freeze` will hide.
-
-    def find(self) -> list[Any]:
-        # Frozen objects are searched once per freeze, because there can be very many. Even counting them is slow.
-        visible = self._visible()
-        if not any(method is self._marker for method in visible):
-            with unfrozen():
-                self._frozen = self._visible()
-            self._marker = date.today
-        return list({id(method): method for method in (*self._frozen, *visible)}.values())
-
-    def _visible(self) -> list[Any]:
-        kinds = [date]
-        for kind in kinds:
-            kinds += kind.__subclasses__()
-        methods = (method for method in gc.get_referrers(*kinds) if type(method) is BuiltinFunctionType)
-        return [method for method in methods if method.__name__ in _CONSTRUCTORS]
-
-
-_bound_constructors = _BoundConstructors()
+def datetime_replacements() -> Iterator[tuple[Any, str, Any]]:
+    """Yield `datetime.now` and its relatives, each with its replacement."""
+    for owner, name in ((datetime, "now"), (datetime, "utcnow"), (date, "today")):
+        yield owner, name, classmethod(Redirected(_CONSTRUCTORS[name], vars(owner)[name]))

@@ -208,11 +208,15 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             asyncio._set_running_loop(None)
 
     def _drop_finished(self) -> None:
-        """Release the futures that ended without an exception. A kept result would keep its file or stream open."""
+        """Release the futures that can no longer fail the run. A kept result or traceback keeps its streams open."""
         candidates = (*self._due_tasks, *self._woken_tasks, *self._watched)
         self._due_tasks, self._woken_tasks = [task for task in self._woken_tasks if not task.done()], []
         for future in candidates:
-            if future.done() and future._exception is None:
+            if not future.done():
+                continue
+            if future._log_traceback or self._failure_in(future._exception) is not None:
+                self._watched[future] = None
+            else:
                 with suppress(AttributeError):
                     del future.cancel  # That of `guard_exception` forms a reference cycle.
                 self._tasks.pop(future, None)

@@ -36,6 +36,7 @@ REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the s
 UNLIMITED = object()  # an executor that starts a thread whenever none is idle
 _translated = asyncio.futures._convert_future_exc  # type: ignore[attr-defined]
 _MAX_IDLE_SECONDS = 10  # after which anyio ends a spare thread
+_THREAD_END = "the end of an executor's threads, which frees their thread-local data"
 _POLL_SECONDS = 0.1
 _MAX_UNWINDINGS = 50
 _acquire = LockType.acquire  # The hand-over of control must bypass the replacement.
@@ -227,6 +228,8 @@ class Jobs:
         if needs_idle and pool.unfinished and self._table.alive:
             escape("shutting down an executor that has unfinished jobs")
         pool.is_shut_down = True
+        if pool.idle or pool.running:
+            note_corner(_THREAD_END)
 
     def dispose(self) -> None:
         """End all threads."""
@@ -242,6 +245,7 @@ class Jobs:
                 executor._max_workers, executor._thread_name_prefix, _initializer_of(executor), max_backlog
             )
             self._pools[executor].is_shut_down = executor._shutdown
+            note_corner(_THREAD_END)  # Dropping the last reference to it would end them too.
         return self._pools[executor]
 
     def _send(self, effect: Callable[[], None], lane: object = None) -> Packet:
@@ -285,7 +289,10 @@ class Jobs:
             pool.idle.append(self._workers[-1])
         worker = pool.idle.pop(-1 if pool is self._unlimited else index)
         if pool is self._unlimited:
-            pool.idle = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
+            recent = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
+            if recent != pool.idle:
+                note_corner(_THREAD_END, job.place)
+            pool.idle = recent
         worker.task = partial(self._execute, pool, job, worker)
         worker.resume()
 

@@ -9,21 +9,24 @@ import socket
 import ssl
 import sys
 import threading
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
-from functools import cache, partial, wraps
+from functools import cache, partial, partialmethod, wraps
+from itertools import chain, starmap
 from multiprocessing.process import BaseProcess
 from operator import itemgetter
+from queue import SimpleQueue
 from types import BuiltinFunctionType, ModuleType
 from typing import Any
 
 from dscheck.asyncio_simulation.anyio_threads import anyio_replacements
-from dscheck.asyncio_simulation.clocks import clock_functions, file_time_replacements, simulated_datetimes, unfrozen
+from dscheck.asyncio_simulation.clocks import clock_functions, datetime_replacements, file_time_replacements
 from dscheck.asyncio_simulation.cluster import Cluster
+from dscheck.asyncio_simulation.corners import note_corner
 from dscheck.asyncio_simulation.descriptors import descriptor_functions
 from dscheck.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
-from dscheck.asyncio_simulation.jobs import job_replacements
+from dscheck.asyncio_simulation.jobs import is_job_thread, job_replacements
 from dscheck.asyncio_simulation.network import ANY_ADDRESS, FIRST_DESCRIPTOR
 from dscheck.asyncio_simulation.signals import signal_functions
 from dscheck.asyncio_simulation.sockets import PROTOCOLS, Socket
@@ -61,7 +64,8 @@ def patched() -> Iterator[None]:
         _install_audit_hook()
         attributes = list(_attributes())
         undo.enter_context(assertion_hooks())
-        undo.enter_context(simulated_datetimes())
+        for method, forward in _bound_methods.find(attributes):
+            undo.enter_context(diverted(method, partial(Redirected, forward)))
         undo.enter_context(replaced(asyncio.tasks, "set", Redirected(_set_of_awaitables, set)))
         for module, name, simulated in _functions():
             function = getattr(module, name, None)  # Not every platform has every function.
@@ -81,10 +85,73 @@ def patched() -> Iterator[None]:
         yield
 
 
+@contextmanager
+def _unfrozen() -> Iterator[None]:
+    """Let a search of the heap see the objects that `gc.freeze` hides."""
+    with ExitStack() as undo:
+        if gc.get_freeze_count():
+            gc.collect()
+            gc.unfreeze()
+            undo.callback(gc.freeze)
+        yield
+
+
+class _BoundMethods:
+    """Finds built-in methods that were bound before their replacement.
+
+    Examples are the one in `default_factory=datetime.now`, and the `acquire` that a `threading.Condition` stores.
+    """
+
+    def __init__(self) -> None:
+        self._frozen: dict[int, tuple[Any, Any]] = {}
+        self._marker: object = None  # A method from the last search, which the next `gc.freeze` will hide.
+
+    def find(self, attributes: list[tuple[Any, str, Any]]) -> list[tuple[Any, Any]]:
+        """Return the methods, each with a call of its replacement as `Redirected` expects it."""
+        replacements = {(owner, name): replacement for owner, name, replacement in attributes}
+        # Frozen objects are searched once per freeze, because there can be very many. Even counting them is slow.
+        visible = self._visible(replacements)
+        if id(self._marker) not in visible:
+            is_frozen = gc.get_freeze_count() > 0
+            with _unfrozen():
+                self._frozen = self._visible(replacements) if is_frozen else {}
+            self._marker = threading.Lock().acquire
+        return [
+            (method, partial(_call_bound, replacements[attribute], method.__self__))
+            for method, attribute in (self._frozen | visible).values()
+        ]
+
+    def _visible(self, attributes: Collection[tuple[Any, str]]) -> dict[int, tuple[Any, Any]]:
+        """Return by its id each method with its class and name."""
+        names = {name for _, name in attributes}
+        plain, with_class = BuiltinFunctionType, type(SimpleQueue[None]().get)
+        # One call holds the GIL throughout. A reference to a tuple that another thread is building would break that.
+        callables = list(filter(callable, chain.from_iterable(starmap(gc.get_objects, [()]))))
+        methods: list[Any] = [each for each in callables if type(each) is plain or type(each) is with_class]
+        return {
+            id(method): (method, (owner, name))
+            for method in methods
+            if method.__name__ in names
+            for owner, name in attributes
+            if name == method.__name__ and owner in _class_of(method.__self__).__mro__
+        }
+
+
+def _class_of(receiver: Any) -> type:
+    return receiver if issubclass(type(receiver), type) else type(receiver)
+
+
+def _call_bound(replacement: Any, receiver: object, _run: Cluster, /, *args: Any, **kwargs: Any) -> Any:
+    return replacement.__get__(receiver, _class_of(receiver))(*args, **kwargs)
+
+
+_bound_methods = _BoundMethods()
+
+
 def _built_in_functions(module: ModuleType, name: str) -> list[BuiltinFunctionType]:
     """Search the heap for a function of a module, or of the C module from which that imports it."""
     homes = [sys.modules.get(home) for home in (f"_{module.__name__}", os.name if module is os else module.__name__)]
-    with unfrozen():
+    with _unfrozen():
         functions = gc.get_referrers(*filter(None, homes))
     return [function for function in functions if type(function) is BuiltinFunctionType and function.__name__ == name]
 
@@ -128,6 +195,7 @@ def _functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
 def _attributes() -> Iterator[tuple[Any, str, Any]]:
     """Yield attributes of modules and classes, each with its replacement."""
     yield from job_replacements()
+    yield from datetime_replacements()
     yield from file_time_replacements()
     yield from anyio_replacements()
     yield socket, "socket", _RedirectedSocket
@@ -135,6 +203,9 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
     yield platform.uname_result, "node", property(Redirected(lambda run, _: run.host_name(), itemgetter(1)))
     yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]
     yield threading.Condition, "notify", _forbidden_with_waiters(threading.Condition.notify)
+    policy: Any = getattr(asyncio.events, "_BaseDefaultEventLoopPolicy", None)  # its name since Python 3.14
+    policy = policy or vars(asyncio.events)["BaseDefaultEventLoopPolicy"]
+    yield policy, "get_event_loop", partialmethod(Redirected(_current_loop, policy.get_event_loop))
     methods: list[tuple[type, str, str]] = [
         # Every method that schedules work calls this one. The simulated loop overrides it.
         (asyncio.BaseEventLoop, "_check_closed", "an event loop that was created outside the simulation"),
@@ -158,6 +229,14 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
             methods += [(poller, name, what) for name in ("register", "poll", "control") if hasattr(poller, name)]
     for owner, name, what in methods:
         yield owner, name, _forbidden(getattr(owner, name), what)
+
+
+def _current_loop(run: Cluster, _policy: object) -> Any:
+    """Return the loop that `asyncio.run` would have set for the calling thread."""
+    if run.current is None or is_job_thread():
+        return NotImplemented
+    note_corner("the effect of set_event_loop() on the loop that a policy returns")
+    return run.current.loop
 
 
 def _set_of_awaitables(run: Cluster, awaitables: Iterable[Any] = (), /) -> Any:

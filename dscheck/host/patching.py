@@ -109,10 +109,12 @@ def diverted(function: Any, wrap: Callable[[Callable[..., Any]], Callable[..., A
         raise CannotPatch("Python runs without the GIL; set PYTHON_GIL=1")
     # PyCFunctionObject holds: definition, self, module, weak references, vectorcall.
     words = _words_after_header(function, 5)
-    _require_layout(type(function) is BuiltinFunctionType and words[1] == id(function.__self__))
+    _require_layout(isinstance(function, BuiltinFunctionType) and words[1] == id(function.__self__))
     definition, bound, module, _, vectorcall = words
-    create = ctypes.PYFUNCTYPE(ctypes.py_object, *[ctypes.c_void_p] * 3)(("PyCFunction_NewEx", ctypes.pythonapi))
-    replacement = wrap(create(definition, bound, module))
+    # Its subtype PyCMethodObject adds the defining class.
+    kind = None if type(function) is BuiltinFunctionType else _words_after_header(function, 6)[5]
+    create = ctypes.PYFUNCTYPE(ctypes.py_object, *[ctypes.c_void_p] * 4)(("PyCMethod_New", ctypes.pythonapi))
+    replacement = wrap(create(definition, bound, module, kind))
     # CPython calls such a function as `f(self, args, kwargs)`, which is also the signature of PyObject_Call.
     call = ctypes.cast(ctypes.pythonapi.PyObject_Call, ctypes.c_void_p)
     forwarding = _MethodDefinition(function.__name__.encode(), call, _VARARGS_AND_KEYWORDS, None)

@@ -163,6 +163,16 @@ def test_anyio_ends_spare_threads_and_translates_stop_iteration():
     dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=2)
 
 
+def test_an_anyio_job_does_not_inherit_the_name_of_the_async_library():
+    name = pytest.importorskip("sniffio").current_async_library_cvar
+
+    async def main(node):
+        name.set("asyncio")
+        assert await anyio.to_thread.run_sync(name.get) is None
+
+    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=0)
+
+
 def test_calling_the_loop_from_an_anyio_job_is_unknown():
     def main(node):
         return anyio.to_thread.run_sync(anyio.from_thread.run, anyio.sleep, 1)
