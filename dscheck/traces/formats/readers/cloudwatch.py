@@ -10,12 +10,12 @@ import io
 import json
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none
+from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.log_envelopes import (
     ASSUMPTIONS,
     IS_PART,
@@ -42,12 +42,13 @@ _JSON = lazy_pattern(
 _COLUMNS = ({"timestamp", "message", "logStreamName"}, {"@timestamp", "@message"})
 _GENERIC = {"timestamp", "message"}
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:\.\d+)?")
-_IN_UTC = lazy_pattern(r"\d{4}-\d\d-\d\dT\d\d:[\d:.]+\+00:00")  # These sort as strings.
+_IN_UTC = lazy_pattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+00:00")  # These sort as strings.
 _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
 _SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
+_UNORDERED = "has an event whose order within its millisecond the export does not show"
 _EVENT_LISTS = ("events", "logEvents", "results")
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
 # the size, hence the margin.
@@ -55,7 +56,7 @@ _FULL_PAGE_EVENTS = 10_000
 _FULL_PAGE_BYTES = 900_000
 _EVENT_OVERHEAD = 26  # bytes
 
-_Events = Iterator[tuple[int, dict[str, Any]]]
+_Events = Iterable[tuple[int, dict[str, Any]]]
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -69,19 +70,9 @@ def looks_like(head: str, _: str) -> str | None:
 def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEFAULTS) -> Iterator[LoggedLine]:
     """Yield the lines of the messages in order of time, with their log stream. A repeated event counts once."""
     is_json = source.head.lstrip().startswith(("{", "["))
-    messages: dict[object, LoggedLine] = {}
-    is_query = False
-    origins = set()
-    for line, event in _json_events(source, skipped) if is_json else _csv_events(source):
-        origins.add(is_query := "@timestamp" in event)
-        own_id = event.get("eventId") or (event.get("id") if "logStream" in event else None)
-        identity = event.get("@ptr") or (None if is_query else own_id)  # A query may extract the service's own ids.
-        message = _, envelope, text = _message(event, Place(source.name, line))
-        key = (str(identity), envelope[TIME], envelope.get(CONTAINER), text) if identity else len(messages)
-        _, first, _ = messages.setdefault(key, message)
-        if first is not envelope and any(first.setdefault(name, value) != value for name, value in envelope.items()):
-            skipped.doubt(line, "repeats an event, but with other values")
-    ordered = list(messages.values())
+    batches = _json_batches(source, skipped) if is_json else [_csv_events(source, skipped)]
+    ordered, origins = _distinct_messages(batches, source.name, skipped)
+    is_query = True in origins
     dates = [envelope[TIME] for _, envelope, _ in ordered]
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
@@ -99,6 +90,39 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     _doubt_ties(ordered, times, source.name, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
         yield from message_lines(*ordered[at], skipped)
+
+
+def _distinct_messages(
+    batches: Iterable[_Events], file: str, skipped: SkippedLines
+) -> tuple[list[LoggedLine], set[bool]]:
+    """Return the first copy of each message, and whether they come from a query.
+
+    Report events of one stream and millisecond that a later batch lists, or CloudWatch ingested, in another order.
+    """
+    messages: dict[object, tuple[int, LoggedLine]] = {}  # with the position of the first copy
+    last: dict[object, tuple[int, int, int]] = {}  # by stream and time: the batch, the position and the ingestion time
+    origins = set()
+    for batch, events in enumerate(batches):
+        listed = set()
+        for line, event in events:
+            origins.add(is_query := "@timestamp" in event)
+            own_id = event.get("eventId") or (event.get("id") if "logStream" in event else None)
+            identity = event.get("@ptr") or (None if is_query else own_id)  # A query may extract the service's own ids.
+            message = _, envelope, text = _message(event, Place(file, line), skipped)
+            moment = envelope.get(CONTAINER), envelope[TIME]
+            key = (str(identity), moment, text) if identity else len(messages)
+            at, (_, first, _) = messages.setdefault(key, (len(messages), message))
+            is_new = first is envelope
+            if not is_new and any(first.setdefault(name, value) != value for name, value in envelope.items()):
+                skipped.doubt(line, "repeats an event, but with other values")
+            if at not in listed and _may_be_event(message, skipped):
+                listed.add(at)
+                ingested = int(number[1]) if (number := _NUMBER.fullmatch(str(event.get("ingestionTime")))) else 0
+                last_batch, last_at, last_ingested = last.get(moment, (batch, at, 0))
+                if (last_batch == batch and at < last_at) or (is_new and 0 < ingested < last_ingested):
+                    skipped.doubt(line, _UNORDERED)
+                last[moment] = batch, at, ingested
+    return [message for _, message in messages.values()], origins
 
 
 def _streams_fall(messages: list[LoggedLine], times: list[Any]) -> bool:
@@ -128,38 +152,43 @@ def _doubt_ties(
     """Report two events of one stream and millisecond, unless they are in one stretch of rising timestamps.
 
     Events of one node in two streams have no known order either.
-    If they do not look like events, their envelopes get a note instead, since a mapping may still read them.
+    Every other tie gets a note, since exports may have been joined, repeated or sorted without leaving a sign.
 
     Args:
         is_unordered: not even such a stretch shows their order.
     """
     last: dict[object, tuple[int, LoggedLine]] = {}  # by stream and time, with the number of its stretch
-    first: dict[object, int] = {}  # the first stretch of each stream and time
+    counts = Counter(times)
     streams: dict[object, object] = {}  # by node and time
     stretch = 0
     tied = []
     for at, message in enumerate(messages):
-        line, envelope, text = message
+        line, envelope, _ = message
         stretch += is_unordered or (at > 0 and times[at] < times[at - 1])
         key = envelope.get(CONTAINER), times[at]
-        if first.setdefault(key, stretch) != stretch:
-            tied.append(message)
-        if _may_be_event(text, skipped) or not _STATES.isdisjoint(envelope):
+        if counts[times[at]] == 1:
+            continue
+        tied.append(message)
+        if _may_be_event(message, skipped):
             node = named_node(message)
             is_split = node and streams.setdefault((node, times[at]), key) != key
             if is_split or (key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]):
-                skipped.doubt(line, "has an event whose order within its millisecond the export does not show")
+                skipped.doubt(line, _UNORDERED)
             last[key] = stretch, message
     for _, envelope, _ in tied:
-        note = f"The order within a millisecond is assumed, first at {Place(file, tied[0][0])}."
+        note = (
+            f"The order within a millisecond is assumed, and that no event is a copy, as at {Place(file, tied[0][0])}."
+        )
         envelope[ASSUMPTIONS] = (*envelope.get(ASSUMPTIONS, ()), note)
 
 
-def _may_be_event(text: str, skipped: SkippedLines) -> bool:
-    return resembles_event(text) or has_event_detail(text) or skipped.names_action(text) or bool(_STATE.search(text))
+def _may_be_event(message: LoggedLine, skipped: SkippedLines) -> bool:
+    _, envelope, text = message
+    has_state = not _STATES.isdisjoint(envelope) or _STATE.search(text) is not None
+    return has_state or resembles_event(text) or has_event_detail(text) or skipped.names_action(text)
 
 
-def _message(event: dict[str, Any], place: Place) -> LoggedLine:
+def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> LoggedLine:
     """Return the message of an event. Its envelope has the stream, the time and the fields that a query extracted."""
     message = event.get("@message", event.get("message"))
     time = event.get("@timestamp", event.get("timestamp"))
@@ -173,6 +202,8 @@ def _message(event: dict[str, Any], place: Place) -> LoggedLine:
     text = message if isinstance(message, str) else json.dumps(message)
     forwarded = object_or_none(text) if '"log"' in text else None  # Fluent Bit wraps the lines of containers
     if forwarded is not None and isinstance(forwarded.get("log"), str) and forwarded.keys() & {"stream", "source"}:
+        if repeated := repeated_keys(text, forwarded):
+            skipped.doubt(place.line, f"gives `{min(repeated)}` two values")
         text = forwarded["log"]
         envelope = fields_beside_line(forwarded) | envelope
         is_docker_part = forwarded.get("partial_message") == "true" and forwarded.get("partial_last") != "true"
@@ -195,14 +226,14 @@ def _time(time: Any, place: Place, *, is_generic: bool) -> str:
     return date_of_unix_time(time, "milliseconds", place)
 
 
-def _json_events(source: Source, skipped: SkippedLines) -> _Events:
-    """Yield the events of a sequence of responses, arrays or events."""
+def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
+    """Yield the events of each response, array or bare event."""
     cursor = source.json_cursor()
     pages = _Pages(skipped)
     while not cursor.at_end():
         line = cursor.line
         if cursor.at("["):
-            yield from _listed_events(cursor, skipped)
+            yield list(_listed_events(cursor, skipped))
             continue
         response: dict[str, Any] = {}
         events: list[tuple[int, dict[str, Any]]] | None = None
@@ -213,9 +244,9 @@ def _json_events(source: Source, skipped: SkippedLines) -> _Events:
                 response[name] = cursor.value()
         has_time = not events or response.keys() & {"timestamp", "@timestamp"}
         if events is None or (has_time and response.keys() & {"message", "@message"}):
-            yield from ((line, response), *(events or ()))
+            yield [(line, response), *(events or ())]
         elif response.get("messageType") != "CONTROL_MESSAGE":
-            yield from ((at, {"logStream": response.get("logStream"), **event}) for at, event in events)
+            yield [(at, {"logStream": response.get("logStream"), **event}) for at, event in events]
             _check_query(response, len(events), skipped)
             pages.add(line, response, [event for _, event in events])
     pages.end()
@@ -283,13 +314,16 @@ def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
             raise TraceError(Place(cursor.file, line), f"expected a log event, found {shortened(str(element))}")
 
 
-def _csv_events(source: Source) -> _Events:
+def _csv_events(source: Source, skipped: SkippedLines) -> _Events:
     separator = _SEPARATOR.search(source.head)
     rows = csv.reader(io.StringIO(source.text()), delimiter=separator[0] if separator else ",", strict=True)
     try:
         names = next(rows, [])
         repeated = [(at, name) for at, name in enumerate(names) if name and name in names[at + 1 :]]
         for row in filter(any, rows):
+            if row == names:  # the header of an appended export
+                skipped.add(rows.line_num)
+                continue
             event = dict(zip(names, row, strict=True))
             for at, name in repeated:
                 if row[at] != event[name]:

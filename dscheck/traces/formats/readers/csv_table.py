@@ -297,11 +297,12 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
     titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
     own = frozenset(name.lower() for name in table.names if name)
     node = dict(zip(table.fields, table.names, strict=True)).get("node", "").lower()
-    lines = islice(source.lines(), table.above, None)
+    # A header of several lines is read again, strictly: a stray quote may have joined rows to it.
+    line = table.line - 1 if table.above > table.line else table.above
+    lines = islice(source.lines(), above := line, None)
     reader = csv.reader(
         (line + "\n" for _, line in lines), delimiter=table.separator, skipinitialspace=True, strict=True
     )
-    line = table.above
     while True:
         start = line + 1
         try:
@@ -310,7 +311,9 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
             raise TraceError(Place(source.name, start), f"the row cannot be read: {error}") from None
         if cells is None:
             return
-        line = table.above + reader.line_num
+        line = above + reader.line_num
+        if start == table.line:
+            continue
         if "spaces" not in notes and any(cell != cell.strip() != "" for cell in cells):
             notes["spaces"] = f"Spaces around cells are removed, as at {Place(source.name, start)}."
         cells = [cell.strip() for cell in cells]
@@ -335,6 +338,8 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
                 "quote cells that contain the separator, and keep the separators of empty cells at the end",
             )
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
+        if named and len(row) == 1 and "title" not in notes and next(iter(row)).lower() == node:
+            notes["title"] = f"It is assumed that {Place(source.name, start)} is an event of a node, and not a title."
         if named and not _ERRORS.isdisjoint(cells):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
         if table.separator != "," and "point" not in notes and (cell := next(filter(_GROUPED.fullmatch, cells), "")):

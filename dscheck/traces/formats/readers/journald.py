@@ -94,7 +94,7 @@ class _Direction:
         self.rises = False
         self.misplaced = 0
         self.cursor_falls: set[bool] = set()
-        self._numbers: dict[object, int] = {}  # the last of each sequence, and of each node in it
+        self._numbers: dict[object, int] = {}  # the last of each sequence, and of each writer and node in it
         self._last: dict[object, tuple[str | None, int, int]] = {}  # the sequence, the number and the time
         self._time: int | None = None
         self._steps: set[bool] = set()  # whether the time fell, for each change from one entry to the next
@@ -116,18 +116,19 @@ class _Direction:
             self._steps.add(time < self._time)
         if cursor and (step := self._advance(sequence, number)):
             self.cursor_falls.add(step < 0)
-        if cursor and (node := named_node(message)):
-            step = self._advance((sequence, node), number)
-            self.rises |= step > 0
-            self.misplaced = self.misplaced or (line if step < 0 else 0)
         writer = envelope.get(CONTAINER)
+        if cursor:
+            node = named_node(message)
+            for owner in [("writer", writer), ("node", node)] if node else [("writer", writer)]:
+                step = self._advance((sequence, owner), number)
+                self.rises |= step > 0
+                self.misplaced = self.misplaced or (line if step < 0 else 0)
         last_sequence, last_number, last_time = self._last.get(writer, (None, 0, time))
         is_numbered = sequence == last_sequence and number != last_number and cursor is not None
         step = number - last_number if is_numbered else time - last_time
         self.rises |= step > 0
         if step < 0:
             self._falling.add(writer)
-            self.misplaced = self.misplaced or (line if is_numbered else 0)
         self._last[writer], self._time = (sequence, number, time), time
 
     def _advance(self, key: object, number: int) -> int:
@@ -144,8 +145,17 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         entries = _json_entries(source, skipped)
     else:
         entries = _exported_entries(source)
+    seen: dict[str, int] = {}  # by cursor and time, a hash of the entry
     for line, entry in entries:
         fields = {name: _values(value) for name, value in entry.items()}
+        if _CURSOR.match(cursor := str((fields.get("__CURSOR") or [""])[0])):
+            address = f"{cursor} {fields.get('__REALTIME_TIMESTAMP')}"
+            content = hash(frozenset((name, *values) for name, values in fields.items()))
+            if seen.get(address) == content:  # Exports overlap: `--cursor` and `--since` include their start.
+                skipped.add(line)
+                continue
+            if seen.setdefault(address, content) != content:
+                skipped.doubt(line, "repeats an entry, but with other values")
         messages = fields.get("MESSAGE", [])
         if None in messages:
             skipped.add_possible_event(line, "has a message that journalctl omits without --all")

@@ -1,0 +1,73 @@
+"""Exports that overlap, repeat records, or were joined."""
+
+import pytest
+
+from tests.support.log_reading import one, refused
+from tests.traces.formats.test_log_exports import START, lines, table
+
+COLUMNS = ["timestamp", "message", "logStreamName"]
+
+
+def event(term, time=0, **fields):
+    message = f"role=leader term={term}"
+    return {"logStreamName": "a", "timestamp": START + time, "message": message, "eventId": str(term)} | fields
+
+
+def entry(sequence, number, time, **fields):
+    address = {"__CURSOR": f"s={sequence};i={number}", "__REALTIME_TIMESTAMP": f"{START + time}000"}
+    return address | {"_HOSTNAME": "a", "MESSAGE": f"role=leader term={number}"} | fields
+
+
+def responses(*terms):
+    return lines({"events": list(map(event, listed))} for listed in terms)
+
+
+def query(*fractions):
+    rows = [{"@timestamp": f"2025-03-14 10:00:00.{digits}", "@message": f"node=a lc={digits}"} for digits in fractions]
+    return table(rows, ["@timestamp", "@message"])
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (responses([2], [3, 2]), "order within"),
+        (lines([event(2, ingestionTime=START + 9), event(3, ingestionTime=START + 1)]), "order within"),
+        (query("500", "5"), "order within"),
+        (lines([event(1), event(2, 1, message='{"stream":"stdout","log":"role=leader","log":"x"}')]), "two values"),
+        (lines([entry("A", 5, 0), entry("B", 1, 1), entry("A", 3, 2)]), "precedes"),
+        (lines([entry("A", 1, 0), entry("A", 1, 0, TERM="1")]), "other values"),
+    ],
+    ids=["overlap", "ingestion", "digits", "forwarded", "sequences", "cursor"],
+)
+def test_contradictions_prevent_acceptance(text, words):
+    assert words in "".join(one(text).unparsed)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        responses([1, 2], [1, 2, 3]),
+        responses([1, 2, 1, 2, 3]),
+        table([event(1), event(2, 1)], COLUMNS) + table([event(3, 2)], COLUMNS),
+        lines(entry("A", number, number) for number in (1, 2, 2, 3)),
+        lines(entry("A", number, number) for number in (1, 2, 1, 2, 3)),
+        lines(entry("A", number, number) for number in (3, 2, 2, 1)),
+    ],
+    ids=range(6),
+)
+def test_repeated_records_count_once(text):
+    trace = one(text)
+    assert ([event.term for event in trace.events], trace.unparsed) == ([1, 2, 3], ())
+
+
+@pytest.mark.parametrize("second", [event(1, eventId=None), event(2), event(2, logStreamName="b")])
+def test_every_tie_is_noted(second):
+    assert "order within a millisecond" in " ".join(one(lines([event(1), second])).notes)
+
+
+def test_a_stray_quote_in_a_header_hides_no_rows():
+    assert refused('node,role,term,"note\na,leader,2,x\nb,leader,2,"y"\nb,leader,3,\n').place.line == 1
+
+
+def test_a_row_that_may_be_a_title_is_noted():
+    assert "not a title" in " ".join(one("node,role\na,leader\nRun 2,\nnode,role\na,follower\n").notes)
